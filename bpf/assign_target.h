@@ -12,15 +12,13 @@
 #include "unconfirmed.h"
 
 /*
- * The number of Maglev slots to search for an alternative when the selected target cannot serve a client.
- *
- * The search nearly always succeeds if the other targets own 10 % of the table. Even if they own only 1 %, it succeeds
- * 7 times out of 10.
+ * If the selected target cannot serve a client, Weir searches this many Maglev slots for another target. Even if only 1
+ * % of the slots hold a usable target, the search succeeds about 70 % of the time.
  */
 #define OTHER_SLOTS 128
 /*
- * If the search of the Maglev slots finds no usable target, Weir tries this many targets from the group's member list.
- * So it can skip up to 15 unusable targets, such as those on the client's own host.
+ * When the selected target cannot serve a client, Weir first searches the Maglev table for another one. If that fails,
+ * it tries up to this many targets from the group's member list.
  */
 #define OTHER_MEMBERS 16
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
+ * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has
+ * completed.
  *
- * These steps also handle targets that become unavailable: unhealthy, drained, removed, or blocked by a circuit
- * breaker.
+ * A flow's target can become unavailable: unhealthy, drained, removed, or blocked by a circuit breaker. What
+ * happens next depends on the protocol:
  *
- * TCP: if the client reconnects from the same port, it gets a new flow with another target. The new flow replaces the
- * old one after the handshake.
- *
- * UDP: the flow moves to another target within a second. A draining target keeps its flows until the drain ends.
+ * - A TCP connection stays on its target. If the client opens a new connection from the same port, that
+ *   connection goes to another target, and replaces the old flow once its handshake completes.
+ * - A UDP flow moves to another target within a second. In a drain, it moves only when the drain has ended.
  */
 #ifndef WEIR_CONFIRMED_H
 #define WEIR_CONFIRMED_H
@@ -145,9 +145,9 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 /*
  * Handles a SYN that matches a confirmed flow. If the target has closed that flow, a new flow replaces it.
  *
- * The SYN may be forged, so it must not end an open flow. syn_opens_second_flow() chooses one of two actions:
- * - Forward the SYN to the open flow's target.
- * - Create a second flow. The old flow stays until the new handshake completes; see yield_to_newer_flow().
+ * If the flow is still open, it must survive, because the SYN may be forged. The SYN is then either forwarded
+ * to the flow's target, or starts a second flow. A second flow replaces the old one only after completing its
+ * handshake; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -179,11 +179,11 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
 }
 
 /*
- * Handles a client that reuses the port of an established flow for a new connection. Returns true if the packet belongs
- * to the new connection.
+ * Handles a client that reconnects from the same port while its old flow is still established. Returns true if the
+ * packet belongs to the new connection.
  *
- * If the new handshake completes, this function ends the old flow. If the new attempt has disappeared from the flow
- * table, it clears the old flow's FLOW_REOPENING flag.
+ * During the new handshake, both flows are in the table, and the old one is marked FLOW_REOPENING. If the handshake
+ * completes, this function ends the old flow. If the handshake was abandoned, it removes the mark.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -219,13 +219,13 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether to deliver a packet to the server on this host, although it matches a flow. Applies only to direct server
- * return.
+ * Whether a direct server return packet must bypass its flow, and go straight to the server on this host.
  *
- * Suppose that the VIP moves to a peer, and the peer forwards a packet to the server on this host. This node may still
- * have a flow for that client. Using that flow would balance the packet a second time.
+ * After the VIP has moved to a peer, that peer may forward packets to the server on this host. Such a packet can match
+ * a flow left over from when this node had the VIP. Using that flow would load-balance the packet a second time.
  *
- * A SYN ends the old flow. Other packets do not refresh it, so that the peer can take it over.
+ * If the packet is a SYN, this function ends the leftover flow. Otherwise it lets the flow go idle, so that the peer
+ * can take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -321,12 +321,12 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 }
 
 /*
- * Checks a target's reply on a flow that uses the PROXY protocol; see mode/proxy_guard.h.
+ * Detects from a target's reply that the target has lost a PROXY protocol connection. Weir must then block the client,
+ * which could otherwise forge a PROXY header; see mode/proxy_guard.h.
  *
- * If the target sends a SYN-ACK after the handshake, it has probably lost the connection, so this function sets
- * FLOW_RESET. If the SYN-ACK was only a late duplicate, a later packet from the target clears the flag.
- *
- * An RST from the target closes the flow permanently.
+ * The sign of a lost connection is a SYN-ACK that arrives after the handshake. This function then marks the flow with
+ * FLOW_RESET. The SYN-ACK may just be a late duplicate, so further traffic from the target can clear the mark. After an
+ * RST from the target, however, the flow stays closed.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -27,14 +27,16 @@
 #include "output/next_hop.h"
 
 /*
- * How long a deleted flow still matches packets from its target, such as a late answer to a keepalive probe. Later
- * packets may belong to a new connection: the client can reuse its port to connect directly to the target.
+ * How long a deleted flow still matches packets from its target, such as a late answer to a keepalive probe.
+ *
+ * The time is limited because the client may later connect directly to the target from the same port. The replies of
+ * that connection would wrongly match the deleted flow.
  */
 #define DELETED_REPLY_SECONDS 20
 
 /*
- * A target's packet has matched a deleted flow. Returns true if the match may be accidental, because a newer connection
- * could be using the same ports. Weir then ignores the deleted flow, and sends no RST.
+ * Whether a reply that matches a deleted flow may really belong to a newer connection with the same addresses and
+ * ports. If so, Weir ignores the deleted flow, so that it does not reset the newer connection.
  */
 static __always_inline bool is_unrelated_reply(hook_context *context, struct packet *packet, const struct flow *flow,
 					       const struct settings *settings)
@@ -42,10 +44,10 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, the packet may come from a target on this host, on a new connection through another node. This
-	 * hook also cannot reply with an RST. So treat the packet as unrelated to the deleted flow.
+	 * At TC egress, assume that the packet is unrelated to the deleted flow. A target on this host may be answering
+	 * a new connection that came through another node. Besides, Weir cannot send an RST from this hook.
 	 *
-	 * Exception: without source NAT, an RST from the target goes on to the normal check below.
+	 * One kind of packet is still checked below: a target's RST for a flow without source NAT.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -28,8 +28,8 @@ __noinline bool is_from_own_address(struct packet *packet)
  * Whether an outgoing packet is a full-NAT reply from a server on this host. The caller must have filled in
  * scratch->rewrite.
  *
- * Such a reply is translated on ingress, not on egress. It first travels to the node that has the NAT source address,
- * over loopback if that node is this host.
+ * The egress hook must leave such a reply unchanged. The reply is addressed to a NAT source address, and the node with
+ * that address translates it on ingress. If this host has the address, the reply reaches ingress over loopback.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -67,16 +67,13 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply from a server on this host must leave untranslated, because another node will translate it.
- * "scratch" must hold the reply's flow and rewrite.
+ * Whether a reply from a server on this host must leave untranslated, because another node will translate it. "scratch"
+ * must hold the reply's flow and rewrite.
  *
- * Full NAT: the node that has the NAT source address translates the reply.
+ * With a full NAT listener, the reply is translated by the node that has the NAT source address.
  *
- * Plain NAT: servers must use the node that has the VIP as their gateway. So a peer translates the reply if
- * all of these conditions hold:
- * - A peer owns the flow and has the VIP.
- * - The reply is routed through a gateway.
- * - The listener is not configured for full NAT, which would let its servers use any gateway.
+ * With a plain NAT listener, the servers' gateway is the node that has the VIP. So if a peer has the VIP and owns the
+ * flow, a reply that is routed through a gateway will reach that peer and be translated there.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -92,10 +89,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a packet must skip load balancing and go to the backend on this host. This applies only to direct
  * server return, where every backend has the VIP as a local address. There are two cases:
  *
- * 1. Weir on another backend host has already balanced the packet. The source MAC proves this: only Weir
- *    forwards packets for the VIP from a backend host, because the kernel there would deliver them locally.
- * 2. A client on this host uses the VIP as its source address. A remote backend could not answer, because it
- *    would deliver the reply to itself.
+ * 1. The source MAC belongs to another backend host. That host's kernel would never send out a packet addressed
+ *    to the VIP. So the packet comes from Weir on that host, and has already been balanced.
+ * 2. A client on this host uses the VIP as its source address. A remote backend would address its reply to the
+ *    VIP, so the reply would never leave that backend.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {

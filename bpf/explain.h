@@ -143,8 +143,10 @@ __noinline bool assign_unless_in_conflict(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Predicts the fallback target that reselect_target() would choose after a conflict. A conflict occurs, for example, if
- * the same client port is already connected to the selected target through another listener.
+ * Predicts how reselect_target() would resolve a conflict for a new flow.
+ *
+ * A flow conflicts with an existing one if Weir could not tell their replies apart. For example, a client may connect
+ * from one port through two listeners to the same target. Weir then tries other targets for the new flow.
  */
 __noinline enum reason explain_conflict(struct scratch *scratch)
 {
@@ -179,8 +181,8 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 }
 
 /*
- * Whether the flow in scratch->entry has ended. UDP has no FIN, so a UDP flow counts as ended if it may no longer use
- * its target.
+ * Whether the flow in scratch->entry has ended. UDP has no FIN, so a UDP flow counts as ended once its target is out of
+ * service.
  */
 __noinline bool explain_is_over(struct scratch *scratch)
 {

@@ -3,9 +3,9 @@
  * The XDP fast path for :per-datagram listeners, which pick a target for each UDP datagram; see open_datagram.h. It
  * handles only the ports in settings.datagram_ports. A rate limit, :hash-seed, :hairpin or :cross-family turns it off.
  *
- * To avoid cache misses, this path does not look for an established flow. Such a flow exists only if it was opened
- * before :per-datagram was enabled. In full NAT and direct server return, that leftover flow simply times out. In plain
- * NAT, the target's replies would keep the flow alive, so the slow path ends it.
+ * A client may still have an ordinary flow from before :per-datagram was enabled. The fast path ignores such flows,
+ * because looking them up would cost cache misses. They normally just time out. Plain NAT is the exception: there, the
+ * target's replies would keep the old flow alive, so the slow path ends it explicitly.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -13,10 +13,10 @@
 #include "fast_syn.h"
 
 /*
- * With :per-datagram, Weir translates replies using one flow record for each pair of client socket and target. The slow
- * path refreshes a record that is in use this many times per second.
+ * How often per second the slow path refreshes an active :per-datagram flow record. There is one such record for each
+ * pair of client socket and target, and it serves to translate replies.
  *
- * A refresh also ends any ordinary flow that the socket opened before :per-datagram was enabled.
+ * The socket may still have an ordinary flow from before :per-datagram was enabled. A refresh ends that flow.
  */
 #define RENEWALS_A_SECOND 4
 
@@ -34,8 +34,10 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Reads the datagram's record from the flow table into "entry". Returns false if the record is missing or due for
- * renewal. Also returns false if the record differs from the values that the caller put in "entry", such as the target.
+ * Reads the datagram's record from the flow table into "entry". The caller must first fill "entry" with the values that
+ * it expects, such as the target.
+ *
+ * Returns true if the record exists, has the expected values, and is not yet due for a refresh.
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

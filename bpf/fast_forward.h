@@ -188,9 +188,11 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
  * Call this after the fast path has read a flow record without a lock. Returns false if the record was reused in the
  * meantime.
  *
- * "digest" acts as a read barrier, and must be computed from the fields that were read; see flow_is_unchanged(). This
- * function adds the target, mode and tunnel fields itself. That also covers the caller's reads of these fields, because
- * a CPU never reorders two loads from one address.
+ * The CPU must finish the caller's reads before it runs this check. To enforce that, pass a "digest": any value
+ * computed from the fields that were read.
+ *
+ * The digest may omit the target, mode and tunnel fields. This function reads them again before the check, and a CPU
+ * keeps two reads of one address in order.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -216,10 +218,11 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Returns a digest of the tunnel header's IP addresses.
+ * Combines the tunnel header's IP addresses into one number, for use as a read barrier.
  *
- * The caller reads the flow without a lock, and then validates the read with flow_is_unchanged(). Passing the digest to
- * that check forces the CPU to load the addresses first.
+ * The caller builds the header from a flow record without a lock. Afterwards, it checks that the record was not reused
+ * in the meantime. Making that check depend on this number keeps the CPU from running it too early; see
+ * flow_is_unchanged().
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

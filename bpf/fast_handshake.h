@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. The caller looks up the flow record. It
- * passes the record's id, and the record's first 8 bytes as "word".
+ * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. In these functions, "id" identifies the flow
+ * record that the caller has found, and "word" is a copy of the record's first 8 bytes.
  *
- * fast_syn.h lists the features that need the slow path. They need it for the whole handshake, except for :hairpin,
- * which needs it only for the SYN.
+ * Some features send the SYN through the slow path; fast_syn.h lists them. With those features, the SYN-ACK and the ACK
+ * take the slow path too. The exception is :hairpin, where these two packets can use the fast path.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H

@@ -37,8 +37,10 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 }
 
 /*
- * Picks a NAT source port for the flow, but does not reserve it. Returns the port's bucket in the hash table of source
- * ports, and sets *home to the slot that the port hashes to.
+ * Picks a NAT source port for the flow, but does not reserve it yet.
+ *
+ * Ports are reserved in a hash table. Sets *home to this port's position in that table, and returns the bucket that
+ * contains the position.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
 							  const struct settings *settings)

@@ -58,7 +58,7 @@ static __always_inline bool is_established_without_flags(__u64 word)
 {
 	__u64 state_and_flags = word >> 48;
 
-	/* Make the compiler keep the shift. It would otherwise mask and compare with two 64-bit constants. */
+	/* Stop the compiler from replacing the shift above with a mask, which would need two 64-bit constants. */
 	barrier_var(state_and_flags);
 	return likely(state_and_flags == FLOW_ESTABLISHED);
 }

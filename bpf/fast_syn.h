@@ -96,8 +96,9 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket, so that it loads during the listener lookup. Full NAT does its own prefetch. So
-	 * if full NAT is in use (port_sets is nonzero), find out the listener's mode first.
+	 * Prefetch the flow's bucket early, so that it loads during the listener lookup. The exception is a node that
+	 * uses full NAT (port_sets is nonzero). There, the best time to prefetch depends on the listener's mode, so the
+	 * lookup comes first; see prefetch_for_insert().
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

@@ -134,8 +134,8 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 }
 
 /*
- * Reports a connection that has failed with an ICMP error. Most codes count as "refused by the target". The exceptions
- * are "no route" and "host unreachable", because a router or this host sends those.
+ * Reports a connection that has failed with an ICMP "destination unreachable" error. The codes "no route" and "host
+ * unreachable" come from a router or from this host. Any other code counts as a refusal by the target.
  */
 static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
 {

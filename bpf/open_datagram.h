@@ -20,7 +20,8 @@
 /*
  * Whether a stored flow record is still valid. A reload or a change of this host's address can make it outdated.
  *
- * The comparison avoids flow.source, because that field has two encodings for the same VIP. See is_own_vip().
+ * NAT source addresses are compared by value, with source_word(). Comparing their indices (flow.source) would not work,
+ * because two indices can stand for the same VIP. See is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -55,15 +56,18 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 /*
  * Inserts the flow record for a datagram that needs no source NAT.
  *
- * The client socket may already have a flow to this target through another VIP. Replies would match both flows, so only
- * one is kept, and its VIP becomes the source of all replies. The new flow wins only if the old flow uses
- * :per-datagram.
+ * The client socket may already have a flow to the same target through another VIP. The replies of the two flows would
+ * look identical, so only one flow can exist. An old :per-datagram flow is replaced. Any other old flow stays, and the
+ * client then gets all replies from that flow's VIP.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
-	/* Remove the old record. It has the same client and state as the new record, and thus the same flow_word(). */
+	/*
+	 * Remove the old record. remove_duplicate() needs that record's flow_word(), which encodes the client and the
+	 * state. Both are the same in the new record, so pass the new record's word.
+	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
 	return record_insert(entry) == INSERT_NO_ROOM ? STEP_REFUSE : STEP_TRANSLATE;
@@ -96,8 +100,9 @@ __noinline enum step open_datagram(hook_context *context, struct scratch *scratc
 	pool_commit(&scratch->packet, &scratch->service, &scratch->choice, entry->flow.target);
 
 	/*
-	 * If the datagram must be fragmented, skip the rate limits and the flow record for now. Both are handled when
-	 * the fragments come back through this function; see output/fragmentation.h.
+	 * A datagram that is too big will be split, and its fragments will run through this function like new packets
+	 * (see output/fragmentation.h). Return early, and leave the rate limits and the flow record to that second
+	 * pass.
 	 */
 	if (entry->flow.mode & (MODE_FULL_NAT | MODE_DSR) &&
 	    obstacle_without_stack(&scratch->packet, &scratch->rewrite) == REASON_FRAGMENTED)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Creates a half-open flow for the listener in scratch->service. balance() calls these functions.
+ * The steps of balance() that create a half-open flow for the listener in scratch->service.
  *
- * The Maglev table selects the target. If there is a conflict, for example because that target cannot reply to the
- * client, Weir picks another target. See assignment_conflicts().
+ * The Maglev table selects the flow's target. If that target is unusable for this client (see assignment_conflicts()),
+ * Weir picks another target.
  */
 #ifndef WEIR_OPEN_FLOW_H
 #define WEIR_OPEN_FLOW_H
@@ -128,13 +128,13 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
  * Handles a repeated SYN or datagram of a half-open flow. "chosen" is the target that a new flow would get.
  *
  * Weir tries to move the flow to another target if the current target:
- * 1. accepts no more connections,
- * 2. has refused or ignored the SYN, and a retry is due,
- * 3. already serves this client port through another VIP, or
- * 4. has a direct connection (without a VIP) from this client port.
+ * - accepts no more connections,
+ * - has refused or ignored the SYN, and a retry is due, or
+ * - already has a connection from the same client address and port, which would collide with this flow.
  *
- * Case 4 alone never causes a refusal, because the direct connection may have ended. If no other target is
- * usable, the flow stays where it is.
+ * If a colliding flow cannot move, the result depends on the other connection:
+ * - If it goes through another VIP, Weir refuses the packet.
+ * - If it goes directly to the target, it may have ended by now, so Weir still forwards the packet.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -183,9 +183,11 @@ static __always_inline enum step refuse_opening(struct scratch *scratch, enum re
 /*
  * Creates a half-open flow for the addresses and ports in scratch->entry.
  *
- * Two flows conflict if a client uses one source port for two VIPs and gets the same target. All replies then match the
- * older flow. To save a lookup per SYN during a flood, the first packet is not checked against confirmed flows. Weir
- * checks later, on a retransmission or when it confirms the new flow.
+ * The new flow may conflict with an established one. This happens if a client connects from one port to two VIPs, and
+ * both connections get the same target. Their replies then look the same, and all go to the older flow.
+ *
+ * Checking for that conflict here would cost a lookup for every SYN of a flood. So Weir delays the check until the
+ * client retransmits or the new flow becomes established.
  */
 __noinline enum step open_flow(hook_context *context, struct scratch *scratch)
 {
@@ -277,8 +279,8 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 }
 
 /*
- * Stops retrying a refused SYN. Call this when no other target is left. Weir hides the target's RSTs during retries,
- * but will now forward the next RST to the client.
+ * Gives up on a SYN that a target has refused, when no other target is left to try. While retries were possible, Weir
+ * hid the target's RSTs from the client. After this call, the next RST reaches the client.
  */
 static __always_inline void end_retries(struct flow_entry *entry)
 {
@@ -298,8 +300,9 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 }
 
 /*
- * Reopens the flow with another target. If there is none, refuses the packet with scratch->reason. To fall back to the
- * current target instead, the caller sets scratch->reason to REASON_NONE.
+ * Reopens the flow with another target. If no other target is available, the caller's scratch->reason decides what
+ * happens. With REASON_NONE, the flow keeps its current target. With any other value, the packet is refused for that
+ * reason.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {

@@ -146,10 +146,10 @@ __noinline bool trace_matches(bool is_handled)
 }
 
 /*
- * Checks whether the counter for "reason" has changed since the last call. If so, records that reason in the trace.
+ * The data path counts what happens to packets, with one counter per reason code. The tracer finds a packet's reasons
+ * by reading these counters before and after the packet. This method costs nothing for untraced packets.
  *
- * The tracer finds out what happened to a packet by comparing all counters before and after the packet. This way,
- * tracing adds no cost for untraced packets.
+ * This function reads one counter. If the counter has changed since the last call, its reason is added to the trace.
  */
 __noinline bool trace_sample_reason(__u32 reason)
 {

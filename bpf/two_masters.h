@@ -114,13 +114,11 @@ static __always_inline void note_announcement(const struct packet *packet, const
 }
 
 /*
- * Returns true if both conditions hold:
- * - Another VRRP master has recently announced key->address.
- * - This ARP or NDP request is the sender's first attempt since that announcement.
+ * Whether this ARP or NDP request is the sender's first attempt to resolve key->address since another VRRP master
+ * announced that address. Returns false if there was no recent announcement.
  *
- * Requests within half a second count as one attempt, because Linux can send two solicitations at once for an
- * IPv6 gateway (see rt6_probe). A real retry comes after about a second (RFC 4861 section 10, RFC 1122 section
- * 2.3.2.1).
+ * Linux can send two solicitations at once for an IPv6 gateway (see rt6_probe), whereas a real retry comes after about
+ * a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). So requests within half a second count as one attempt.
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)

@@ -101,11 +101,10 @@ __noinline enum step find_unconfirmed_reply(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client's packet belongs to this half-open flow. Called when the packet also matches a confirmed or
- * replicated flow.
+ * Chooses between two flows that both match a client's packet. Returns true for the half-open flow "flow", and false
+ * for the other flow, which is established or replicated from a peer.
  *
- * If the half-open flow began without a SYN (PICKED_UP), this node only guessed its target, so the other flow gets the
- * packet.
+ * A half-open flow that began without a SYN (PICKED_UP) loses, because this node only guessed its target.
  */
 static __always_inline bool belongs_to_half_open_flow(hook_context *context, const struct packet *packet,
 						      const struct flow *flow)

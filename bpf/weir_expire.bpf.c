@@ -39,14 +39,14 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether the table is too full to keep this flow beyond its idle timeout.
+ * Whether to free this timed-out flow to make room. While there is room, Weir keeps flows past their idle
+ * timeout.
  *
- * For a flow that may be forged, the threshold is 50% of the table. This low threshold makes a flood displace
- * such flows before real connections.
+ * Flows that may be forged go first, as soon as the table is half full. All other flows normally stay until it
+ * is three quarters full (the high watermark), so that a flood does not displace real connections.
  *
- * For any other flow, the table is too full in two cases:
- * - It is 75% full (the high watermark).
- * - TCP flows in the NAT modes fill 50% of it. Only these flows have a verified client address.
+ * Exception: if verified flows (TCP in the NAT modes) alone fill half the table, the load is real, and every
+ * timed-out flow is freed.
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -58,11 +58,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the flow table is at least three quarters full. If so, Weir expires a flow early after a client's RST,
- * although the RST could be forged.
+ * Whether the flow table is at least three quarters full. Weir normally keeps a flow after a client's RST, because the
+ * RST may be forged. Above this mark, it removes such flows early to make room.
  *
- * UDP and direct server return flows (expiry->datagrams) are not counted. An attacker could easily create them with
- * forged packets, and so trigger the early expiry.
+ * UDP and direct server return flows (expiry->datagrams) do not count toward the mark, because an attacker could easily
+ * create them with forged packets.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -70,13 +70,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table.
+ * Returns how long an idle flow stays in the table. The main cases are:
  *
- * Normally a flow stays for the long retention time of RFC 5382 or RFC 4787, because the target may still answer. When
- * the table is filling up, the flow stays only for its idle timeout.
- *
- * A client's RST may be forged, so the flow still gets its idle timeout after one. If the table is above its high
- * watermark, such a flow gets only the short closing timeout.
+ * - An open flow is kept beyond its idle timeout, because the target may still answer. It stays as long as
+ *   RFC 5382 (TCP) or RFC 4787 (UDP) asks. If the table is filling up, the flow loses this extra time.
+ * - A flow that the client has reset is kept until its idle timeout, because the RST may be forged. If the
+ *   table is nearly full, the short closing timeout applies instead.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -90,11 +89,11 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * The client has closed a direct server return (DSR) flow. Weir cannot see whether the target is still sending,
-	 * so the flow normally keeps its full idle timeout.
+	 * In direct server return (DSR), Weir sees the client close a connection, but cannot see whether the target is
+	 * still sending. So the flow normally keeps its full idle timeout.
 	 *
-	 * If UDP and DSR flows fill a quarter of the table (high_watermark / 3), use the short closing timeout to free
-	 * space.
+	 * When space is short, use the shorter closing timeout instead. Space counts as short once UDP and DSR flows
+	 * together reach a third of the flow table's high watermark.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -119,8 +118,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * Do not report it if a reply arrived on an unexpected interface (ANSWERED_UNPROVEN), because the handshake may have
- * succeeded. This exception does not apply to direct server return, which sets ANSWERED_UNPROVEN on every flow.
+ * In the NAT modes, ANSWERED_UNPROVEN means that the target seems to have replied, but on an unexpected interface. The
+ * handshake may have succeeded, so it is not reported. In direct server return, every flow has that flag, so the flag
+ * is ignored.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -151,8 +151,8 @@ __noinline bool load_if_failed(__u32 id)
 /*
  * Frees a half-open flow that has timed out.
  *
- * If the flow was in its TCP handshake, also counts a handshake timeout for the target. Flows with an ANSWERED_* flag
- * (see abi/flow.h) are not counted. That includes all DSR flows, because this host cannot see their replies.
+ * An unfinished TCP handshake also counts as a timeout of the target, unless flow->answered records another explanation
+ * (ANSWERED_* in abi/flow.h). For example, with direct server return, this host never sees the target's replies.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -204,11 +204,12 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Read the state first and the timestamp second; track_close() writes them in the opposite order. Otherwise a
-	 * flow that has just closed could show an old timestamp and expire too early.
+	 * Another CPU may be closing this flow: track_close() updates the timestamp, and then the state. load_after()
+	 * makes us read the two in the opposite order. Otherwise we could see the closed state with the old timestamp,
+	 * and expire the flow too early.
 	 *
-	 * Read the timestamp only once. record_free() uses this value to detect a packet that arrived in the meantime,
-	 * and then keeps the flow.
+	 * "volatile" makes "seen" a single snapshot. record_free() later compares it with the flow's timestamp, and
+	 * keeps the flow if a packet has arrived in between.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
 	idle = elapsed(seen, now);
@@ -248,12 +249,13 @@ __noinline int flow_examine(__u32 id)
 #define MAX_AGE 0x70000000u /* in jiffies; a greater age would soon wrap around and look like a future time */
 
 /*
- * Asks user space to send a TCP keepalive probe if one is due, and returns whether it asked. Only open and
- * aborted flows (see deleted.h) are probed, until their endpoints answer or the retries run out.
+ * Asks user space to send a TCP keepalive probe for this flow, if one is due. Returns whether it asked.
  *
- * mark:     if true, first schedules new probes if the flow is open and has been idle for a second. This
- *           implements the command ORDER_PROBE_ALL.
- * may_send: if false, only updates the schedule, and requests no probe.
+ * A flow can be probed while it is open, or after Weir has aborted it (see deleted.h). Probing stops when the
+ * endpoints answer or the retries run out.
+ *
+ * mark:     true for the command ORDER_PROBE_ALL, which starts probing every open flow that is idle.
+ * may_send: false to update the flow's probe schedule without asking for a probe.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -292,8 +294,9 @@ __noinline int bucket_probe(__u32 index, bool mark)
 }
 
 /*
- * Checks each flow in a bucket for a timeout. To save time, skips established flows that have no flags and were
- * recently active. This shortcut is disabled if the map "proxy_options" has entries.
+ * Checks each flow in a bucket for a timeout. For speed, an ordinary established flow is skipped if its idle time is
+ * within the global timeouts. If any proxy has its own options, no flow is skipped, because those options may set a
+ * shorter timeout.
  */
 __noinline int bucket_examine(__u32 number)
 {
@@ -313,8 +316,8 @@ __noinline int bucket_examine(__u32 number)
 		/*
 		 * Cap the flow's age at MAX_AGE, so that the age cannot wrap around.
 		 *
-		 * Another CPU may have created the flow just after "now" was read, so now - created could underflow.
-		 * Adding one second (hz) to both sides prevents that.
+		 * If another CPU has just created the flow, its age can be slightly negative. As an unsigned number,
+		 * that would look very old. So add one second (hz) to both sides of the comparison.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))

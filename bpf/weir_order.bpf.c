@@ -125,8 +125,8 @@ __noinline bool order_run(__u32 index)
 _Static_assert(FLOW_ORDERS % PREFETCHED_ORDERS == 0, "the command list must consist of whole groups");
 
 /*
- * Hashes the client address and port of the command at "index". Returns the resulting position in the flow table, as a
- * flow id. Returns NO_FLOW at the end of the command list.
+ * Each command from user space refers to one flow. For the command at "index", returns the flow table position that its
+ * flow hashes to, encoded as a flow id. Returns NO_FLOW if there are no more commands.
  */
 __noinline int order_locate(__u32 index)
 {
@@ -157,8 +157,8 @@ __noinline bool order_prefetch(__u32 first)
 		if (!bucket)
 			return false;
 		/*
-		 * Pass FAMILY_V6 for all flows, in order to prefetch two adjacent records. An IPv6 flow occupies both.
-		 * A new IPv4 flow may use either one.
+		 * Prefetch two adjacent records, because an IPv6 flow occupies both, and a new IPv4 flow may use
+		 * either. Passing FAMILY_V6 makes bucket_prefetch() fetch both.
 		 */
 		bucket_prefetch(bucket, pair_of(ids[i]), FAMILY_V6);
 	}

@@ -35,7 +35,10 @@ enum flow_state {
 	 * packets, but treats it as half open, so it can be evicted. Ordinary half-open flows are evicted first.
 	 */
 	FLOW_GUEST = 12,
-	/* Like FLOW_GUEST, but the target has sent a FIN. The flow can still be evicted. */
+	/*
+	 * A flow in the state FLOW_GUEST enters this state when its target sends a FIN. In both states, the flow can be
+	 * evicted to make room for a new one.
+	 */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -163,8 +166,8 @@ struct flow {
 		/* For a replica of a peer's flow (FLOW_SHADOWED), the peer's index in the map "shadow_owners". */
 		__u8 owner;
 		/*
-		 * The state of the TCP keepalive probes, see flow/probe.h; 0 while the flow is half open. Weir also
-		 * probes flows that an operator has deleted.
+		 * The state of the TCP keepalive probes, for an established flow or one that an operator has deleted;
+		 * see flow/probe.h. It is 0 while the flow is half open.
 		 */
 		__u8 probes;
 	};
@@ -230,8 +233,8 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_DIRECT 2
 /*
- * Full NAT: the client has sent one RST during the handshake. Weir keeps the flow, because the RST may only be ending
- * an old connection that the target still has on the same NAT port. See full_nat_outlives_reset() in mode/full_nat.h.
+ * Full NAT: the client has already sent an RST during the handshake. A half-open flow survives the first RST, so that a
+ * retransmitted SYN can use the same NAT port. See full_nat_outlives_reset() in mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
@@ -307,8 +310,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The health check's source address, as the target sees it. Used only for an IPv4 VIP with an IPv6 target, or
-	 * the reverse. With an IPv4 VIP, for example, it is one of this host's IPv4 addresses.
+	 * The source address that a health check's packets get when they are converted between IPv4 and IPv6. It is an
+	 * address of this host, in the VIP's family. Unused if the VIP and the target have the same family.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;

@@ -149,12 +149,15 @@ struct hello {
 	__u16 earlier_target;  /* the last target that served this client port, as index + 1; 0 if none */
 	__u8 way;
 	__u8 stage;
-	/* the ClientHello parser's result (enum hello_outcome); HELLO_ROUTED only means that it found a name */
+	/*
+	 * The ClientHello parser's result (enum hello_outcome). The parser reports HELLO_ROUTED whenever it finds a
+	 * server name, even if no route matches that name.
+	 */
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
-	 * How many empty segments sni/tick.h has injected to trigger this connection's timeout handler. It injects one
-	 * per second until the handler runs.
+	 * The number of attempts to run this connection's timeout handler. Weir tries once per second until the handler
+	 * runs; see sni/tick.h.
 	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */

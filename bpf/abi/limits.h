@@ -8,7 +8,7 @@
 #define WEIR_GROUPS 32768
 #define WEIR_TARGETS 16384
 #define WEIR_SLOTS 4194304 /* the slots of all Maglev tables together */
-#define WEIR_SOURCES 256 /* the source addresses for NAT and tunnels */
+#define WEIR_SOURCES 256 /* the maximum number of source addresses for NAT and tunnels */
 #define FAMILY_SOURCES 16 /* the maximum number of source addresses per listener and address family */
 
 #endif

@@ -166,12 +166,12 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * Decides which host answers ARP and neighbour discovery if two VRRP masters have the same IP address; see
- * two_masters.h. Writer: data path. Each value is a time in jiffies:
+ * If two hosts are VRRP master for one IP address, only the host that announced it last should answer ARP and
+ * NDP requests; see two_masters.h. For that purpose, the data path records these times, in jiffies:
  *
- *   key                            value
- *   IP address                     when the other master last announced the address
- *   IP address + neighbour's MAC   when the neighbour first asked for the address after that announcement
+ *   key                value
+ *   IP address         when the other host last announced the address
+ *   IP address + MAC   when this host dropped a request for the address from that MAC
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

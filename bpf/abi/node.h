@@ -41,8 +41,10 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * Each such interface has one map entry with proxy 0, which the data path looks up. It also has an entry with
-	 * the ID of each proxy that used to listen there. User space reads those entries after a restart.
+	 * The ID of a proxy that used to listen on the interface. User space needs these IDs after a restart.
+	 *
+	 * The data path needs only the interface. So each interface has one extra map entry, in which this
+	 * field is 0.
 	 */
 	__u32 proxy;
 };
@@ -65,11 +67,11 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements", which is used while two hosts are VRRP master for the same address (see
- * two_masters.h). The map stores the times of two kinds of events:
+ * A key of the map "announcements". If two hosts are VRRP master for one address, that map decides which host
+ * answers ARP and NDP requests; see two_masters.h.
  *
- * - The other master announced the address. In this key, "mac" is zero.
- * - This host dropped an ARP or NDP request for the address. In this key, "mac" is the requester's MAC.
+ * - If "mac" is zero, the entry holds the time when the other host last announced the address.
+ * - Otherwise, the entry holds the time when this host dropped a request from that MAC.
  */
 struct announcement_key {
 	struct own_address address;
@@ -132,11 +134,8 @@ struct settings {
 	 */
 	__u32 max_flows;
 	/*
-	 * Three quarters of max_flows. Weir saves space when the table gets this full:
-	 *
-	 * - New UDP and direct server return flows are still forwarded, but can be evicted.
-	 * - A client's RST makes its flow expire early. RSTs can be forged, so this rule applies only if the
-	 *   table holds this many TCP NAT flows.
+	 * Three quarters of max_flows. The thresholds at which Weir starts to save space in the flow table are derived
+	 * from this value. See is_full_for_forgeable() for limits on new flows, and weir_expire.bpf.c for early expiry.
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -190,11 +189,10 @@ struct settings {
 	 */
 	__u64 datagram_ports;
 	/*
-	 * A bitmap of the IPv4 listeners that have IPv6 targets. The data path sets a listener's bit when it translates
-	 * a client's packet to IPv6; see cross_family_bit().
+	 * A hint for the fast path: a bitmap of the IPv4 listeners that have IPv6 targets. Their flows are stored as
+	 * IPv6 records, so the fast path looks for an IPv6 record first. A wrong hint only slows the lookup a little.
 	 *
-	 * These listeners store their flows as IPv6 records. So if the bit is set, the fast path looks for an IPv6
-	 * record first. A wrong bit only makes the lookup a little slower.
+	 * The data path sets a listener's bit when it translates a client's packet to IPv6; see cross_family_bit().
 	 */
 	__u64 cross_family_listeners;
 	__u32 no_server_macs; /* nonzero if the map "server_macs" is empty, so that new flows can skip the lookup */

@@ -91,11 +91,11 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* flow.sequence_offset, for SNI routing; used by all commands */
+		__u32 sequence_offset; /* a copy of flow.sequence_offset (SNI routing); valid for every command */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;
-	struct tunnel tunnel; /* a copy of flow.tunnel; valid for every command, not only ORDER_ADOPT */
+	struct tunnel tunnel; /* a copy of flow.tunnel; used by all commands */
 	__u64 packets[2]; /* indexed by enum direction */
 	__u64 bytes[2];
 };

@@ -51,8 +51,8 @@ struct flow_entry {
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
 	/*
-	 * The states that flows from this client address and port may be in, as a bit mask of enum flow_state. A lookup
-	 * for any other state can skip the table search.
+	 * Lets lookups skip useless searches. This mask has one bit per enum flow_state. A cleared bit means that the
+	 * table has no flow in that state for this client address and port.
 	 */
 	__u16 states;
 	__u16 direction; /* the direction of the packet being looked up (enum direction) */

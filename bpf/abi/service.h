@@ -117,10 +117,10 @@ WEIR_ASSERT_SIZE(struct group, 8);
 
 /* The per-CPU buffer in which an RST or an ICMP error is built, see output/reject.h. */
 struct answer {
-	__u64 full_at; /* the rate limit for ICMP errors: the time when its token bucket is full (select/limit.h) */
+	__u64 full_at; /* a token bucket that limits the rate of ICMP errors; see select/limit.h for the format */
 	/*
-	 * The IP packet, at most 1,280 bytes for an RST or ICMP error. The array is larger to satisfy the verifier,
-	 * which can only prove a limit of ANSWER_LENGTHS bytes plus headers.
+	 * The IP packet of the RST or ICMP error. It never exceeds 1,280 bytes, but the BPF verifier cannot prove that.
+	 * So the array has room for the largest length that the verifier considers possible.
 	 */
 	__u8 packet[ANSWER_LENGTHS + 120];
 };

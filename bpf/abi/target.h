@@ -93,7 +93,7 @@ struct target_counters {
 	__u32 proxies[PROXY_SLOTS];
 	struct flow_totals proxy_traffic[PROXY_SLOTS]; /* element i counts the traffic of proxies[i] */
 	__u64 connections;	  /* the total number of flows that were ever established */
-	/* The current number of established and closing flows. (load.active omits the closing ones.) */
+	/* The current number of established flows. Unlike load.active, this count includes flows that are closing. */
 	__s64 active;
 	/*
 	 * The current number of half-open flows. If the flow table is full, a flow can stay in this count even after

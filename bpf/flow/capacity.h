@@ -17,13 +17,13 @@ static __always_inline bool is_forgeable(const struct flow *flow)
 }
 
 /*
- * Whether the table is too full for another UDP or direct server return (DSR) flow. Weir cannot verify the client
- * address of these flows, so an attacker could forge enough of them to crowd out all other connections. To prevent
- * that, the table counts as full for them in two cases:
- * - All flows together fill 3/4 of the table (the high watermark).
- * - UDP and DSR flows alone fill half of the table (2/3 of the high watermark).
+ * Whether the table is too full for another "forgeable" flow, meaning UDP or direct server return (DSR). Weir
+ * cannot verify the client address of such flows, so an attacker could create enough of them to crowd out all
+ * other connections. Two limits prevent that:
+ * - The last quarter of the table (above the high watermark) is reserved for other connections.
+ * - Forgeable flows may occupy at most half of the table.
  *
- * These limits do not apply if all proxies use DSR, because there are then no other connections to protect.
+ * The limits are off if all proxies use DSR, because there are then no other connections to protect.
  */
 static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, const struct settings *settings)
 {
@@ -31,7 +31,9 @@ static __always_inline bool is_full_for_forgeable(const struct expiry *expiry, c
 	       (expiry->flows >= settings->high_watermark || expiry->datagrams >= settings->high_watermark / 3 * 2);
 }
 
-/* Adjusts the number of flows that this node owns. An established flow stays in this count until it is freed. */
+/*
+ * Adds "by" to this node's count of established flows. A flow that has closed still counts until its record is freed.
+ */
 static __always_inline void count_flows(struct expiry *expiry, bool forgeable, __s64 by)
 {
 	if (!expiry)

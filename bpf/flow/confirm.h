@@ -3,8 +3,8 @@
  * Confirms a flow, that is, marks its record as established. Before that, the flow is either half open or a replica
  * (shadow) of a peer's flow. The record keeps its position in the table.
  *
- * This file also checks for conflicts with other flows from the same client address and port. Such a flow conflicts if
- * it has the same VIP, or if the target's replies would match both flows.
+ * A packet must never match two confirmed flows. So this file also checks whether the client's packets or the target's
+ * replies would match another flow.
  */
 #ifndef WEIR_FLOW_CONFIRM_H
 #define WEIR_FLOW_CONFIRM_H
@@ -54,13 +54,14 @@ static __always_inline void remove_obsolete(__u32 id, __u64 word)
 struct conflicts {
 	enum confirm_result result;
 	/*
-	 * How many unevictable flows this client address and port already has; the limit is UDP_FLOWS_OF_PORT. Hash
-	 * collisions can make the count too high.
+	 * The number of flows from this client address and port that cannot be evicted. Used to enforce the limit
+	 * UDP_FLOWS_OF_PORT. The count may include flows of other clients that have the same hash.
 	 */
 	__u32 unevictable;
 	/*
-	 * The flow record to remove if the result is CONFIRM_AFTER_CLEANUP. "obsolete" is the record's id, and
-	 * "obsolete_word" is a copy of its first 8 bytes.
+	 * If the result is CONFIRM_AFTER_CLEANUP, the caller must remove an old flow record. These fields hold that
+	 * record's first 8 bytes and its id. The bytes reveal whether another client has reused the record in the
+	 * meantime.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -182,8 +183,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * entry_scan_tags() sets entry->states to HALF_OPEN if no other flow has this client address and port. In that
-	 * case, there can be no conflict.
+	 * A conflict requires another flow with the same client address and port. entry_scan_tags() has already looked
+	 * for such flows. The value HALF_OPEN means that it found none.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -201,11 +202,11 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * There are three cases:
-	 * - A flow that was taken over from a peer gets keepalive probes.
-	 * - A new TCP flow counts its age from now, the end of the handshake.
-	 * - A UDP flow keeps its start time. Session persistence follows a client's newest flow, so an old flow
-	 *   must not look new.
+	 * If the flow is being taken over from a peer, schedule keepalive probes for it.
+	 *
+	 * Otherwise the flow is new. For TCP, set its creation time to now, the end of the handshake. For UDP, keep the
+	 * original time: session persistence follows a client's newest flow, and a later time could make it follow the
+	 * wrong one.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -258,15 +259,13 @@ static __always_inline enum confirm_result flow_confirm(struct flow_entry *entry
 }
 
 /*
- * Marks a flow as established when one of its packets arrives, and updates the statistics.
+ * Marks a flow as established when one of its packets arrives, and updates the statistics. The flow may be
+ * half open, or a replica of a peer's flow. There are two failure results:
  *
- * Returns CONFIRM_TABLE_FULL if the limit of established flows is reached. The flow then becomes a FLOW_GUEST:
- * Weir still forwards it, but may evict it.
- *
- * Returns CONFIRM_REPLY_TAKEN if another flow has the same reply addresses and ports. The flow then stays half
- * open, and a later packet tries again.
- *
- * After either failure, a replica of a peer's flow keeps its state.
+ * - CONFIRM_TABLE_FULL: the limit of established flows is reached. A replica is left unchanged. A half-open
+ *   flow becomes a FLOW_GUEST, which Weir still forwards but may evict.
+ * - CONFIRM_REPLY_TAKEN: another flow has the same reply addresses and ports. This flow keeps its state, and
+ *   a later packet tries again.
  */
 __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64 word)
 {
@@ -291,8 +290,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
 	/*
-	 * Allocate the flow's traffic counters now, so that a failure is reported at once as REASON_NO_MEMORY.
-	 * totals_flush() allocates them as a side effect.
+	 * Call totals_flush() only to allocate the flow's traffic counters. If memory is short, REASON_NO_MEMORY is
+	 * then reported right at the start of the flow.
 	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);

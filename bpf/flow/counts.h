@@ -72,7 +72,7 @@ static __always_inline void traffic_add(struct flow_totals *traffic, enum direct
 	traffic->bytes[direction] += bytes;
 }
 
-/* A target has a few slots for per-proxy counters. Assigns one to this proxy, or returns false if it is taken. */
+/* Assigns one of a target's traffic counter slots to a proxy. Returns false if the slot is already in use. */
 static __always_inline bool claim_slot(struct target_counters *counters, int slot, __u32 proxy)
 {
 	if (!counters || counters->proxies[slot])

@@ -3,29 +3,26 @@
  * Tracks direct connections: TCP connections that are routed through this host to a target's own address,
  * without a VIP. (This is unrelated to direct server return.)
  *
- * Suppose that a client connects from port 5000 to a target, and also from port 5000 to the VIP. If Weir picks
- * the same target, the replies of both connections have the same addresses and ports. To tell them apart, the
- * TC program records each direct connection when it sees a packet from the client.
+ * A client may use one source port both for a direct connection and for a connection to the VIP. If both reach
+ * the same target, their replies have identical addresses and ports. So the TC program records each direct
+ * connection when it sees a packet from the client. The record solves two problems:
  *
- * If the connection to the VIP came first, its flow may still be in the table. The direct connection's SYN-ACK
- * then matches that flow. The record tells Weir not to translate this SYN-ACK.
+ * 1. The VIP connection came first, and its flow is still in the table. The direct connection's SYN-ACK matches
+ *    that flow, and would wrongly be translated. With the record, Weir leaves the SYN-ACK unchanged.
  *
- * If the direct connection came first, the record prevents this sequence:
- * 1. Weir forwards the client's SYN from the VIP to the target.
- * 2. The target already has a connection from port 5000, so it answers with a bare ACK.
- * 3. Weir forwards the ACK, and the client answers with an RST (RFC 9293 section 3.5.1).
- * Normally that RST just clears an old socket in TIME-WAIT. Here it would break the direct connection, so Weir
- * sends the client's next SYN to another target instead.
+ * 2. The direct connection came first, and Weir now forwards the VIP connection's SYN. The target takes the SYN
+ *    for part of the direct connection, and answers with a bare ACK. The client would answer that unexpected
+ *    ACK with an RST (RFC 9293 section 3.5.1), which would kill the direct connection. With the record, Weir
+ *    prevents this exchange, and sends the client's next SYN to another target.
  *
- * A direct connection has no record, and can still be reset, in these cases:
+ * A direct connection has no record, and so no protection, in these cases:
  * - The client's packets bypass this host.
  * - The connection has been idle since before Weir started.
  * - The LRU map was full and has evicted the record.
  *
  * UDP is not tracked, because its replies cannot be told apart.
  *
- * To avoid all of these conflicts, the client should use two different source ports. For TCP, it also helps to
- * route both connections through Weir.
+ * A client can avoid all of these conflicts by using two different source ports.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H

@@ -3,10 +3,11 @@
  * Finds room for a new record in a bucket of the flow table. A position in a bucket is called a "way".
  * 1. Use a free position if there is one.
  * 2. Otherwise, evict the least recently used half-open flow.
- * 3. As a last resort, evict a FLOW_GUEST flow. This is a real connection that arrived while the table was full.
+ * 3. As a last resort, evict a FLOW_GUEST flow: a working connection that was admitted only provisionally,
+ *    because the table was full.
  *
- * Confirmed flows and replicas of peers' flows are never evicted. The search runs without the bucket's lock, so
- * its result is checked again under the lock.
+ * Fully admitted ("confirmed") flows and replicas of peers' flows are never evicted. The search runs without the
+ * bucket's lock, so its result is checked again under the lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
@@ -14,13 +15,13 @@
 #include "flow/table.h"
 
 /*
- * Each slot of a bucket has a 16-bit LRU stamp: 0 if the slot is free, and higher the more recently it was used. The
- * slot with the lowest stamp is reused first. Ordinary half-open flows get stamps up to LRU_MAX.
+ * The highest value of a bucket's LRU clock. When a half-open flow is used, the clock advances, and the flow's slot is
+ * stamped with it. A free slot has the stamp 0. The slot with the lowest stamp is reused first.
  */
 #define LRU_MAX 0x7ffe
 /*
- * If the flow table is full, a valid connection cannot become established, and gets the state FLOW_GUEST. Weir sets
- * this high bit in the LRU stamp of such a flow, so that it is evicted after ordinary half-open flows.
+ * Added to the LRU stamp of a "guest" flow, so that other half-open flows are evicted first. A guest is a valid
+ * connection that has to stay half-open because the limit on established flows has been reached.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
@@ -174,11 +175,11 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 /*
  * Stores a record at a free position. The caller must hold the bucket's lock.
  *
- * Other CPUs read without the lock, so the order of the writes matters:
- * 1. Write all of the record except its first 8 bytes.
- * 2. Write the first 8 bytes, which makes the record visible.
- * 3. Increment bucket->inserts. If this came earlier, another CPU could see the new count while the position still
- *    looks free, and overwrite the record.
+ * Other CPUs read the bucket without the lock. A record's first 8 bytes make it visible to them, so those bytes are
+ * written after the rest of the record.
+ *
+ * Another CPU may have chosen the same free position. It detects the conflict by checking whether bucket->inserts has
+ * changed since it chose. So increment that counter last, when the position no longer looks free.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

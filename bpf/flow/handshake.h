@@ -23,9 +23,10 @@ static __always_inline void entry_note_syn_ack(struct flow_entry *entry)
 }
 
 /*
- * Whether a client's packet acknowledges the target's SYN-ACK, which proves that the client's address is not forged.
- * The SYN-ACK may carry data (TCP Fast Open), which raises the client's ACK number. So a range of 65,536 ACK numbers is
- * accepted. A forged ACK falls into that range with a chance of one in 65,536.
+ * Whether a client's packet acknowledges the target's SYN-ACK. This shows that the client's address is not forged.
+ *
+ * With TCP Fast Open, the client may also acknowledge data from the target. So accept an ACK number up to 64 KiB above
+ * the expected one. That is still only 2^16 of the 2^32 possible numbers, so an attacker is unlikely to guess one.
  */
 static __always_inline bool acknowledges_syn_ack(hook_context *context, const struct packet *packet,
 						 const struct flow *flow)

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Delays the RST for an unknown connection by one second, in case a peer is about to replicate the flow.
+ * Gives a peer one second to replicate an unknown connection before this node resets the connection.
  *
- * After a route change or a VIP move, packets can reach this node before their flow's replica does. This
- * node drops them during that second. When the client retransmits, the replica has normally arrived.
+ * After a route change or a VIP move, a client's packets can reach this node before the flow's replica does.
+ * An immediate RST would break a valid connection. So this node silently drops the packets for one second.
+ * By the time the client retransmits, the replica has normally arrived.
  *
- * Weir sends an RST only in reply to a packet. So the delay has two costs if no replica arrives:
- * - The RST can be over three seconds late, because clients retransmit at growing intervals.
- * - A client that sends nothing more gets no RST, and hangs until its own timeout.
+ * If the second passes without a replica, the client's next packet is answered with an RST. Because of TCP's
+ * backoff, that packet may come seconds later. A client that sends nothing more hangs until its own timeout.
  *
- * A node that has never had a peer sends the RST at once. Clients thus reconnect quickly when Weir replaces
- * another load balancer.
+ * A node that has never had a peer skips the wait. So when Weir replaces another load balancer, the old
+ * connections are reset at once, and their clients reconnect quickly.
  */
 #ifndef WEIR_FLOW_LATE_REPLICA_H
 #define WEIR_FLOW_LATE_REPLICA_H

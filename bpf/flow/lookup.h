@@ -192,8 +192,9 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
  * A fast lookup that checks only two positions in the bucket: the one that the hash selects, and its neighbour. Most
  * flows are in one of them.
  *
- * An IPv6 record is twice as large as an IPv4 record, so the positions depend on the family, "expected"; see
- * record_family(). For IPv6, the caller must verify a match, because only 32 bits of each address are compared.
+ * The parameter "expected" says whether to look for an IPv4 record or a double-size IPv6 record; see record_family().
+ *
+ * Only 32 bits of each address are compared, so the caller must verify an IPv6 match.
  */
 static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
 					      const struct flow_home *home, const struct short_key *key,
@@ -207,8 +208,8 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * Try the neighbouring position. IPv6 lookups miss there more often than IPv4 lookups, so prefetch the bucket
-	 * for the fallback, flow_find_by_tag().
+	 * The flow is not at its preferred position in the bucket, so try its second choice. If that fails too,
+	 * flow_find_by_tag() must search the bucket. This happens more often for IPv6, so prefetch the bucket for IPv6.
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);

@@ -13,12 +13,16 @@
 #include "flow/table.h"
 #include "select/persistence_key.h"
 
-#define LEASE_SECONDS 6 /* extends a persistence entry's lifetime until the next flow table scan renews it */
 /*
- * The minimum speed of the flow table scan, in buckets per second.
+ * Periodic scans of the flow table renew the session persistence entries of open flows. Each entry gets this much extra
+ * lifetime, so that it does not expire between two scans.
+ */
+#define LEASE_SECONDS 6
+/*
+ * The assumed minimum speed of the periodic flow table scan, in buckets per second.
  *
- * A session persistence entry must live until the next scan renews it. So Weir estimates the scan's duration from this
- * speed, and extends the entry's lifetime by that much.
+ * That scan renews the session persistence entries of clients that still have flows. An entry must not expire between
+ * two scans. So its lifetime is extended by the time that one scan takes at this speed.
  */
 #define LEASE_BUCKETS 50000
 
@@ -69,12 +73,12 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * Only extend the lifetime of the client's persistence entry in these cases:
+		 * The client already has a persistence entry. Extend its lifetime, without changing its server, if:
 		 *
-		 * - The entry already names this flow's server and port.
-		 * - The entry names another port of this server, and is at least as new as the flow.
-		 * - The entry is a tombstone (family 0): an operator cleared it after the flow began. The
-		 *   tombstone must outlive the flow, or the flow would bind the client to its server again.
+		 * - The entry points to this flow's server and port.
+		 * - The entry points to another port of this server, and is at least as new as the flow.
+		 * - An operator cleared the entry (family 0) after the flow began. If the cleared entry expired
+		 *   before the flow, the flow would bind the client to the old server again.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

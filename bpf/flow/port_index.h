@@ -326,10 +326,10 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * Tries to reserve a NAT source port quickly, without comparing addresses. This works in two cases: no slot in the hash
- * bucket has this port number, or exactly one slot has it and that slot is free again.
+ * A fast path for reserving a NAT source port. Returns the position of the reserved slot in the port table.
  *
- * Returns the position of the reserved slot. On NO_SLOT, the caller must fall back to port_reserve().
+ * It compares only port numbers, not addresses. So it gives up if the hash bucket has this port number in an occupied
+ * slot, or in several slots. On any failure it returns NO_SLOT, and the caller must fall back to port_reserve().
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Keepalive probes detect TCP connections whose FIN or RST this node has missed. For example, the FIN went through a
- * peer, and the peer died or was cut off before it could report the FIN. Without probes, the connection would count as
- * open for hours.
+ * Keepalive probes detect TCP connections that have closed without this node noticing. For example, the FIN went
+ * through a peer, which died before it could report the FIN. Without probes, the connection would count as open for
+ * hours.
  *
- * flow.probes marks the flows to probe. When a marked flow is idle, Weir sends an empty segment to the client and to
- * the target. An endpoint that has closed its socket answers with an RST, which closes the flow. User space sends the
- * probes for the expiry timer, because a BPF timer cannot send packets.
+ * The expiry timer looks for idle flows that are marked for probing (flow.probes). A BPF timer cannot send packets, so
+ * it asks user space to send an empty segment to the client and to the target. An endpoint that has closed its socket
+ * answers with an RST, which closes the flow.
  *
  * In direct server return, only the client is probed. If the client's firewall drops the probes, a closed flow counts
  * as open until its idle timeout.
@@ -63,8 +63,8 @@ static __always_inline void probe_cancel(struct flow *flow)
 /*
  * Asks user space to send a keepalive probe if one is due. Returns whether a probe was requested.
  *
- * Probes are due after 1, 2 and 3 seconds of idle time. Without these delays they would go out in a burst, because the
- * expiry timer can visit a flow several times per second.
+ * The expiry timer may call this several times per second for the same flow. To avoid a burst, the flow's three probes
+ * are spread out: they are due after 1, 2 and 3 seconds of idle time.
  */
 static __always_inline bool probe_if_due(__u32 id, struct flow *flow, const struct settings *settings)
 {

@@ -69,8 +69,10 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for a :per-datagram listener. Set the entry's target first, because these flows hash it too.
- * The call overwrites the entry's hash, so do not reuse the entry to look up ordinary flows.
+ * Like record_read(), but for the flows of a :per-datagram listener. Their hash includes the target, so the caller must
+ * set the target in "entry" first.
+ *
+ * This special hash stays in "entry" after the call, so do not reuse "entry" to look up an ordinary flow.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -153,10 +155,13 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") back to the table. If the copy's state is FLOW_NONE, frees the record
- * instead. Returns false, and changes nothing, in these cases:
- * - The record is gone, or its state is no longer in the bit mask "states".
- * - Another CPU has given the flow a different target. (This does not prevent freeing the record.)
+ * Writes the caller's copy of a flow ("entry") back to the table. Fails if another CPU has meanwhile given the flow a
+ * different target.
+ *
+ * If the copy's state is FLOW_NONE, frees the flow's record instead, whatever its target.
+ *
+ * In both cases, the record must still exist, and its state must be in the bit mask "states". On failure, returns false
+ * and leaves the table unchanged.
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
@@ -166,7 +171,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* keep the old entry->id: track_close_after_race() uses it to find the flow */
+		return false; /* leave entry->id intact, because track_close_after_race() still needs it */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -357,12 +362,12 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Returns the states in which an existing flow counts as a duplicate of a new flow.
+ * Before a new flow is inserted, the table is searched for a duplicate. Returns the flow states to search.
  *
- * For TCP, a confirmed flow is not a duplicate, because a new connection may reuse its addresses and ports.
+ * TCP: only half-open flows. A confirmed flow may be an older connection whose ports the client is reusing.
  *
- * For UDP it is, because another CPU may have just created and confirmed the same flow. A second record could get a
- * different target or source port.
+ * UDP: confirmed flows too, because another CPU may have just created and confirmed this very flow. Inserting it again
+ * could give it a second target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

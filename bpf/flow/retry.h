@@ -2,13 +2,13 @@
 /*
  * Implements :retries. Weir sends a client's SYN to another target in two cases:
  *
- * 1. The target refuses the connection. output/retry.h replaces the refusal packet with a cached copy of the
- *    SYN, and reinjects it. If no copy is cached, Weir waits for the client to retransmit. The client sees a
- *    refusal only if the last target refuses too.
- * 2. The client retransmits the SYN before the target has answered. With session persistence, Weir waits
- *    longer; see is_retry_due(). With SNI routes, an ICMP error counts as no answer.
+ * 1. The target refuses the connection. Weir hides the refusal from the client, unless no retry is left. If
+ *    Weir has cached the SYN, it retries at once (see output/retry.h). Otherwise it retries when the client
+ *    retransmits the SYN.
+ * 2. The target does not answer in time (see is_retry_due()). Weir retries when the client retransmits the SYN.
  *
- * Weir never retries a connection that a target has accepted.
+ * On a listener with SNI routes, an ICMP error is handled as case 2. Weir never retries a connection that a
+ * target has accepted.
  *
  * In state FLOW_SYN_SENT, flow.retries holds the number of retries left (top 4 bits) and the last two targets
  * tried (14 bits each).
@@ -52,11 +52,12 @@ static __always_inline bool was_tried(__u32 retries, __u32 target)
 }
 
 /*
- * Whether to send a retransmitted SYN to another target, because the current target has refused it or has been silent
- * for 0.5 s.
+ * Whether to send a client's retransmitted SYN to another target. A retry is due if the current target has refused the
+ * connection, or has not answered in time.
  *
- * With session persistence, one lost packet (for example in a failover) should not move a client away from its session.
- * So the first target gets 1.5 s, which covers the client's first retransmission after 1 s.
+ * With session persistence, changing the target would cost the client its session. One lost SYN, for example in a
+ * failover, should not cause that. So Weir waits longer, and the first retransmission (after 1 s) still goes to the
+ * original target.
  */
 static __always_inline bool is_retry_due(const struct scratch *scratch, const struct settings *settings)
 {
@@ -64,10 +65,9 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * A target normally gets 0.5 s to answer. With session persistence, the first target gets 1.5 s.
-	 *
-	 * Weir notices a timeout only when the client retransmits its SYN. For the 1.5 s timeout, that can be 3 s after
-	 * the first SYN. So use 1.5 s only if half-open flows live longer than 3 s.
+	 * A client typically retransmits its SYN 1 s and 3 s after the first one, and Weir can switch targets only at
+	 * those moments. Session persistence skips the chance at 1 s, to give the client's usual target more time. That
+	 * is safe only if the half-open flow still exists at 3 s.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

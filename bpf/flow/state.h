@@ -273,11 +273,11 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
 }
 
 /*
- * Runs the state machine of a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed. If several CPUs
- * end a flow at once, only one updates the counters.
+ * Applies an event to the state machine of a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed. If
+ * several CPUs end a flow at once, only one updates the counters.
  *
- * "word" is the caller's snapshot of the record's first 8 bytes, which identify the client. The event is ignored if the
- * record now belongs to another client.
+ * The event is ignored if another client has reused the flow's record since the caller read it. To allow this check,
+ * the caller passes the record's first 8 bytes, as it read them, in "word".
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -322,8 +322,10 @@ static __always_inline bool flow_delete(__u32 id, struct flow *flow, __u64 word,
 }
 
 /*
- * Returns the idle timeout, in jiffies, for a flow that has completed its handshake. After this timeout, Weir may still
- * keep the flow's record (in state FLOW_SILENT) if the flow table has room.
+ * Returns the idle timeout, in jiffies, for a flow that has completed its handshake.
+ *
+ * A timeout does not always delete the flow. While the flow table has room, Weir may keep the flow in the state
+ * FLOW_SILENT, in case its traffic resumes.
  */
 __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 {
@@ -343,9 +345,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 /*
  * Whether Weir resets this flow when it is idle. This applies to TCP connections of a proxy with :on-idle :reset.
  *
- * A flow that was just taken over from a peer (FLOW_PROMOTED) is not reset. Its packets may still pass through the
- * peer, whose BPF programs keep running after its Java process dies. The flag is cleared when any packet of the flow
- * arrives here, including the answer to a keepalive probe (see flow/probe.h).
+ * Flows that were just taken over from a dead peer (FLOW_PROMOTED) are exempt. If only the peer's Java process died,
+ * its BPF programs may still be forwarding the flow, so a busy flow would look idle here. The exemption ends when this
+ * node sees a packet of the flow, such as the answer to a keepalive probe (flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {

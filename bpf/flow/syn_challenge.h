@@ -16,7 +16,7 @@
 
 #include "flow/port_index.h"
 
-#define PROOF_SECONDS 64 /* a client address stays verified for 64 to 128 seconds */
+#define PROOF_SECONDS 64 /* a client address stays verified for one to two periods of this length */
 
 /* Returns the secret ACK number that Weir sends to challenge this client's SYN. */
 __noinline int challenge_number(struct flow_key *key)
@@ -34,12 +34,11 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a client address's slot in the cache of verified addresses. Also computes a stamp:
+ * Returns a client address's slot in the cache of verified addresses. Sets *present to the value that marks the address
+ * as verified when it is stored in that slot.
  *
- *   *present = hash(address) + current time / PROOF_SECONDS
- *
- * To mark the address as verified, store the stamp in the slot. To test the address later, check that the stored
- * stamp is at most 1 below the new stamp. Addresses can share a slot, but the hash keeps their stamps apart.
+ * The value is the sum of a hash of the address and a clock that ticks every PROOF_SECONDS. The hash tells apart
+ * addresses that share a slot. The clock makes old values expire; see is_proven().
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

@@ -83,10 +83,10 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * An IPv6 record fills two positions in a bucket, starting at an even position. Returns that even position, given
- * either of the two positions or a flow id.
+ * Returns the index at which an IPv6 flow starts in its bucket. An IPv6 flow fills two array elements (0 and 1, 2 and
+ * 3, and so on), so this rounds "way" down to an even index.
  *
- * The result is clamped, so that the verifier accepts it as an index.
+ * "way" may also be a whole flow id, whose low bits are the index. at_most() is there for the BPF verifier.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
@@ -180,11 +180,11 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Returns a bit mask of the bucket positions that hold this 16-bit hash tag. The mask can contain false positives, but
- * only directly after another match.
+ * Searches a bucket for a 16-bit hash tag, and returns a mask with one bit for each match. The caller must verify each
+ * match, because the position after a match can be a false positive.
  *
- * Use first_way() to convert a bit to a position. Position p is bit 16 * (p % 4) + p / 4, because the loop compares
- * four tags at a time.
+ * The bits are not in the order of the bucket's positions, because the loop compares four tags at a time. Position p
+ * has bit 16 * (p % 4) + p / 4. Use first_way() to decode the mask.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {

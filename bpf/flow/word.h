@@ -71,13 +71,12 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 }
 
 /*
- * Call this after reading a flow record without a lock. Returns false if the record was reused for another client in
- * the meantime.
+ * Checks that a flow record still belongs to the same client after the caller has read it without a lock.
  *
- * "word" is a copy of the record's first 8 bytes from before the read. It identifies the client.
+ * "word" is the record's first 8 bytes, which identify the client. Read it before the other fields.
  *
- * "digest" is any value computed from all the fields that were read. It acts as a read barrier: without this data
- * dependency, an arm64 CPU could run the check too early.
+ * "digest" is any value computed from all those other fields. An arm64 CPU can reorder loads, so it could run this
+ * check before it has read the fields. Making the check depend on "digest" prevents that.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

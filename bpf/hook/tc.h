@@ -110,8 +110,8 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * Remove the old IP header from skb->csum by overwriting the header with zeros. Skip this for an IPv4 header
-	 * that had no options: it is still intact, so it already sums to zero.
+	 * The old IP header is about to be replaced, so subtract it from skb->csum by overwriting it with zeros. A
+	 * valid IPv4 header already sums to zero, so IPv4 needs this step only if options were removed above.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :
@@ -157,7 +157,7 @@ __noinline enum step tc_translate(hook_context *context, struct scratch *scratch
 		return STEP_FRAGMENT;
 	if (scratch->rewrite.mode & MODE_CROSS_FAMILY && !is_drop(obstacle) && !prepare_other_family(context, packet))
 		return refuse(scratch, REASON_UNTRANSLATABLE);
-	if (obstacle != REASON_REPLY_BY_STACK) /* TC egress counts the replies that the kernel forwards */
+	if (obstacle != REASON_REPLY_BY_STACK) /* such a reply is counted later, at TC egress */
 		count_packet(scratch, settings);
 	if (is_drop(obstacle) || stays_untranslated(obstacle))
 		return refuse(scratch, obstacle);

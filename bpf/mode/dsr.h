@@ -23,8 +23,10 @@
 #include "select/listener.h"
 
 /*
- * The client's final handshake ACK may be lost. So any ACK segment within this many bytes of the start of the client's
- * stream completes the handshake. The value is the assumed size of the first TCP window.
+ * The assumed size of a connection's first TCP window, in bytes.
+ *
+ * If the client's final handshake ACK is lost, the next packet that Weir sees may be any data segment of the first
+ * window. So Weir accepts any of these segments as the end of the handshake.
  */
 #define FIRST_WINDOW 65536
 
@@ -46,9 +48,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * A client may connect from one port through two VIPs to the same target. In plain NAT, Weir refuses that,
-	 * because it could not tell the replies apart. DSR replies bypass this host, so allow it: give the flow a dummy
-	 * NAT source (the VIP, port 0), which matches no reply.
+	 * Give the flow a dummy NAT source (the VIP, port 0), to avoid a needless conflict with other flows.
+	 *
+	 * Weir refuses a new flow if its replies would look like another flow's. That happens when a client connects
+	 * from one port through two VIPs to the same target. In DSR such flows are harmless, because their replies
+	 * bypass Weir.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* Weir sees no replies in DSR, so a timeout is not a target failure */

@@ -55,12 +55,16 @@ static __always_inline bool translates_source(__u32 flags, const struct target *
 	if (!(flags & (SERVICE_FULL_NAT | SERVICE_HAIRPIN)))
 		return false;
 	/*
-	 * A target on this host normally needs no source NAT, because its replies pass through the data path anyway.
-	 * Also, the kernel drops incoming packets that have a local source address.
+	 * A target on this host normally gets no source NAT. Its replies pass through the data path anyway, and
+	 * the kernel drops incoming packets that have one of this host's addresses as their source.
 	 *
-	 * The exception is a client with the target's own address, such as a Kubernetes node that calls its API server
-	 * through the VIP. After a failover, its packets travel to the peer and back. Without source NAT, the kernel
-	 * would drop them on their return. This cannot happen to a loopback client, whose packets never leave the host.
+	 * The exception is a client with the same address as the target, such as a Kubernetes node that calls
+	 * its own API server through the VIP. Without source NAT, a failover would break its connection:
+	 * 1. The VIP moves to a peer, so the client's packets now go to that peer.
+	 * 2. The peer forwards them back to the target on this host.
+	 * 3. They arrive with this host's address as their source, so the kernel drops them.
+	 *
+	 * A client with a loopback address is not at risk, because its packets never leave the host.
 	 */
 	if (target->family == family && is_on_this_host((struct target *)target))
 		return same_address(target->address, client) && !address_is_loopback(target->family, client);
@@ -101,9 +105,10 @@ static __always_inline enum reason full_nat_begin(struct flow_entry *entry, cons
 	/*
 	 * Use the VIP as the NAT source address in two cases:
 	 * - The target is in the VIP's subnet.
-	 * - The target runs on this host, so no route supplies a source address.
+	 * - The target runs on this host, so there is no route to take a source address from.
 	 *
-	 * A listener without a VIP uses the packet's destination address instead, if this host owns it.
+	 * For a wildcard listener, the "VIP" is whichever address the client connected to. That address is used
+	 * only if it belongs to this host.
 	 */
 	if (!crosses &&
 	    (is_in_network_of(target, entry->addresses.vip) ||
@@ -150,8 +155,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * If the flow uses the VIP as its NAT source address (SOURCE_VIP), the reply's destination is the VIP. For all
-	 * other flows, the VIP that is set here is not used.
+	 * A reply is addressed to the flow's NAT source address. Store that address as the VIP. This is correct for
+	 * flows that use the VIP as their NAT source (SOURCE_VIP), and other flows ignore the value.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -227,8 +232,8 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * If the target closes the connection first, its socket enters TIME-WAIT and may reject a new SYN from the same NAT
- * source port. This function detects that case and marks the port.
+ * Marks the flow's NAT source port as being in TIME-WAIT if the target closes the connection first. While the target's
+ * socket is in that state, it may reject a new SYN from this port.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

@@ -202,11 +202,12 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Returns true if Weir must not forward a client's packet, and must first probe whether the target's socket is still
- * open. This applies to confirmed flows that use the PROXY protocol.
+ * Whether to block a client's packet and probe the target first. This applies to established flows that use the PROXY
+ * protocol.
  *
- * The probe prevents forged PROXY headers. A target that has closed its socket could mistake the packet for the final
- * ACK of a SYN cookie handshake. The client would then have a new connection on which it could send its own header. See
+ * Weir sends a PROXY header only once per flow. If the target has since closed its socket, it could mistake the packet
+ * for the final ACK of a SYN cookie handshake, and open a new connection. That connection would get no header from
+ * Weir, so the client could forge one. The probe therefore checks that the original socket is still open. See
  * mode/proxy_guard.h.
  */
 static __always_inline bool mode_confirmed_needs_probe(hook_context *context, struct packet *packet, struct flow *flow)
@@ -270,10 +271,10 @@ static __always_inline bool mode_repeats(const struct flow *opened, const struct
 }
 
 /*
- * Whether to drop a client's packet that arrives before the target's SYN-ACK.
+ * Whether to drop a client's packet because it could end up in another client's connection.
  *
- * Full NAT reuses source ports, and the target may still have the previous client's connection open. It could accept
- * the packet as part of that connection.
+ * Full NAT reuses source ports. Until the target has sent its SYN-ACK, it may still have an old connection open for
+ * this flow's source port. The target could then accept the packet as part of that old connection.
  */
 static __always_inline bool mode_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {

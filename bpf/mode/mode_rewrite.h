@@ -209,8 +209,8 @@ static __always_inline __u32 mode_translate_quote(hook_context *context, const s
 }
 
 /*
- * Prepares NAT for the outer IP header of an ICMP error. On entry, "rewrite" describes the NAT of the flow that the
- * error refers to. This function modifies "rewrite" in place.
+ * Adapts a flow's NAT changes ("rewrite") so that they can be applied to the outer IP header of an ICMP error about
+ * that flow.
  */
 static __always_inline void mode_icmp_rewrite(struct rewrite *rewrite, const struct packet *packet,
 					      const struct quote *quote)

@@ -63,9 +63,10 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Handles a client's FIN on a half-open flow that was first seen mid-stream. Returns false for any other packet.
+ * Records a client's FIN that arrives before its flow is established. Returns whether the packet is such a FIN.
  *
- * The FIN must be recorded now, because the packet that later confirms the flow will not repeat it.
+ * This applies to a connection whose SYN Weir never saw (PICKED_UP). A later packet will establish the flow, and Weir
+ * must then still know that the client has closed.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
@@ -81,12 +82,12 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
  * Handles a client's packet on a half-open flow. Returns true if the flow may now become established:
  *
  * - TCP: the packet acknowledges the target's SYN-ACK.
- * - UDP: the target has replied, or the flow is at least a second old. A single query or a flood from random
- *   addresses therefore establishes no flow.
- * - FLOW_GUEST: the flow qualified earlier, but the table was full at that time.
+ * - UDP: the client sends again after the target has replied, or after at least a second. So one-off queries
+ *   and floods from random addresses establish no flows.
+ * - A flow in state FLOW_GUEST has already passed this test, and is only waiting for room in the table.
  *
- * An RST removes the flow only during the handshake. If the RST was forged, the client's retransmitted SYN
- * opens the flow again.
+ * An RST could be forged, so it removes the flow only during the handshake. At that stage, the real client
+ * can recreate the flow by retransmitting its SYN.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)

@@ -5,14 +5,17 @@
  * UDP ports are random, because DNS needs unpredictable ports (RFC 5452).
  *
  * TCP ports come from a counter that cycles through all ports. This is faster than random choice: on a busy target, a
- * random port is often in use, and each retry costs two cache misses. Each target has a few counters, and the source
- * address selects one. Addresses that share a counter reuse their ports sooner. All VIPs share one counter.
+ * random port is often in use, and each retry costs two cache misses.
  *
- * Each node shuffles the port order with its own secret, which makes ports harder to guess. Shuffling also helps after
- * a failover. Without it, the new node could hit a long run of ports that the old node left in TIME-WAIT.
+ * Each target has only a few counters, so several NAT source addresses may have to share one. VIPs that serve as source
+ * addresses always share one. A shared counter cycles faster, so ports are reused sooner.
  *
- * The order repeats in every cycle, so an eavesdropper can predict TCP ports. Sequence numbers still protect the
- * connections.
+ * Each node goes through the ports in its own secret order, so that they are hard to guess. This also helps after a
+ * failover: if both nodes used the same order, the new node could hit a long run of ports that the old node left in
+ * TIME-WAIT.
+ *
+ * Limitation: a node repeats its order in every cycle, so an eavesdropper can learn it. The connections are then
+ * protected only by their sequence numbers.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -50,11 +53,12 @@ static __always_inline __u32 covering_mask(__u32 number)
 }
 
 /*
- * A pseudorandom permutation of the numbers 0 to "last". Each step is reversible, so different inputs give different
- * results.
+ * Maps "number" to its place in a pseudorandom permutation of the range 0 to "last". No two inputs give the same
+ * result.
  *
- * The multiplication needs a range whose size is a power of two. If "last" is 99, for example, a round mixes only 0 to
- * 63. It then reverses the whole range (n becomes 99 - n), so that the next round mixes 64 to 99 too.
+ * Each round scrambles the number with a reversible hash. This hash works only on a range whose size is a power of two,
+ * so it skips the numbers above "mask". Each round therefore also mirrors the whole range, which moves the skipped
+ * numbers to the low end for the next round.
  */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {

@@ -43,17 +43,18 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * The probe timeout is one second divided by this value. After a takeover, a node probes the target to check that the
- * connection still exists. The timeout is needed because the answer may be routed to another node.
+ * After taking over a flow, a node probes the target to check that the connection still exists. The answer may be
+ * routed to another node and never arrive here. So the node waits at most 1/10 of a second.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
 /*
- * Bit masks for flow.answered. They apply to flows with a PROXY header, after the handshake.
+ * After the handshake, a flow with a PROXY header reuses the byte flow.answered for two values:
  *
- * - GUARD_FIN_AGE: when the target sent its FIN, in seconds since the flow began, plus 1. 0 means unknown.
- * - GUARD_FIN_TRUSTED: Weir will notice when the target acknowledges the client's FIN. For this, Weir
- *   normally needs the FIN's sequence number; see guard_note_client_fin().
+ * - GUARD_FIN_AGE: the flow's age in seconds when the target sent its FIN. It is stored as age + 1, so that 0
+ *   can mean unknown.
+ * - GUARD_FIN_TRUSTED: set if Weir is able to recognize the target's ACK of the client's FIN; see
+ *   guard_note_client_fin().
  */
 #define GUARD_FIN_AGE 0x7f
 #define GUARD_FIN_TRUSTED 0x80
@@ -67,18 +68,19 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * In FLOW_GUEST_CLOSING, the target has sent a FIN, but the time of the FIN is not recorded. So count
-	 * FIN_WAIT_SECONDS from the start of the flow. Only flows opened while the table was full reach this state.
+	 * A target may close its socket FIN_WAIT_SECONDS after it sends a FIN. Weir does not record the time of the FIN
+	 * for a "guest" flow, which is a flow opened while the table was full. So assume the worst case: the FIN was
+	 * sent at the very start of the flow.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * After both ends have sent a FIN, assume that the target's socket no longer exists in these cases:
-	 * - FLOW_CLOSED_BY_TARGET is set: the target has acknowledged the client's FIN.
-	 * - GUARD_FIN_TRUSTED is not set: Weir could have missed that ACK.
-	 * - FLOW_REOPENING is set: the client has sent a new SYN, which ends the target's TIME-WAIT.
+	 * Once both ends have sent a FIN, any of these signs means that the target's socket may be gone:
+	 * - The target has acknowledged the client's FIN (FLOW_CLOSED_BY_TARGET).
+	 * - Weir cannot tell whether the target has done so (GUARD_FIN_TRUSTED is not set).
+	 * - The client has sent a new SYN, which ends the target's TIME-WAIT (FLOW_REOPENING).
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
 	    (!(flow->answered & GUARD_FIN_TRUSTED) || flow->flags & (FLOW_CLOSED_BY_TARGET | FLOW_REOPENING)))
@@ -106,10 +108,10 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Updates GUARD_FIN_TRUSTED when the client sends a FIN. The flag means that Weir can recognize the target's ACK of
- * that FIN.
+ * Handles a client's FIN: records in GUARD_FIN_TRUSTED whether Weir will be able to recognize the target's ACK of this
+ * FIN.
  *
- * Call this function before setting FLOW_FIN_CLIENT on the flow.
+ * Call this function before setting FLOW_FIN_CLIENT, because it uses that flag to tell the first FIN from a repeat.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -118,8 +120,8 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. To recognize the target's ACK, Weir needs the FIN's sequence number,
-		 * unless the target has already sent its own FIN.
+		 * This is the client's first FIN. Set the flag if Weir knows the FIN's sequence number, and so can
+		 * recognize the target's ACK. If the target closed first, set the flag even without that number.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -153,9 +155,9 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 /*
  * Whether this node is still waiting for the target to answer a TCP probe. The first call starts the timeout.
  *
- * A PROXY protocol flow that we take over from a dead peer may already be closed. Forwarding a client's packet could
- * then open a new connection that lacks the PROXY header. So we first probe whether the target still has the
- * connection.
+ * When this node takes over a PROXY protocol flow from a peer, the target may already have closed the connection. While
+ * the target's SYN cookie is valid, a client's ACK could then open a new connection without Weir's PROXY header. So
+ * before forwarding, this node probes whether the old connection still exists.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -166,8 +168,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Any nonzero value would mark the probe as sent. But may_be_closed() also reads this field, as the time of the
-	 * target's FIN (GUARD_FIN_AGE). We do not know that time, so to be safe we store the earliest one, which is 1.
+	 * Mark the probe as sent, by making flow->answered nonzero. The field also holds the time of the target's FIN
+	 * (see GUARD_FIN_AGE), which is unknown here. The value 1 is the safe choice: it makes may_be_closed() assume
+	 * that the target closed as early as possible.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -176,13 +179,14 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Stops a client from forging a PROXY header. Returns true if the packet must be blocked, because it could
- * open a connection at the target without Weir's own header.
+ * Whether to block a client's packet because it could open a new connection at the target. That connection would
+ * lack Weir's PROXY header, so the client could send a forged header.
  *
- * Handles flows (scratch->entry) in two states:
+ * The packet's flow (scratch->entry) is in one of two states:
  * - FLOW_SHADOWED: a replica of a peer's flow.
- * - FLOW_GUEST: a connection that stays half open because the table was full. No other code records its
- *   client's FIN or RST, so this function does.
+ * - FLOW_GUEST: a connection that stays half open because the table was full.
+ *
+ * For FLOW_GUEST, this function also records the client's FIN or RST, because no other code does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

@@ -3,9 +3,9 @@
  * The PROXY protocol (MODE_PROXY_V1, MODE_PROXY_V2), a layer on top of NAT or full NAT. The target gets a header with
  * the client's address before the client's first byte.
  *
- * To make room for the header, the data path lowers the SYN's sequence number by the header's length. For example, with
- * a 28-byte header, a SYN with number 1000 is sent as 972. The header takes the numbers 973 to 1000, and the client's
- * data starts at 1001 as before. So only packets that precede the header need their numbers changed.
+ * The header needs TCP sequence numbers of its own. To make room, the data path lowers the SYN's sequence number by the
+ * header's length. The header then fills the gap between the SYN and the client's first byte, so the client's data
+ * keeps its original sequence numbers.
  *
  * The flow stays half open until the target has acknowledged the header. After that, the fast path and peer nodes treat
  * it like any other flow. proxy/handshake.h implements the steps.

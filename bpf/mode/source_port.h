@@ -3,17 +3,16 @@
  * Chooses the NAT source port of a new flow. The search tries the port that port_rotation.h proposes, and
  * then random ports (RFC 6056). The port with the lowest cost wins (see enum port_cost).
  *
- * If the target closes a connection first, it keeps the source port in TIME-WAIT. Weir must reuse such ports,
- * or each target would be limited to a few hundred connections per second.
+ * A port's previous connection may still be in TIME-WAIT on the target. Weir must reuse such ports anyway, or
+ * each target would be limited to a few hundred connections per second.
  *
- * A target in TIME-WAIT accepts a new SYN only if two conditions hold (RFC 6191). Another client's SYN would meet
- * them only by chance, so Weir helps:
+ * The target accepts a new SYN from such a port if its sequence number and TCP timestamp are ahead of the
+ * previous connection's (RFC 6191). But the new SYN usually comes from a different client, whose numbers are
+ * unrelated. Weir solves this without changing any packet after the SYN:
  *
- * 1. The sequence number must be higher than the old connection's last one. flow/port_index.h stores the high
- *    bits of that last number for each port. The search prefers a port whose number is below the SYN's.
- * 2. The TCP timestamp must not go backwards. Weir avoids this check by removing the SYN's timestamp option.
- *
- * Later packets need no change.
+ * 1. Sequence number: Weir remembers roughly where each port's previous connection ended (flow/port_index.h).
+ *    The search prefers a port for which the new SYN is ahead.
+ * 2. Timestamp: Weir removes the timestamp option from the SYN, so the target has nothing to compare.
  */
 #ifndef WEIR_MODE_SOURCE_PORT_H
 #define WEIR_MODE_SOURCE_PORT_H
@@ -26,8 +25,9 @@
 /*
  * The maximum number of source ports to try for a new flow.
  *
- * Many tries may be needed if the target has most ports in TIME-WAIT. On such a port, the target accepts a SYN only if
- * its sequence number is higher than the old connection's. So each try succeeds less than half of the time.
+ * The limit is high because a busy target may have most ports in TIME-WAIT. Such a port is usable only if the new SYN's
+ * sequence number is above the old connection's. Sequence numbers are random, so at least half of these ports are
+ * unusable.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
@@ -85,11 +85,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port. The target may still have the old connection in TIME-WAIT. It then accepts
- * a new SYN only if the SYN has a higher sequence number.
+ * Returns the cost of reusing a source port. If the port's previous connection is still in TIME-WAIT on the target, the
+ * new SYN needs a higher sequence number than that connection reached.
  *
- * Sequence numbers are compared in units of 2^27 bytes, because the slot stores only their top 5 bits. Require a lead
- * of two units, because the old connection may have sent more data after its number was stored.
+ * The slot stores the top 5 bits of the previous connection's sequence number. The SYN's top 5 bits must be ahead by at
+ * least 2. This leaves a margin for data that was sent after the slot was written.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -112,8 +112,8 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 	case FLOW_SILENT:
 		return PORT_SILENT;
 	/*
-	 * After a client's RST, wait for 2 s of silence before reusing the port. The RST may be forged. If so, the
-	 * connection's next packets clear FLOW_RESET.
+	 * A client's RST may be forged, so it does not free the port at once. Reuse the port only if the connection
+	 * then stays silent for 2 s.
 	 */
 	case FLOW_ESTABLISHED:
 		return flags_of(word) & FLOW_RESET && idle > 2 * settings->hz ? PORT_SILENT : PORT_BUSY;
@@ -127,11 +127,12 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Whether source NAT must avoid a port that a listener also uses. The target's replies to that port could be mistaken
- * for client packets.
+ * Called when a candidate NAT source port is also a listener's port. Returns true if NAT must skip the port,
+ * because replies to it could be mistaken for client packets.
  *
- * The answer is normally yes. Ports in or near a listener's port range are an exception, because avoiding a whole range
- * could leave too few source ports. Such a port is avoided only if the NAT source address is the listener's VIP.
+ * - A port in or near a listener's port range is skipped only if the NAT source address is that listener's
+ *   VIP. Skipping whole ranges on every address could leave too few ports.
+ * - Any other listener port is always skipped.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -207,13 +208,14 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks the NAT source port at the end of a search. Normally this is the cheapest port (see enum port_cost).
+ * Picks a NAT source port from the two candidates that a search has found:
+ * - choice->cheapest is the port whose reuse does the least harm, as ranked by enum port_cost.
+ * - choice->oldest is the port of the half-open flow that has been idle the longest.
  *
- * If even the cheapest port could harm a connection, it may be better to take the port of the half-open flow
- * that has been idle the longest (choice->oldest). Weir does so in three cases:
- * - There is a SYN flood. The half-open flow is probably forged, and real idle connections keep their ports.
- * - The half-open flow has been idle for more than HANDSHAKE_SECONDS.
- * - Taking the cheapest port would evict a half-open flow anyway.
+ * Weir takes "cheapest" if that harms no connection. Otherwise it prefers "oldest" in three cases:
+ * - There is a SYN flood, so the half-open flow is probably forged.
+ * - The half-open flow has stalled for more than HANDSHAKE_SECONDS.
+ * - Both candidates belong to half-open flows.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -227,10 +229,11 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Frees a NAT source port by evicting the flow that holds it. "most" is the highest acceptable holder_cost().
+ * Tries to free a NAT source port by evicting the flow that holds it. The eviction happens if holder_cost() does not
+ * exceed the parameter "most".
  *
- * "id" is NO_FLOW if a new connection wants the port. Otherwise it identifies a flow that was copied from a peer or
- * during an upgrade. A copied flow cannot change its port, so it may also evict any flow that is not established.
+ * A flow that is imported from a peer or during an upgrade needs this exact port. So it may also evict any holder that
+ * is not established, whatever the cost. Pass the imported flow in "id", or NO_FLOW for a new connection.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -247,10 +250,10 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP, as peer
- * nodes do.
+ * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP.
  *
- * An index into the map "sources" could name the same VIP, but lookups would treat it as a different address.
+ * flow.source could encode the VIP in two ways: as SOURCE_VIP, or as an index into the map "sources". Lookups treat the
+ * two as different addresses, so this node must use the same encoding as its peers.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -273,8 +276,8 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Encodes the flow's target and the current jiffy. port_choose() stores this value when the target is under a SYN
- * flood. For the rest of that jiffy, the target's unverified clients get NEEDS_PROOF without a port search.
+ * Returns a marker that means "this flow's target is under a SYN flood in the current jiffy". port_choose() caches the
+ * marker, so that it can challenge further unverified clients without searching for a free port each time.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {

@@ -30,10 +30,10 @@ static __always_inline void merge_earlier(const struct flow_order *order, __u32 
 }
 
 /*
- * An upgrade copies flows to a new table. Returns true if the new table shows that this flow has already ended.
+ * Whether a flow that an upgrade is about to copy has already ended in the new flow table.
  *
- * Another connection may have used the same addresses and ports. To rule that out, the start times must match to within
- * 1/16 s.
+ * An ended record with the same addresses and ports could belong to a different connection. So the record counts only
+ * if its start time is within 1/16 s of this flow's.
  */
 static __always_inline bool has_ended_here(const struct flow_order *order, struct flow_entry *entry,
 					   const struct settings *settings)
@@ -70,8 +70,9 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The old flow table ("order") and the new table ("flow") hold different connections with the same
-		 * client port. The younger connection wins. In a tie, "order" wins only if it is established.
+		 * The old and the new flow table hold different connections from the same client port. Keep the younger
+		 * connection. If their ages are equal, prefer the new table's, unless the old table's is established.
+		 * The variable "order" describes the old table's connection.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -116,8 +117,9 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * A UDP flow uses the field "acknowledgment" as a timestamp: the time when its target was last validated. Some
-	 * older Weir versions did not set this timestamp, so initialize it instead of copying it.
+	 * For UDP, the field "acknowledgment" holds the time when Weir last checked that the target is usable. The flow
+	 * may come from an older Weir version that did not record this time. So use the current time instead, or 0 for
+	 * a half-open flow.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

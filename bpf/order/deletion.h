@@ -17,10 +17,10 @@ static __always_inline enum order_result order_end(const struct flow_entry *entr
 }
 
 /*
- * Deletes a peer's connection. The replica becomes a local flow marked FLOW_DELETED, so this node answers its packets
- * with RSTs.
+ * Deletes a connection that a peer owns and that this node has a replica of. Later packets of the connection must get
+ * an RST. So the replica is not removed, but turned into a local flow marked FLOW_DELETED.
  *
- * Returns false if this node has reached its limit for local flows, or if the replica or its target is gone.
+ * Returns false if there is no room for another local flow, or if the replica or its target is gone.
  */
 static __always_inline bool delete_shadow(struct flow_entry *shadow, const struct settings *settings)
 {
@@ -37,8 +37,8 @@ static __always_inline bool delete_shadow(struct flow_entry *shadow, const struc
 }
 
 /*
- * Whether a peer has mistaken an active connection for an idle one. A connection can move to this node unnoticed, for
- * example during a network partition. The peer then sees no more packets, and resets the connection.
+ * Whether a peer has reset a connection as idle while it is still active on this node. This can happen if the traffic
+ * moves to this node during a network partition. The peer does not learn of the move, and just sees the packets stop.
  */
 static __always_inline bool is_idle_only_on_peer(const struct flow_order *order, const struct flow *flow,
 						 const struct settings *settings)

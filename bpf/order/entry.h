@@ -57,9 +57,11 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether the flow has a random value that distinguishes it from other connections from the same client port; see
- * is_same_connection(). That value is a NAT source port, or the TCP sequence offset of a SYN-proxied flow. A nonzero
- * flow->scales indicates a SYN-proxied flow.
+ * Whether Weir has given the flow one of these random values:
+ * - a NAT source port
+ * - a TCP sequence offset, which SYN-proxied flows have (they are recognized by a nonzero flow->scales)
+ *
+ * Such a value helps to tell apart successive connections from one client port; see is_same_connection().
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -67,24 +69,25 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 }
 
 /*
- * An overloaded peer may deliver its report about a flow up to this late. The flow's age in the report is then too low
- * by the same amount.
+ * The longest time that a peer's report about a flow is expected to take to arrive, if the peer is overloaded. The
+ * report gives the flow's age at the time of sending, so a delay makes the flow look younger than it is.
  */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a FIN or RST that a peer reports belongs to this flow. It could belong to an earlier connection
- * from the same client port, so compare the ages. The margin for replication delays is 0.5 s.
+ * Whether a FIN or RST that a peer reports belongs to this flow, and not to an earlier connection from the same
+ * client port. The report is rejected if its connection is older than this flow by more than a margin.
  *
- * This small margin can reject a valid report, but keepalive probes then detect the close. Probes are
- * unreliable for two kinds of flow, so their margin is MAX_REPORT_DELAY_SECONDS:
+ * The margin allows for replication delays. It is normally small, because rejecting a valid report does little
+ * harm: keepalive probes will find out that the connection has closed.
  *
- * 1. Direct server return flows that were taken over from a peer.
- *    Problem: Weir can probe only the client.
- *    The large margin is safe, because a wrongly closed flow still forwards packets.
- * 2. Flows with a random NAT source port or sequence offset.
- *    Problem: in full NAT with BGP, the target's answer to a probe goes to the peer.
- *    The large margin is safe, because two connections rarely get the same random value.
+ * Two kinds of flow cannot rely on probes, so they get a larger margin:
+ *
+ * 1. Direct server return flows taken over from a peer. Weir cannot probe their target. Accepting a wrong report
+ *    is harmless, because Weir forwards their packets even after marking them as closed.
+ * 2. Flows with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a
+ *    probe is routed to the peer, not to this node. A wrong report is unlikely to match, because the earlier
+ *    connection would need the same random value.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

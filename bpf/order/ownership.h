@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Whether the local flow is no older than the flow that a peer has reported. The comparison has a tolerance of
- * MAX_REPORT_DELAY_SECONDS, because the report takes time to arrive.
+ * Compares this node's flow with a peer's report of that flow ("order"). Returns false if this node's flow is clearly
+ * older. A difference of up to MAX_REPORT_DELAY_SECONDS is ignored, because the report takes time to arrive.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -34,12 +34,12 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether this node has seen the client close a direct server return connection, but a peer still reports it as open.
- * This happens if the peer takes the connection over before the FIN or RST is replicated. This node must then keep its
- * flow until it has told the peer about the close.
+ * Whether a peer has missed the client's FIN or RST on a direct server return connection. This happens if this node
+ * sees the close, but the peer takes the connection over before the close is replicated. This node must then keep its
+ * flow until it has told the peer.
  *
- * In the NAT modes, the peer detects the close itself, by sending a keepalive probe to the target. That probe is not
- * always reliable in full NAT; see is_peer_current() and is_closing_here().
+ * In plain NAT, the peer finds out by itself, because it sends the target a keepalive probe. For full NAT, where probes
+ * are unreliable, see is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -192,8 +192,8 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 }
 
 /*
- * Takes over a dead peer's flow by turning its replica into a local flow. The replica must belong to the peer
- * order->owner; 0 matches any peer's replica of the same connection.
+ * Takes over a dead peer's flow by turning its replica into a local flow. order->owner identifies the peer, or is 0 for
+ * any peer.
  *
  * If the replica conflicts with an existing local flow, the local flow stays and the replica is removed.
  */
@@ -223,11 +223,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Takes over a peer's flow as soon as its replica arrives, if this node is already forwarding the connection (state
- * PICKED_UP).
+ * Called when the replica of a peer's flow arrives. If the connection's packets reached this node first, this node is
+ * already forwarding them (state PICKED_UP). In that case, it takes over the flow now.
  *
- * Do not leave the takeover to the next packet, because the connection may have closed already. The peer would then
- * count it as open until it times out.
+ * Normally the next packet would trigger the takeover. But if the connection has already closed, no packet follows, and
+ * the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

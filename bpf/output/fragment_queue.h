@@ -21,8 +21,8 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * The queue stops accepting TCP segments at this length. That leaves room for IP fragments, and keeps a segment's trip
- * through the queue under 13 ms.
+ * TCP segments and IP fragments share one queue. A segment is accepted only while the queue holds fewer packets than
+ * this. The limit leaves room for fragments, and lets a segment pass through the queue within 13 ms.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -55,8 +55,8 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Reset the count if the queued packets were lost, for example because the veth pair went down. Queued packets
-	 * constantly refresh queue->seen, so a timestamp older than one second means that they are gone.
+	 * Waiting packets loop through a veth pair, and update queue->seen on every round. If there was no update for a
+	 * second, they were lost, for example because the pair went down. So reset the count.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

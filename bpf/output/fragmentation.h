@@ -21,8 +21,8 @@
 #define SPLIT_MARK 0x66726167 /* the value of skb->cb[0] while a packet is being split into fragments */
 
 /*
- * While a packet is being fragmented, skb->cb holds its progress at these indices. For cb[0] and cb[1], see
- * is_being_split().
+ * The indices in skb->cb that track a packet's progress while it is being split into fragments. They start at 2,
+ * because cb[0] and cb[1] mark the packet as being split.
  */
 enum splitting {
 	SPLIT_SIZE = 2, /* the payload bytes of each fragment but the last */
@@ -66,10 +66,9 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * Set the More Fragments flag, so that our XDP program passes this packet on to TC.
-	 *
-	 * We are about to re-inject the packet at ingress, for TC to split it. Generic XDP runs before TC and cannot
-	 * see our mark in skb->cb. Without the flag, XDP would process the packet as a new one.
+	 * This packet will be re-injected at ingress, so that our TC program can split it. In generic XDP mode, our XDP
+	 * program sees the packet first. XDP cannot read the mark in skb->cb, and would treat the packet as new. But
+	 * XDP leaves fragments to TC, so make the packet look like a fragment.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

@@ -136,10 +136,10 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 }
 
 /*
- * Whether the packet's new source address belongs to this host.
+ * Whether the packet's source address after NAT belongs to this host.
  *
- * The map own_addresses can be outdated while the daemon is stopped, so a route lookup serves as a fallback. That
- * lookup also reports unroutable addresses as local.
+ * The map own_addresses is not updated while the daemon is stopped. So if the address is not in the map, this function
+ * also asks the routing table. Limitation: an address that has no route is mistaken for a local one.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

@@ -18,10 +18,11 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Returns REASON_LINK_LOCAL if the packet can be redirected to its link-local target.
+ * Checks whether a packet can be redirected to its link-local target. REASON_LINK_LOCAL means that it can.
  *
- * REASON_LINK_UNREACHABLE makes Weir drop the packet, for example if it exceeds the MTU. Passing it to the kernel would
- * not help: the kernel would look for the target on the incoming interface.
+ * Weir normally leaves difficult packets, such as those above the MTU, to the kernel. But the kernel would look for a
+ * link-local target on the incoming interface, and not find it. So such packets are dropped, with
+ * REASON_LINK_UNREACHABLE.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -84,13 +85,15 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Whether Weir must pass a target's reply to the kernel untranslated. This is true in three cases:
+ * Called when Weir must pass a target's reply to the kernel. Returns true if the reply must be passed without
+ * NAT, which would change its source address to the VIP. There are three such cases:
  *
- * - The kernel will answer with an ICMP error. After NAT, that error would go to the VIP, not to the target.
- * - The program weir_egress will translate the reply later. It must be attached to the outgoing interface, and
- *   the route must not use a tunnel.
- * - The VIP is assigned to this host. After NAT, the reply would have a local source address, and the kernel
- *   would drop it.
+ * - The kernel cannot forward the reply, and will send an ICMP error to its source address. That error must
+ *   reach the target.
+ * - The reply will leave through an interface where the program weir_egress does the NAT. This does not apply
+ *   to routes through a tunnel.
+ * - The VIP is assigned to this host. The kernel drops incoming packets whose source is one of its own
+ *   addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -224,10 +224,10 @@ struct answer_tag {
 };
 
 /*
- * Pops the outermost VLAN tag if there is a tag between the Ethernet and IP headers. The BPF resize helpers cannot
- * handle a tag in that position. Saves the popped tag in *popped, so that the caller can restore it.
+ * Removes VLAN tags from the packet's data, because the BPF helpers cannot resize a packet that has a tag there.
  *
- * One pop is enough even for a packet with two tags, because the kernel keeps the remaining tag in the skb's metadata.
+ * This pops only the outer tag, and saves it in *popped for the caller to restore. If there is a second tag, the kernel
+ * moves that one out of the data and into the skb's metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -242,10 +242,11 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header, and cancels any pending checksum offload.
+ * Resizes the packet so that "length" bytes follow the Ethernet header.
  *
- * The kernel cancels the offload only when the old IP and transport headers are removed. So this function first makes
- * the packet HEADERS_MAX bytes too long, and then cuts that excess off the front of the IP packet.
+ * The old packet may still have a checksum offload pending, which would corrupt the new contents. Removing the old IP
+ * and transport headers makes the kernel cancel that offload. So this function leaves HEADERS_MAX extra bytes at the
+ * end, and then removes as many from the start of the IP packet.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -316,12 +317,12 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
 }
 
 /*
- * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU.
+ * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. In two cases, an
+ * IPv6 client is told the IPv6 minimum of 1280 instead:
  *
- * An IPv6 client never gets less than 1280, the IPv6 minimum. The next hop's MTU can be lower if the target uses IPv4.
- *
- * An IPv6 client on this host always gets 1280. Linux accepts the reported MTU only if it is below the MTU of the VIP's
- * interface. Otherwise the client would keep sending packets of up to 64 kB.
+ * - The next hop's MTU is below that minimum, which is possible if the target uses IPv4.
+ * - The client runs on this host. Linux then ignores any MTU that is not below the MTU of the VIP's interface,
+ *   and keeps sending packets of up to 64 kB. So the lowest value is the safest.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

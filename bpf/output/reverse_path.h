@@ -3,12 +3,11 @@
  * A reverse path check, which protects flows against packets that spoof a target's address. Spoofed handshakes could
  * fill the flow table, and a spoofed FIN or RST could end a flow.
  *
- * A target's packet must arrive on the interface that leads to the target. If it does not, Weir still translates and
- * forwards it, but leaves the flow's state unchanged. Weir checks only handshake packets, FINs and RSTs.
+ * So a target's handshake packet, FIN or RST changes a flow's state only if it arrives on the interface that leads to
+ * the target. A packet that fails this check is still translated and forwarded.
  *
- * The check is looser for VLANs, because Weir sees a tagged packet on the physical port, not on its VLAN device. If the
- * route to the target uses a VLAN device, bridge or bond, any tagged packet passes. If the route uses a physical port,
- * the packet must arrive on that port.
+ * VLAN-tagged packets are an exception. Weir sees them on the physical port, and cannot tell which virtual device will
+ * receive them. So they always pass if the target is behind a VLAN device, bridge or bond.
  *
  * The check does not help if clients and targets share an interface. The network's edge router must then drop the
  * spoofed packets.
@@ -41,8 +40,11 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether the packet has a VLAN tag and the interface "expected" is a VLAN device, bridge or bond. Such a packet passes
- * the reverse path check, because the data path sees only the physical port and cannot tell which device receives it.
+ * Whether to exempt a VLAN-tagged packet from the reverse path check.
+ *
+ * That check requires the packet to arrive on the interface given in "expected". But the data path sees only the
+ * physical port. If the required interface is a VLAN device, bridge or bond, the data path cannot tell whether a tagged
+ * packet will end up there.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

@@ -12,7 +12,7 @@
  * it.
  */
 #define SENT_MARK_0 0x77656972
-#define SENT_MARK_1 0xffffffff /* the IP stack never writes this value; it stores only small option lengths in cb[1] */
+#define SENT_MARK_1 0xffffffff /* cannot occur by accident: the IP stack stores only small numbers in cb[1] */
 
 static __always_inline void mark_sent(hook_context *context)
 {

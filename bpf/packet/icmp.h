@@ -112,8 +112,10 @@ static __always_inline enum reason parse_quote(hook_context *context, const stru
 }
 
 /*
- * Returns the offset of the transport header inside an ICMP error. The "&= 2047" is for BPF verifiers before Linux 6.2,
- * which lose track of the bounds check in packet_at().
+ * Returns the offset of the TCP or UDP header that an ICMP error quotes.
+ *
+ * The mask proves to the BPF verifier that the offset is small. packet_at() checks the offset too, but before Linux 6.2
+ * the verifier loses track of that check.
  */
 static __always_inline __u32 quoted_transport(const struct quote *quote)
 {
@@ -173,8 +175,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * The change to the ICMP checksum. A quoted IPv4 header has its own checksum, which compensates for the new
-	 * addresses. So the addresses affect the ICMP checksum here only for IPv6.
+	 * The ICMP checksum covers the quoted packet, so add up the changes to that packet. For IPv4, leave out the
+	 * address change: the quoted IP header's checksum is updated too, and the two changes cancel out.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

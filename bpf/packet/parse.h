@@ -248,8 +248,8 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * Whether this is an IPv6 packet without a loopback address (::1). For speed, any address that starts with 32 zero bits
- * counts as ::1. Other such addresses do not occur in practice.
+ * Whether this is an IPv6 packet that is neither from nor to the loopback address ::1. For speed, only the first 32
+ * bits of each address are tested. In practice, no other address starts with 32 zero bits.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {

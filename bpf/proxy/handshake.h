@@ -71,13 +71,14 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Replaces a client's packet with the PROXY header. If the packet's data fits behind the header, both are sent
- * together.
+ * Sends the PROXY header to the target in place of a client's packet. has_data is true if that packet has data or a
+ * FIN.
  *
- * Otherwise the data is queued, so that the client need not retransmit it. The header is then sent alone, at most
- * HEADERS_A_SECOND times per second.
+ * If the header and the client's data fit into one packet, they are sent together. Otherwise the header is sent alone,
+ * and the data waits in a queue, so that the client need not retransmit it.
  *
- * has_data is true if the packet has data or a FIN.
+ * Further client packets make Weir resend the header, in case it was lost. HEADERS_A_SECOND limits how often the header
+ * is sent alone.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -93,17 +94,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * The write fails if another CPU has just processed the target's ACK for the PROXY header. In that
-		 * case, do not send the header again.
+		 * Send the PROXY header only if record_write() succeeds. It fails if another CPU has just seen the
+		 * target acknowledge the header.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * This packet is about to be replaced with the PROXY header. Client data that is not sent along with the header
-	 * would be lost, so clone the packet to ingress first. The clone is queued until the target acknowledges the
-	 * header (STEP_HOLD_SEGMENT).
+	 * We are about to overwrite the client's packet with the PROXY header. If that would discard the client's data,
+	 * first re-inject a copy of the packet at ingress. The copy then waits in a queue until the target has
+	 * acknowledged the header.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);

@@ -2,15 +2,16 @@
 /*
  * Rate limits for new connections, with a token bucket for each client and each target.
  *
- * By default, a connection's first packet takes a token. A retransmission takes none, nor does a connection that is
- * first seen mid-stream.
+ * A new connection takes its token at one of two times:
+ * - By default, on its first packet. Retransmissions and connections first seen mid-stream are free.
+ * - With the SETTINGS_PROVEN_* flags, when its handshake completes, so that forged SYNs cannot empty a bucket.
+ *   A SYN then only checks the bucket, and is refused if no token is left.
  *
- * Forged SYNs can empty a bucket. To prevent that, the SETTINGS_PROVEN_* flags delay taking the token until the
- * handshake completes. A SYN is still refused if the bucket is empty. A listener with SNI routes always takes the
- * client's token when the handshake completes, before it buffers the ClientHello.
+ * SNI routing is an exception. Regardless of the flags, it takes the client's token when the handshake
+ * completes, before it buffers the ClientHello.
  *
- * A bucket is stored as one number, so that CPUs can update it by compare-and-swap. The number is the time at which the
- * bucket will be full again (the virtual scheduling algorithm of ITU-T I.371, annex A).
+ * A bucket is stored as one number, so that CPUs can update it by compare-and-swap. The number is the time at
+ * which the bucket will be full again (the virtual scheduling algorithm of ITU-T I.371, annex A).
  */
 #ifndef WEIR_SELECT_LIMIT_H
 #define WEIR_SELECT_LIMIT_H
@@ -28,26 +29,26 @@ enum limit_action {
  * Takes a token from a bucket. Returns false if the bucket is empty.
  *
  * full_at:  the time at which the bucket will be full
+ * rate:     the number of tokens added per second
  * cost:     the time to refill one token
  * capacity: the time to refill an empty bucket
  *
- * All times are in units of 1/rate of a jiffy. Refilling one token then takes exactly HZ units, so no division or
- * rounding is needed.
+ * All times are jiffies multiplied by the rate. This unit avoids division and rounding.
  */
 static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, __u64 capacity, enum limit_action action)
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read the clock last. Otherwise another CPU could update *full_at using a later time than our "now".
-		 * *full_at could then seem too far in the future, and the code below would refill the token bucket by
-		 * mistake.
+		 * Read the token bucket before the clock. In the opposite order, another CPU could update the bucket
+		 * between the two reads. Compared with our stale clock value, the bucket's timestamp could look
+		 * invalid, and the code below would reset the bucket to full.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * *full_at is the time at which the token bucket will be full. If it is in the past, the bucket is full
-		 * now. A time beyond now + capacity was computed with an old rate setting, so treat that bucket as full
-		 * too.
+		 * Use the stored time at which the bucket will be full. In two cases, treat it as full now:
+		 * - The stored time has passed.
+		 * - The stored time is further away than a complete refill takes, so it is from an old rate setting.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
@@ -104,8 +105,8 @@ static __always_inline bool limit_target(__u32 target, const struct settings *se
 }
 
 /*
- * Whether a rate limit applies to this flow. It always applies to TCP. It also applies to UDP, unless it counts only
- * completed handshakes (SETTINGS_PROVEN_*).
+ * Whether a rate limit applies to this flow. A limit can be set to count only completed handshakes (SETTINGS_PROVEN_*).
+ * UDP has no handshake, so UDP flows are exempt from such a limit.
  *
  * "source" is true for the per-client limit, and false for the per-target limit.
  */

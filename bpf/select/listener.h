@@ -54,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. The address filter in
- * cannot_be_vip() treats these addresses as VIPs, so it works here too.
+ * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. Despite its name,
+ * cannot_be_vip() checks for NAT source addresses as well as VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -119,13 +119,12 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, skip the lookup for packets on lo. Local clients can then use a new VIP before it
-	 * appears in the map own_addresses. Loopback addresses such as 127.0.0.1 still need the lookup, because a
+	 * With :local-clients, assume that a packet on lo is addressed to this host. This lets local clients use a new
+	 * VIP before it appears in the map own_addresses. Exclude loopback addresses such as 127.0.0.1, because a
 	 * target may listen there.
 	 *
-	 * As a side effect, the listener also captures traffic to any non-local address that is routed to lo. The
-	 * workaround is to list "lo" in :interfaces instead of setting :local-clients. The workaround requires
-	 * :xdp-mode :auto or :tc.
+	 * The assumption is wrong if a non-local address is routed to lo: the listener then captures that traffic too.
+	 * On such a host, list "lo" in :interfaces instead of setting :local-clients, and use :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

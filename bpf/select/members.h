@@ -19,13 +19,17 @@
 #include "select/maglev.h"
 
 #define MEMBERS_SHARE 16
-/* A Maglev table with fewer slots than this is searched directly, without the map "members". */
+/*
+ * The minimum size of a Maglev table whose targets are listed in the map "members". To find a target in a smaller
+ * table, the data path scans the table's slots.
+ */
 #define MEMBERS_MIN_SLOTS (4 * MEMBERS_SHARE)
 #define MEMBERS_UNLISTED 0xffff /* a special target count, meaning that there was no room to store the target list */
 #define MEMBERS_STEPS 15 /* enough steps for a binary search among 16,384 targets */
 /*
- * A linear search of a group stops after this many targets. A configuration cannot list more targets per group. So the
- * search can miss targets only if DNS names or target files have enlarged the group.
+ * The maximum number of targets that a linear search of a group examines. This covers the largest group that a
+ * configuration can list. DNS names or target files can make a group larger, and the search then misses the extra
+ * targets.
  */
 #define MEMBERS_SEARCHED 1024
 /*
@@ -34,8 +38,8 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * The loop limit of has_slot(), which scans a Maglev table in chunks of 96 slots. 86 chunks cover a table of 8,209
- * slots. Larger tables are never scanned, because their targets are always listed in the map "members".
+ * The maximum number of chunks, of SLOTS_IN_PART slots each, that has_slot() scans in a Maglev table. This is enough
+ * for tables of up to 8,209 slots. Larger tables need no scan, because the map "members" lists their targets.
  */
 #define PARTS_SEARCHED 86
 
@@ -128,7 +132,10 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 	return list.active ? list_has(list, target, or_draining) : has_slot(offset, size, target);
 }
 
-/* Like is_member(), but searches only the member list, to save stack space. Returns false if there is no list. */
+/*
+ * Whether the target is in the member list of the chosen Maglev table. Returns false if the table has no such list.
+ * is_member() would then search the table itself, but that needs more BPF stack.
+ */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
 	return choice && list_has(member_list_of(choice->slice), target, or_draining);

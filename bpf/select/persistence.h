@@ -2,11 +2,12 @@
 /*
  * Reads the session persistence table, which maps each client to a server. flow/persistence.h writes the table.
  *
- * An entry holds the server's IP address, not a target index. So the entry is valid on every node, and several proxies
- * can share it. Proxies that share an entry also change servers together: if a failure on port 80 moves a client to
- * another server, its new connections to port 443 follow.
+ * An entry identifies the server by its IP address, so the entry is valid on every node and for every proxy. For
+ * example, proxies on ports 80 and 443 can share an entry. If one of them moves the client to another server, the other
+ * sends the client's new connections there too.
  *
- * A draining target keeps its clients, unless all targets of its group are drained. The group then serves nobody.
+ * Clients stay with their server even while it is being drained. Exception: if a whole target group is drained, the
+ * group accepts no new connections at all.
  */
 #ifndef WEIR_SELECT_PERSISTENCE_H
 #define WEIR_SELECT_PERSISTENCE_H

@@ -145,11 +145,12 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
 /*
  * Selects a target for one datagram of a :per-datagram listener. Returns -1 if there is no target.
  *
- * The flow hash would send all datagrams of a socket to one target. So a counter, *turn, selects the Maglev slot
- * instead. Fragments use their IP ID, so that all fragments of a datagram reach the same target.
+ * The counter *turn spreads the datagrams over the targets. Fragments use their IP ID instead, so that all fragments of
+ * a datagram reach the same target.
  *
- * A random number would not work. When the fast path cannot reach a target, the slow path selects again. It must select
- * the same target, or that target would get too little traffic.
+ * Do not replace the counter with a random number. If the fast path cannot reach the selected target, it hands the
+ * datagram to the slow path, which repeats the selection. A random choice would often differ the second time, so the
+ * first target would get too little traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)

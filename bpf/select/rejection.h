@@ -12,10 +12,11 @@ static __always_inline bool is_always_answered(enum reason reason)
 }
 
 /*
- * Whether to answer a dropped packet with an RST or an ICMP error.
+ * Whether to notify the sender of a dropped packet, by an RST or an ICMP error.
  *
- * For REASON_NO_TARGET, first verify that the group really has no usable target. The packet may instead belong to a
- * peer's connection, whose target this node does not know yet. An RST would abort that connection.
+ * REASON_NO_TARGET has two possible causes. Either the group has no usable target, or the packet belongs to a peer's
+ * connection whose target this node does not know yet. In the second case, an RST would abort a working connection. So
+ * this function calls select_slot() to confirm that no target is usable.
  */
 __noinline bool is_rejected(struct packet *packet, enum reason reason)
 {

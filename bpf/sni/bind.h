@@ -64,7 +64,7 @@ enum bind_step {
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
 #define REMAINDER_SECONDS \
 	7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
-#define REPLAYS_A_SECOND 5 /* the initial retransmission timeout is 1 s / 5 = 200 ms, Linux's minimum RTO */
+#define REPLAYS_A_SECOND 5 /* first retransmit to the target after 1/5 s, which is Linux's minimum RTO */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -98,8 +98,8 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
 }
 
 /*
- * Returns how many jiffies to wait for an incomplete ClientHello. The time counts from the end of the TCP handshake. If
- * the client has sent nothing at all, the shorter hello->timeout applies instead.
+ * Returns the timeout for a client that has sent only part of its ClientHello, in jiffies since the end of the TCP
+ * handshake. It is longer than hello->timeout, which applies to clients that have sent nothing.
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {

@@ -144,8 +144,8 @@ enum cookie_match {
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
 	 * The cookie seems valid, but the segment is not the connection's first; it probably arrived out of order. Weir
-	 * drops such segments, because they are too easy to forge: up to HELLO_ROOM sequence numbers pass the cookie
-	 * check, instead of just one.
+	 * drops it, because it could easily be forged. To forge a first segment, an attacker must guess one exact
+	 * sequence number. For a later segment, any of HELLO_ROOM numbers would pass.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
@@ -173,18 +173,20 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * Offset 0 means that this is the client's first segment, and that its SYN cookie is valid. So open a new
-	 * connection.
+	 * An offset of 0 means that the SYN cookie is valid, and that the segment starts at the client's first byte.
+	 * Such a segment normally opens a new connection.
 	 *
-	 * Exception: an SNI-routed flow already exists, and the client has sent no new SYN (FLOW_REOPENING is clear).
-	 * The segment then belongs to that flow.
+	 * But an earlier segment may already have opened this connection, and created an SNI-routed flow. So if such a
+	 * flow exists, open another only if the client has since sent a new SYN (FLOW_REOPENING).
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * The client seemed to reconnect from the same port (FLOW_REOPENING). But this segment belongs to the old
-	 * connection, because a new connection cannot have sent more than HELLO_ROOM bytes yet. So clear the flag.
-	 * Keep the flag if the old connection is closing, because the segment may just be late.
+	 * FLOW_REOPENING was set when a SYN arrived for this existing flow, as if the client were reconnecting. A
+	 * segment beyond HELLO_ROOM cannot be from such a new connection. It shows that the old connection is still in
+	 * use, so clear the flag.
+	 *
+	 * The "==" excludes flows that have also seen a FIN or an RST. For those, the segment may just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -226,8 +228,10 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes stale records with the same addresses and ports as the new connection: half-open flows, and replicas of
- * peers' flows. Otherwise the target's next packet could make this node take over a peer's stale flow.
+ * Removes the half-open flow or replica that an earlier connection with the same addresses and ports has left behind.
+ *
+ * A replica is a copy of a peer's flow, and a matching packet makes this node take that flow over. So if the replica
+ * stayed, a reply on the new connection could revive the old connection.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -264,8 +268,8 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * tick_start() clones this packet to drive the SNI timers (see tick.h). The clone is also a template for TCP
-	 * segments, so a packet with IP options cannot be used.
+	 * Start the SNI timers, which are driven by a looping clone of this packet (see tick.h). Skip packets with IP
+	 * options: the timers build TCP segments from the clone, and expect a plain IP header.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -288,7 +292,8 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
  * Makes a half-open flow time out now, by backdating it. The expiry timer then removes the flow and reports the failed
  * handshake.
  *
- * Otherwise the flow could linger and delay a drain of its target, because each retransmitted SYN restarts the timeout.
+ * The flow's normal timeout would come too late, because each retransmitted SYN has restarted it. Until then, the flow
+ * would hold up a drain of its target.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

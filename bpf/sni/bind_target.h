@@ -30,8 +30,10 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 }
 
 /*
- * Whether the target's packet acknowledges Weir's SYN. To make room for a PROXY header, Weir subtracts the header's
- * length from the SYN's sequence number. So that length is added back here.
+ * Whether the target's packet acknowledges the SYN that Weir sent on the client's behalf.
+ *
+ * Weir lowered that SYN's sequence number by the length of the PROXY header, if any. The target's ACK number is lower
+ * by the same amount, so add the length before comparing.
  */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
@@ -40,8 +42,11 @@ static __always_inline bool acknowledges_syn(struct scratch *scratch, const stru
 }
 
 /*
- * Whether this host must deliver a PROXY header or already acknowledged client data to the target. The client will
- * never retransmit those bytes, so the flow stays half open until the target acknowledges them.
+ * Whether Weir itself must deliver bytes to the target: a PROXY header, or client data that Weir has already
+ * acknowledged.
+ *
+ * If these bytes are lost, only Weir can retransmit them. So it keeps the flow half open until the target has
+ * acknowledged them.
  */
 static __always_inline bool has_pending_bytes(const struct hello *hello, const struct flow *flow)
 {
@@ -60,8 +65,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * Try the next target at once. Only a client segment makes receive_segment() send a new SYN, so
-			 * fake an empty one.
+			 * The target refused the connection, so try the next target. Weir sends the new SYN only when
+			 * it processes a segment from the client. Instead of waiting for one, inject an empty segment.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -91,8 +96,8 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 /*
  * Whether this packet from the target is enough to mark the flow as established.
  *
- * A flow with a PROXY header needs an ACK of that header, or an RST. The packet must also pass the reverse path check.
- * For all other flows, any packet is enough.
+ * Without the PROXY protocol, any packet is enough. With it, the packet must be an RST or acknowledge the PROXY header,
+ * and in both cases it must pass the reverse path check.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -186,8 +191,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * This client may have been offered too large an MSS if Weir lowered the MSS after the client's handshake. The
-	 * time of that handshake is not stored, so estimate its maximum age by adding up the timeouts.
+	 * If Weir lowered its MSS offer after this client's handshake, the client still uses the old, larger MSS. The
+	 * time of that handshake is not stored. So assume the earliest possible time, as if every step since then had
+	 * taken its full timeout.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

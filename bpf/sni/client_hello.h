@@ -58,7 +58,7 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 }
 
 /*
- * Sets up the next field to parse. The field starts after "skip" bytes, and its length is "bytes". Returns:
+ * Tells the parser which field comes next, how many bytes to skip before it, and how long it is. Returns:
  * - READ_ON if the field fits into the ClientHello.
  * - HELLO_NO_NAME if the ClientHello ends cleanly, with no further extension.
  * - HELLO_UNREADABLE if the ClientHello is truncated.
@@ -78,8 +78,8 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 }
 
 /*
- * Starts parsing a TLS vector (a length-prefixed list) of "length" bytes. "field" is the vector's first field, and
- * "bytes" is the size of that field. The parser will not read past the end of the vector.
+ * Starts parsing a TLS vector (a length-prefixed list), and limits the parser to the vector's length. The last two
+ * parameters give the type and size of the vector's first field.
  */
 static __always_inline int reader_enter(struct hello_reader *reader, __u32 length, enum field field, __u32 bytes)
 {

@@ -51,10 +51,11 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns how often SYN cookies change, in jiffies. Cookies from the current and the previous period are valid.
+ * Returns how often SYN cookies change, in jiffies. A cookie stays valid for at least one such period.
  *
- * A cookie must stay valid until the ClientHello timeout. Weir needs the cookie to accept the ClientHello if the
- * handshake's final ACK was lost, or if the connection's table entry was evicted.
+ * A ClientHello can arrive when Weir has no record of its connection, because the handshake's final ACK was lost or the
+ * record was evicted. Weir then relies on the cookie. So the period must be at least as long as the ClientHello
+ * timeout.
  */
 static __always_inline __u32 cookie_period(__u32 hello_timeout, const struct settings *settings)
 {
@@ -121,14 +122,15 @@ static __always_inline __u32 cookie_make(struct flow_key *key, const struct segm
 }
 
 /*
- * Uses the SYN cookie to compute a segment's offset in the client's byte stream. Needs no connection state:
+ * Returns a segment's offset in the client's byte stream. This needs no connection state, because the segment
+ * echoes Weir's SYN cookie, and the cookie encodes the sequence number at which the stream starts:
  *
  *   cookie = segment's acknowledgment number - 1
- *   start  = (cookie >> 8) - keyed hash           (the sequence number of the client's first byte)
+ *   start  = (cookie >> 8) - keyed hash
  *   offset = segment's sequence number - start    (modulo 2^24)
  *
- * Returns 0 for a first segment with a valid cookie. An invalid cookie gives a random 24-bit offset, which
- * is very unlikely to be 0.
+ * The result also validates the cookie of a client's first segment. A valid cookie gives the offset 0, and an
+ * invalid cookie gives a random 24-bit number.
  */
 static __always_inline __u32 cookie_offset(struct flow_key *key, const struct segment *segment, __u32 period)
 {

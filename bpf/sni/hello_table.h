@@ -163,8 +163,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 /*
  * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
  *
- * If hello_find() found an entry for the connection, "way" is its position, and this function reuses it. Otherwise the
- * function takes the oldest free entry, or evicts the oldest entry if the bucket is full.
+ * If the connection already has an entry, that entry is reused: pass the result of hello_find() in "way". A new
+ * connection gets the oldest free entry. If the bucket is full, its oldest connection is evicted.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -177,8 +177,8 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * An earlier eviction may have discarded this connection's data and marked it for a reset; see eviction_note().
-	 * The client is now resending all that data, so remove the mark.
+	 * This connection may have been evicted from the table earlier, and lost its buffered data. It was then marked
+	 * to be reset; see eviction_note(). The client is now resending its data from the start, so cancel that reset.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Chooses the TCP options for the SYN-ACK that SNI routing sends to a client. Weir must choose them before
- * it knows the target. It can translate the window scale later, but the MSS and SACK must suit every target.
+ * Chooses the TCP options for the SYN-ACK that SNI routing sends to a client. The target is not known yet, so
+ * the MSS and SACK options must suit every target. (The window scale can be translated later.)
  *
  * Each proxy therefore learns from its targets' SYN-ACKs, and remembers the result for one day:
  *
  * - MSS: the proxy offers at most the smallest MSS of any target.
- * - SACK: the proxy stops offering SACK if any target declines it. Even Linux declines SACK when it uses
- *   SYN cookies and the SYN has no timestamp option.
+ * - SACK: the proxy stops offering SACK if any target declines it. For example, a Linux target that is using
+ *   SYN cookies declines SACK if the SYN has no timestamp option.
  *
- * A SACK mismatch would turn every lost packet into a retransmission timeout. The target would send
- * duplicate ACKs without SACK blocks, and the client would ignore them.
+ * Offering SACK on behalf of such a target would slow down loss recovery. The client would ignore the target's
+ * duplicate ACKs, because they have no SACK blocks. Every lost packet would then cost a retransmission timeout.
  */
 #ifndef WEIR_SNI_OFFER_H
 #define WEIR_SNI_OFFER_H
@@ -40,11 +40,11 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records the MSS from a target's SYN-ACK. Later clients are offered at most this MSS.
+ * Records an unusually small MSS from a target's SYN-ACK, so that later clients are not offered a larger one. Returns
+ * whether the MSS is unusually small: below both the Ethernet default and the client's MSS.
  *
- * Records nothing and returns false if the MSS is at least the Ethernet default, or at least the client's MSS. In the
- * second case, the target may just be echoing the client's value. Recording that would let one client lower the MSS for
- * everyone.
+ * The client's MSS matters because some targets just echo it. Recording such an echo would let one client lower the MSS
+ * for everyone.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -63,12 +63,11 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK. There are two signs of this.
+ * Records that a target declines SACK: Weir's SYN offered the option, but the SYN-ACK omits it.
  *
- * The direct sign: our SYN offered SACK, but the SYN-ACK omits it. Later SYNs then stop offering SACK.
- *
- * For those later SYNs, the sign is a SYN-ACK that declines window scaling. That works because Linux declines both
- * options while it uses SYN cookies.
+ * Weir then stops offering SACK for a day, so it cannot see whether the target would still decline. During that time it
+ * watches window scaling instead, because a Linux target that uses SYN cookies declines both options. Each SYN-ACK that
+ * declines window scaling restarts the day.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

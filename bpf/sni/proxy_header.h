@@ -40,8 +40,10 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 }
 
 /*
- * Parses one byte of a PROXY header. Returns PROXY_HEADER_COMPLETE as soon as the header's end is known, and sets
- * reader->at to that end. A version 2 header states its length, so its last bytes may not have arrived yet.
+ * Parses the next byte of a PROXY header. Once the header's length is known, moves reader->at past the header and
+ * returns PROXY_HEADER_COMPLETE.
+ *
+ * In version 2, this happens right after the length field, even if the rest of the header has not arrived yet.
  */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {

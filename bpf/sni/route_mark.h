@@ -26,8 +26,10 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Records the SNI route of a half-open flow. The caller must set the flow's sequence offset first. The record stays
- * valid after the handshake, because the flow's id does not change.
+ * Stores a half-open flow's SNI route in the map "route_marks". The key is the flow's id, which stays the same after
+ * the handshake.
+ *
+ * Set the flow's sequence offset before this call, because the route is stored XORed with that offset.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

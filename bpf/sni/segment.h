@@ -127,12 +127,13 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to "length" bytes, and cancels any pending checksum offload. "transport" is the offset of
- * the transport header.
+ * Resizes the packet to "length" bytes, and cancels any pending checksum offload. "transport" is the offset of the
+ * transport header.
  *
- * 1. Remove the start of the transport header. This makes the kernel cancel the offload.
- * 2. Insert as many bytes as were removed. Otherwise step 3 fails on older kernels.
- * 3. Set the new length. If the kernel refuses a length below "transport", use "transport" as the length.
+ * The kernel cancels the offload when the start of the transport header is removed. So this function removes those
+ * bytes. It then inserts the same number again, or the resize would fail on older kernels.
+ *
+ * The kernel may refuse to shrink the packet below "transport" bytes. The packet then gets that length instead.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

@@ -15,9 +15,10 @@
 
 #define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 packets */
 /*
- * When a connection's timer expires, Weir injects an empty TCP segment to run the timeout handler. If the handler does
- * not run, Weir tries again every second. After this many tries it abandons the connection, because the listener or
- * interface has probably been removed.
+ * How many times Weir tries to run a connection's timeout handler before it abandons the connection.
+ *
+ * The handler is triggered by a packet, so Weir injects an empty TCP segment, once per second. If none of these
+ * segments reaches the handler, the listener or interface has probably been removed.
  */
 #define WAKEUP_TRIES 5
 
@@ -84,10 +85,10 @@ __noinline int set_wake(hook_context *context, __u32 index)
 }
 
 /*
- * Scans the SNI connections, and triggers the timeout handler of each one that is overdue.
+ * Scans the SNI connections, and triggers the timeout handler of each one that is overdue. Each call continues where
+ * the previous call stopped.
  *
- * This function runs periodically, because a packet circles through a veth pair and invokes it on every round. Each
- * call resumes the scan at state->cursor, even if several packets are circling.
+ * A packet that loops through a veth pair serves as the timer: it runs this function once per round.
  */
 static __always_inline int tick(hook_context *context)
 {

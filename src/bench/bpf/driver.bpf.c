@@ -75,13 +75,15 @@ int drive(struct xdp_md *context)
 	if (!plan)
 		return XDP_ABORTED;
 	/*
-	 * The kernel reuses one buffer for all runs, so the buffer still holds the previous output packet.
+	 * Prepare the next packet, and tail-call the program that is being measured. The kernel reuses one buffer
+	 * for all runs, so the buffer still holds the output of the previous run.
 	 *
-	 * 1. Reset the packet's start offset, which IPv4/IPv6 translation moves. Do this for every measured program,
-	 *    including the empty baseline, so that all have the same overhead.
-	 * 2. With SOURCES_RECORD, save the previous packet's NAT source address and port. This is the first chance to
-	 *    read them, because the tail call below does not return.
-	 * 3. Write the next packet. With SOURCES_REPLY, address it to a saved address and port.
+	 * 1. Restore the packet's start offset, in case IPv4/IPv6 translation has moved it. This is done for every
+	 *    program, so that all measurements include the same overhead.
+	 * 2. In the mode SOURCES_RECORD, save the NAT source address and port of the previous output. The previous
+	 *    run could not save them, because a tail call does not return.
+	 * 3. Write the next packet.
+	 * 4. In the mode SOURCES_REPLY, set its destination to an address and port that were saved earlier.
 	 */
 	if (!bpf_xdp_adjust_head(context, (int)(context->data_end - context->data) - FRAME_BYTES) &&
 	    (plan->sources != SOURCES_RECORD || copy_source(plan, context, 0)) &&

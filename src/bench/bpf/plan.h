@@ -24,8 +24,8 @@ enum pick {
 };
 
 /*
- * The benchmarked program gives each flow a NAT source address and port. driver.bpf.c can record them, and later send
- * replies to them.
+ * Lets driver.bpf.c simulate a target's replies. A reply must go to the NAT source address and port that the
+ * benchmarked program chose for the flow. So the driver first records this choice from a forwarded packet.
  */
 enum sources {
 	SOURCES_IGNORE = 0,
@@ -47,7 +47,10 @@ struct plan {
 	__u32 interface; /* for generator.bpf.c: the outgoing interface */
 	/* The lowest client address (for IPv6, its last 32 bits), in host order. Further clients count up from it. */
 	__u32 client;
-	/* The flow number of the last request. The top bit (PLAN_ANSWERS) is set until the reply is generated. */
+	/*
+	 * The number of the flow for which the latest request packet was generated. The top bit (PLAN_ANSWERS) means
+	 * that this request still needs its reply.
+	 */
 	__u32 flow;
 	__u32 sources; /* enum sources */
 	__u32 pad;

@@ -15,7 +15,7 @@ public enum Reason {
         PASSED,
         PASSED_REWRITTEN,
         DROPPED,
-        /** The data path consumed or answered the packet while it was waiting for the TLS server name (SNI). */
+        /** SNI routing consumed or answered the packet, for example to read the server name from a ClientHello. */
         TAKEN;
 
         /** Returns the verdict's name as shown in metrics and {@code weir status}. */

@@ -92,8 +92,8 @@ static int shared_map(const struct bpf_map *map)
 	if (!bpf_map__is_internal(map) && strcmp(bpf_map__name(map), "settings"))
 		return loaded ? bpf_map__fd(loaded) : -1;
 	/*
-	 * Use one kernel map for both "settings" and .bss. The BPF programs read the settings from a global variable,
-	 * which libbpf stores in the .bss map. See bpf/abi/config_maps.h.
+	 * User space writes the settings to the map "settings", but the BPF programs read them from a global variable
+	 * in .bss. So both must be the same kernel map. See bpf/abi/config_maps.h.
 	 */
 	if (settings < 0)
 		settings = bpf_map_create(BPF_MAP_TYPE_ARRAY, "settings", sizeof(__u32), bpf_map__value_size(map), 1,

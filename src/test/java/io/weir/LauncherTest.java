@@ -276,8 +276,8 @@ class LauncherTest {
     }
 
     /**
-     * The error "No such file" shows that the launcher skipped the check. The launcher then looks for its helper
-     * scripts, which this test does not copy.
+     * The test copies the launcher without its helper scripts, so the launcher fails in both cases. The error shows how
+     * far it got: "No such file" means that it skipped the ownership check and went on to look for the scripts.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

@@ -115,8 +115,8 @@ class MaintainerScriptsTest {
     }
 
     /**
-     * In this test, BPF programs still forward traffic although the service is stopped. If the configuration has no
-     * proxies, starting the service would end that forwarding.
+     * Weir's BPF programs keep forwarding traffic after the service stops. Starting the service with no proxies
+     * configured would cut off that traffic. So the installer may start the service only if there are proxies.
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})

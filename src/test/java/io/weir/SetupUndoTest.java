@@ -148,8 +148,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // setup() passes --etc with a temporary directory. With --etc, the user may be editing the configuration of
-        // another host. So --undo must not rename the state files of this host.
+        // --undo normally renames this host's state files. With --etc, it must leave them alone, because the given
+        // directory may hold another host's configuration. The helper setup() passes --etc.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

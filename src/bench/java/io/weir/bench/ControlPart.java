@@ -56,7 +56,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // Maps an input size to the results for a tenth of that size. Comparing the two shows how the run time scales.
+        // To check how the run time scales, compare each input size with one that is ten times smaller.
+        // tenths.get(1000) holds the results for size 100.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
@@ -93,12 +94,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     /**
-     * Measures another Weir build once, and adds the result to {@code rounds}. An old build may fail because the
-     * workload is too large for it. A failure is fatal only for the baseline release, whose results the performance
-     * goals need.
+     * Measures another Weir build once, and adds the result to {@code rounds}. A failure is normally tolerated, because
+     * the workload may be too large for an old build.
      *
      * @return the error message, or an empty string on success
-     * @throws IllegalStateException if the baseline release fails
+     * @throws IllegalStateException if the failed build is the baseline release. The performance goals cannot be
+     *     checked without its results
      */
     private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Measures the benchmark's time on one CPU: the calling thread's CPU time plus that of ksoftirqd. This includes packet
- * processing, which the kernel charges to the sending thread. Other threads do not affect the result.
+ * Measures the CPU time that a benchmark uses on one core. The kernel charges packet processing to the sending thread
+ * or to ksoftirqd, so this class adds up the CPU time of these two threads.
  *
- * @param wall true to use the wall clock instead. A kernel with CONFIG_IRQ_TIME_ACCOUNTING needs this, because it does
- *     not charge packet processing to any thread
+ * @param wall true to measure wall-clock time instead. This is needed on a kernel with CONFIG_IRQ_TIME_ACCOUNTING,
+ *     which leaves packet processing out of a thread's CPU time
  */
 record Core(int number, Path softirqs, boolean wall) {
 

@@ -139,8 +139,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // The packet generator always writes a client address and port at two given offsets. This reply must keep
-            // its NAT port, so pass offsets 6 and 10, which lie in the unused source MAC.
+            // This reply must be sent with its addresses and ports unchanged. But the packet generator overwrites one
+            // address and one port in every frame. Point it at offsets 6 and 10, so that it overwrites only the unused
+            // source MAC.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -149,8 +150,8 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, address the SYN-ACK to any one of the NAT source addresses. This sets the IPv6 prefix. The
-        // packet generator later fills in the last 32 bits of the address for each flow.
+        // In full NAT, the target sends its SYN-ACK to the flow's NAT source address. Any NAT source address works as a
+        // placeholder here, because the packet generator overwrites the last 32 bits for each flow.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());

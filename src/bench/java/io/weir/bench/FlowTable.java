@@ -125,10 +125,10 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Adds established flows.
+     * Adds established flows, either all to one target or spread over several.
      *
-     * @param target the index of the target that gets all flows, unless they are spread
-     * @param targets N to spread the flows over the first N targets, or 0 not to spread them
+     * @param target the index of the single target; used only if {@code targets} is 0
+     * @param targets the number of targets to spread the flows over, starting with the first target
      * @param jiffies the time of each flow's last packet
      * @param rest a callback that sets further fields of the flow record
      */

@@ -252,8 +252,8 @@ final class Http implements Part {
     }
 
     /**
-     * Measures the throughput of one TCP stream, with and without NIC offloads. XDP is measured only without offloads,
-     * because checksum offload on a veth leaves the checksums incomplete.
+     * Measures the throughput of one TCP stream, first without NIC offloads and then with them. The second run leaves
+     * out XDP: with offloads, a veth delivers packets with unfinished checksums, which XDP cannot handle.
      */
     private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));

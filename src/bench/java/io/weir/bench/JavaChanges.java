@@ -99,7 +99,7 @@ final class JavaChanges {
         return ConfigFile.parse("{:proxies " + edn + "}", "bench").proxies();
     }
 
-    /** Returns a variant of the large target list. The seed determines one target's address and another's weight. */
+    /** Returns the large target list with one address and one weight changed. Both new values depend on the seed. */
     private static String otherTarget(int seed) {
         return LargeConfig.targets(seed).replace("172.20.4.200", "172.20.8." + seed);
     }

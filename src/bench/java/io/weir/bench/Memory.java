@@ -16,8 +16,8 @@ import java.util.stream.DoubleStream;
  * Measures the memory use of a busy node. The node has a full flow table, runs health checks, and serves Prometheus
  * scrapes and admin API requests.
  *
- * <p>In an earlier run, this node used 203 MB. The node in the {@link ManyTargets} benchmark used 145 MB with 100
- * targets, and 190 MB with 1,600 targets.
+ * <p>For reference, one run of this benchmark measured 203 MB with 1,000 targets. The separate {@link ManyTargets}
+ * benchmark measured 145 MB with 100 targets, and 190 MB with 1,600.
  */
 final class Memory implements Part {
 

@@ -16,11 +16,11 @@ import java.util.Arrays;
 import java.util.Random;
 
 /**
- * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster.
- * Benchmarks compare Weir with this latency if they have no other baseline.
+ * The latency of one read from main memory, measured by pointer chasing. No lookup in a large table can be faster, so
+ * benchmarks use this latency as their default baseline.
  *
- * @param hugePages whether the measurement used huge pages. Without huge pages, page table walks can double the latency
- *     in a virtual machine. Weir's results then look better than they are
+ * @param hugePages whether the measurement used huge pages. Without them, page table walks can double the latency in a
+ *     virtual machine. The baseline is then too slow, and Weir looks too good in comparison
  */
 record MemoryAccess(double nanos, boolean hugePages) {
 

@@ -22,15 +22,13 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The TCP translation for the benchmark's SNI-routed flows. The target uses Linux's usual window scale of 7, which
-     * is stored as 8. Weir advertises another scale to the client, so it must convert the window in each reply.
+     * The TCP sequence offset and window scale of the benchmark's SNI-routed flows. The target has Linux's usual window
+     * scale of 7; the field stores the scale plus 1. Weir's own scale is different, so the benchmark includes the cost
+     * of converting each reply's window.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /**
-     * The time budget for a packet that matches no listener, measured in main memory accesses. If one access takes 100
-     * ns, the packet may take 43 ns.
-     */
+    /** The time limit for a packet that matches no listener, as a fraction of this machine's main memory latency. */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -255,8 +253,8 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // With more than 1,024 flows, refresh the flows' timestamps before each run, as steady traffic would. Otherwise
-        // the measurement would include extra writes, because the data path updates any timestamp older than a second.
+        // The data path rewrites a flow's timestamp if it is over a second old. With many flows, these writes would
+        // distort the measurement. So refresh all timestamps before each run, as steady traffic would.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

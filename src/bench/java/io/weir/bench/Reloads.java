@@ -13,7 +13,7 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** For each changed weight, a reload may take as long as this many main memory accesses. */
+    /** The time limit for a reload, per changed weight, as a multiple of this machine's main memory latency. */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

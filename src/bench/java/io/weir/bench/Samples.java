@@ -29,8 +29,9 @@ record Samples(double... values) {
      * at least six samples. With fewer, it returns all samples.
      */
     Samples confidenceIntervalOfMedian() {
-        // Drop the lowest and highest samples in pairs, and stop before the confidence falls below 95%. The confidence
-        // comes from the binomial distribution, as in the sign test.
+        // Narrow the interval by dropping one sample from each end at a time. Each step raises the probability that the
+        // true median lies outside the interval. Stop before that probability (2 * atMost) exceeds 5%. It is computed
+        // from the binomial distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;
         int outside = 0;

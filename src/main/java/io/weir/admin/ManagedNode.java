@@ -104,7 +104,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether a reboot will end standby. This happens if a forced standby could not be saved to disk. */
+        /** Whether a reboot would put the node back in service, because its standby state could not be saved. */
         boolean endsWithReboot();
 
         /**

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Starts and cancels drains. A drained target gets no new connections, but keeps its existing ones. Its weight stays 0
- * until {@link #undrain}, even after the drain has ended.
+ * Starts and cancels drains. A drained target keeps its existing connections, but gets no new ones until you call
+ * {@link #undrain}. It does not return to service by itself when the drain completes or times out.
  *
  * <p>An empty {@code proxy} means every proxy that has the target. If there is no such target, the methods throw
  * RefusedException (UNKNOWN_PROXY or UNKNOWN_TARGET).

@@ -34,8 +34,8 @@ public interface Operations extends AutoCloseable {
     Routes routes(String proxy);
 
     /**
-     * Returns a proxy's SNI routes. If the proxy does not exist, the methods of the returned object throw. Unless it is
-     * overridden, this method throws RefusedException (UNSUPPORTED).
+     * Returns a proxy's SNI routes. An unknown proxy causes an exception only when the returned object is used. The
+     * default implementation always throws RefusedException (UNSUPPORTED).
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(

@@ -87,8 +87,8 @@ public interface CommandServices {
     /**
      * Lists the changes in a configuration file that the running node would refuse to reload.
      *
-     * @param isReplacement whether the file is meant to replace the node's current file. If false, only the node's
-     *     current file is checked, and any other file gives an empty list
+     * @param isReplacement true to check a new file before it is installed. If false, a node must already be using
+     *     {@code file}, or the result is empty
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 

@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** The maximum number of fields in a {@link ShortConnection}, not counting its reference to an earlier row. */
+    /** The maximum number of values in the JSON array of a {@link ShortConnection}, excluding {@code earlier}. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

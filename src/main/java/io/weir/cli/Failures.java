@@ -39,7 +39,7 @@ public final class Failures {
         }
     }
 
-    /** Maps temporary errors to FAILED, and others to USAGE. Of these two, only FAILED makes systemd restart Weir. */
+    /** Returns FAILED for a temporary error, so that systemd restarts Weir. USAGE prevents a restart. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Returns the advertised address of the last node that answered at {@code dialed}, however long ago. */
+    /** Returns the address advertised by the node that last answered at the given address. It may be outdated. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

@@ -31,7 +31,7 @@ import reactor.core.publisher.Sinks;
  */
 final class LinkTransport implements Transport {
 
-    /** A dummy seed node. It keeps the scalecube library sending its member list even if this node has no peers. */
+    /** A dummy seed address. With no seed or peer, the scalecube library would stop its periodic membership sync. */
     static final String MISSING = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */

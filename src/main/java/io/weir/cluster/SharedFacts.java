@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Sets the test for whether a departed peer has flows that no node has taken over yet. Drains wait for them. */
+    /** Makes drains wait until a departed peer's flows are taken over. The callback returns true while any are left. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

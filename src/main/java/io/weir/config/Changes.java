@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // The whole :sni-routes list was added or removed. Report one change per route. Do not do this for
-            // :source-routes, where API clients expect a single change.
+            // Treat a missing :sni-routes list as empty, so that each added or removed route is reported separately. In
+            // contrast, API clients expect a new or deleted :source-routes list to be a single change.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
@@ -142,8 +142,8 @@ public final class Changes {
     }
 
     /**
-     * Indexes the routes or targets in {@code maps} by their unique names. To save work, omits items that are obviously
-     * unchanged, because {@code other} has the same item at the same position.
+     * Indexes the routes or targets in {@code maps} by name, for a comparison with the list {@code other}. To save
+     * work, skips each item that has the same position in both lists and is unchanged.
      */
     private static Map<String, Object> named(List<?> maps, List<?> other) {
         Map<String, Object> named = new LinkedHashMap<>();

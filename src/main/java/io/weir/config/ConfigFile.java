@@ -133,8 +133,8 @@ public final class ConfigFile {
         try {
             return read(document, fileName);
         } catch (ConfigException invalid) {
-            // A JSON file, or a file with a missing quotation mark, can still be valid EDN. The resulting error is
-            // misleading, so report the real cause instead.
+            // The text parsed as EDN, but is not a valid configuration. The real cause may be that it is JSON or lacks
+            // a quotation mark. If so, report that cause, which is more helpful.
             throw SyntaxHints.otherFormat(text)
                     .or(() -> SyntaxHints.missingQuotes(document).findFirst())
                     .map(error -> ConfigException.of(fileName, error))

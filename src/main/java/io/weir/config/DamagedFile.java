@@ -22,8 +22,8 @@ public final class DamagedFile {
             Pattern.compile(";.*|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|#_|[\\[\\]{}()]|[^\\s,\\[\\]{}()\";]+");
 
     /**
-     * The :admin-api options are recovered one at a time, in this order. :bind must follow the API key, because a
-     * public address is rejected without a key.
+     * The :admin-api options to read from a damaged file. They are added and validated one by one, in this order. :bind
+     * comes last, because a public address is valid only if an API key is already set.
      */
     private static final List<String> ADMIN_KEYS =
             List.of(":port", ":api-key", ":api-key-file", ":read-only-key-file", ":tls", ":bind");

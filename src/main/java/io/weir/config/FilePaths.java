@@ -26,8 +26,8 @@ public final class FilePaths {
     private FilePaths() {}
 
     /**
-     * Checks that an admin API request does not add or change any file path or command. Returns the errors by setting.
-     * A request may reset a path to its default.
+     * Checks that an admin API request does not add or change any file path or command. As an exception, it may reset a
+     * path to its default. Returns an error message for each offending setting.
      */
     public static Map<String, String> moved(Desired running, Desired wanted) {
         Map<String, Path> present = of(running.settings());

@@ -80,8 +80,8 @@ public final class SharedText {
     /**
      * Parses the cluster-wide part of a configuration, and adds this node's local settings.
      *
-     * <p>An :allow or :deny file is read from disk only if there is no copy of it. A copy embedded in {@code text}
-     * takes precedence over a copy in {@code known}.
+     * <p>The content of each :allow or :deny file is looked up first in {@code text}, which can embed files, then in
+     * {@code known}, and finally on disk.
      *
      * @param own this node's local settings, which {@code text} must not contradict
      * @param lists the only directory from which files may be read, because {@code text} is untrusted

@@ -145,8 +145,8 @@ public final class TargetFile {
     }
 
     /**
-     * Whether the file's last port looks cut off. For example, the file ends in ":80", but a known target has port
-     * 8080. A missing final newline is not enough evidence, because many programs omit it.
+     * Guesses whether the file was cut off in the middle of its last port: for example, it ends in ":80" while other
+     * targets use 8080. Checking for a final newline would not be enough, because many programs omit it.
      */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

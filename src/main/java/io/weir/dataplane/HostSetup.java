@@ -108,8 +108,8 @@ final class HostSetup {
     }
 
     /**
-     * Whether to enable the kernel's IP forwarding. Only plain NAT needs it, but it is also enabled while there are no
-     * listeners yet.
+     * Whether to enable the kernel's IP forwarding, which plain NAT needs. The default is yes. Forwarding is skipped
+     * only when listeners exist and all of them use full NAT or direct server return.
      */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
@@ -137,8 +137,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables route_localnet if needed. Attach the BPF programs first: without them, this sysctl would expose the
-     * loopback addresses to other hosts.
+     * Enables the sysctl route_localnet if needed. Call this only after attaching the BPF programs. The sysctl lets
+     * other hosts reach this host's loopback addresses, and the programs block such packets.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

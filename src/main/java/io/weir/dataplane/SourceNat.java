@@ -76,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * Enables source NAT for targets on this host, if the listener translates between IPv4 and IPv6. On restart, call
-     * this for all listeners before {@link #startRouting}, or these targets lose their NAT source addresses.
+     * If the listener translates between IPv4 and IPv6, gives NAT source addresses to the targets on this host. On
+     * restart, call this for every listener first; otherwise {@link #startRouting} would remove those addresses.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {

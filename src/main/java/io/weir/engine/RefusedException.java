@@ -90,7 +90,7 @@ public final class RefusedException extends RuntimeException {
         return refused;
     }
 
-    /** The time until freed BPF map space can be reused, so that a retry may succeed; 0 if waiting cannot help. */
+    /** How long to wait before a retry, if the BPF maps are only temporarily full; 0 if waiting cannot help. */
     public long retryAfterMs() {
         return retryAfterMs;
     }

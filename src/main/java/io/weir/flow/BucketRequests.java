@@ -13,17 +13,17 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * The timer for requesting a flow again when both nodes claim to own it. The first delay must exceed 2 s, because
-     * this node gives up ownership only after the flow has been idle for 2 s.
+     * If this node and the peer both claim a flow, this timer asks the peer to resend it later, to settle who owns it.
+     * This node gives up a flow only after 2 s without packets, so the first delay must be longer than that.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The hash buckets with flows that both nodes claim. The bucket numbers are this node's, not the peer's. */
+    /** The buckets of the flows that both this node and the peer claim to own, computed with this node's hash key. */
     private BitSet contestedHere = new BitSet();
 
     /**
-     * Exponential backoff for asking a peer to resend hash buckets of flows. The delay doubles while the same buckets
-     * are requested repeatedly. A new bucket resets the delay.
+     * Exponential backoff for asking a peer to resend hash buckets of flows. The delay doubles each time the same
+     * buckets are requested again. Requesting a different bucket resets the delay.
      */
     private static final class Backoff {
 

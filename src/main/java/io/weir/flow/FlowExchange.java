@@ -153,11 +153,11 @@ final class FlowExchange {
     }
 
     /**
-     * When a peer reconnects, probes the idle TCP connections to find any that have closed. Their FINs may have passed
-     * through the peer while it could not report them.
+     * Probes the idle TCP connections after a peer reconnects. Some may have closed without this node's knowledge, if
+     * their FINs passed through the peer while it was disconnected.
      *
-     * <p>The peer must first receive all of our flows, because a probe's reply may pass through it. Without the flow,
-     * the peer would skip NAT, and the client would send an RST.
+     * <p>Probing waits until the peer has received all our flows, because a target's reply may be routed through the
+     * peer. Without the flow, the peer would forward the reply untranslated, and the client would answer with an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
@@ -239,7 +239,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // count all flows, because no peer has received the full table yet
+                .orElseGet(own::count); // no peer has a full copy yet, so treat all flows as unprotected
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {

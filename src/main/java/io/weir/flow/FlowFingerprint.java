@@ -9,11 +9,11 @@ import java.util.Arrays;
  * Computes a flow's fingerprint, a 64-bit hash that two nodes use to compare their flows. The hash is keyed with a
  * shared secret, so that clients cannot choose addresses and ports that collide.
  *
- * <p>Bits 63 to 19 are the flow's identity: a hash of protocol, client and VIP. Bits 63 to 54 also select its bucket.
- * Bits 18 to 1 are a hash of the target and the forwarding details. Bit 0 is zero, and free for callers to use.
+ * <p>The top 45 bits identify the flow: they hash its protocol, client and VIP. The next 18 bits hash the target and
+ * the forwarding details. The last bit is zero, and free for callers to use.
  *
- * <p>Two flows with the same identity are replicated as one. Among a million flows, the chance of such a pair is about
- * 1 in 64.
+ * <p>If the identifying bits of two flows collide, the flows are replicated as one. With a million flows, the chance of
+ * any collision is about 1 in 64.
  */
 final class FlowFingerprint {
 

@@ -24,7 +24,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table; 0 is a free slot. {@link #sweep} detects stale entries by their low bit. */
+    /** An open-addressing hash table of fingerprints; 0 is a free slot. Bit 0 is the mark for mark-and-sweep. */
     private Slots slots = new Slots(MIN_SLOTS);
 
     private BitSet flagged = new BitSet();

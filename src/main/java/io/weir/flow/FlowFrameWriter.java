@@ -3,20 +3,21 @@ package io.weir.flow;
 import java.nio.ByteBuffer;
 
 /**
- * Writes flow replication frames; {@link FlowFrame} explains each type. Numbers are big-endian, and sizes in bytes are
- * in parentheses. The header has the version (1), the {@link FlowFrameType} (1), the stream id (4), the frame number
- * (4) and the sender's clock in milliseconds (4). An ACK carries the number of the frame that it acknowledges. The
- * clock is zero in ACK, DIFFER, ASK and AGAIN. The body depends on the type:
+ * Writes flow replication frames. Each has a header, and a body that depends on its type (see {@link FlowFrame}).
+ * Numbers are big-endian. Sizes in bytes are in parentheses.
  *
  * <pre>
+ * Header       version (1), {@link FlowFrameType} (1), stream id (4), frame number (4), sender's clock in ms (4)
+ *
  * HELLO        flow table id (8), hash secret (8)
  * BEGIN, ASK   a bitmap of the hash buckets (128); bucket 0 is the lowest bit of the first byte
  * CHANGES      see {@link ChangesWriter}
  * END, SUM     number of flows (4), checksum (8)
  * BUCKET_SUMS  for each bucket, the number of flows (4) and their checksum (8)
- * SILENCE      nothing, and the rest of the header is zero
- * ACK, DIFFER, AGAIN  nothing
+ * ACK          no body; the header has the number of the acknowledged frame
+ * SILENCE      no body; the stream id, frame number and clock are zero
  * </pre>
+ * DIFFER and AGAIN have no body either. The clock is zero in ACK, DIFFER, ASK and AGAIN.
  */
 final class FlowFrameWriter {
 
@@ -37,7 +38,7 @@ final class FlowFrameWriter {
 
     private FlowFrameWriter() {}
 
-    /** Returns the lowest frame version for this flow. The first four {@link FlowKind}s need versions 2 to 5. */
+    /** Returns the oldest frame version that can encode this flow. */
     static int versionFor(FlowRecord flow) {
         if (flow.crossesFamilies()) {
             return NEWEST_VERSION;

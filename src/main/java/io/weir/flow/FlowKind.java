@@ -2,8 +2,8 @@
 package io.weir.flow;
 
 /**
- * The feature that a node needs in order to take over a flow. Older features come first. For example, a Weir version
- * that supports DIRECT also supports PLAIN, SPLICED and TRANSLATED.
+ * Classifies a flow by the feature that a peer needs in order to take it over. The kinds are listed in the order in
+ * which Weir gained them, so a peer that supports one kind also supports all kinds before it.
  */
 public enum FlowKind {
     PLAIN,

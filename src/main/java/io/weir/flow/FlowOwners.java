@@ -51,8 +51,9 @@ record FlowOwners(
     }
 
     /**
-     * Handles a new flow with the same addresses and ports as an old flow. A peer running an older version may not
-     * support the new flow's kind, and would keep its stale replica. So tell such peers that the old flow has ended.
+     * Prevents stale replicas when a new flow reuses an old flow's addresses and ports. Normally a peer overwrites its
+     * old replica with the new flow. But a peer whose Weir version does not support the new flow never receives it. So
+     * tell that peer explicitly that the old flow has ended.
      */
     private void endDisplaced(FlowRecord flow, long at, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {

@@ -96,7 +96,7 @@ final class IncomingStream {
             return;
         }
         checksumMatches = false;
-        // The other states need no request, because the peer's next transfer of flows will end with a checksum.
+        // A stream that is not LIVE is still synchronizing, and the peer will send checksums at the end anyway.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }
@@ -109,7 +109,7 @@ final class IncomingStream {
         } else if (frame instanceof FlowFrame.Silence) {
             onSilence();
         } else if (state == State.LOST || state == State.SILENT) {
-            // The stream was lost, or the peer has turned replication back on. Ask for a new stream.
+            // The peer is sending frames, but this node has no valid stream to apply them to. Ask for a new stream.
             sendRestartRequest(frame.stream(), now);
         } else if (frame.stream() == stream) {
             apply(frame, now);

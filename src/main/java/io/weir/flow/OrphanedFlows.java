@@ -10,16 +10,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Takes over the flows of a peer that is gone.
- * <ol>
- * <li>If the peer shut down cleanly or was missing at startup, wait for 30 s ({@link Replication#ABSENCE}). It
- *     may still be forwarding, or may return. Do not wait for a dead peer.
- * <li>Take over this node's share of the flows, chosen by rendezvous hashing. Repeat this if another node dies.
- * <li>After another 30 s, take over all remaining flows. Flows can remain if the nodes had different views of
- *     the cluster. This step is tried up to 20 times, 30 s apart.
- * </ol>
+ * Takes over the flows of a peer that is gone, unless the peer returns.
  *
- * <p>The takeover stops if the peer returns.
+ * <p>If the peer died, the takeover starts at once. If it was stopped, or has not been seen since startup, its
+ * BPF programs may still be forwarding. It then gets 30 s to return ({@link Replication#ABSENCE}).
+ *
+ * <p>The live nodes divide the flows by rendezvous hashing. If they disagree about which nodes are alive, some
+ * flows go to nobody. So 30 s later, this node takes all flows that are left.
  */
 final class OrphanedFlows {
 
@@ -57,8 +54,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // Also redistribute the flows of nodes that left earlier. The node that just died may not have taken
-                // over its share of them yet.
+                // The dead node may have been in the middle of taking over flows from a node that left earlier. So
+                // divide that earlier node's flows among the survivors again.
                 claim(other, survivors);
             }
         });

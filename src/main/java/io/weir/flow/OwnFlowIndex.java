@@ -19,7 +19,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** Flows that use newer features. They are left out of the sync checksums for peers without those features. */
+    /** Flows that older peers may not support, by kind. The sync checksums for such a peer must omit them. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** A cached lambda, to avoid one allocation per flow. */
@@ -114,7 +114,7 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Counts the flows opened since this process started, except those that the peer does not support. */
+        /** Returns how many flows have opened since this process started. Counts only kinds that the peer supports. */
         long openings() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

@@ -17,18 +17,17 @@ import java.util.function.Predicate;
 /**
  * Stores replicas ("shadows") of one peer's flows in this node's kernel. Times are in nanoseconds.
  *
- * <p>The two nodes can disagree about a flow. If both claim to own it, the node that still sees its packets wins (see
- * {@link #MARGIN}), and the other keeps a replica. If the peer ends a flow that this node still forwards, this node
- * resends the flow to the peer.
+ * <p>If both nodes claim to own a flow, the node that still sees its packets wins (see {@link #MARGIN}), and the other
+ * keeps a replica. If the peer ends a flow that this node still forwards, this node resends the flow to the peer.
  *
- * <p>This class keeps a hash of each of the peer's flows, even if the kernel has no room for the replica. {@link
- * #CAPACITY_FACTOR} limits the number of hashes.
+ * <p>To check that the nodes are in sync, this class also keeps a hash of each flow that the peer reports. This
+ * includes flows that did not fit into the kernel's table, up to a limit ({@link #CAPACITY_FACTOR}).
  */
 final class ReplicatedFlows {
 
     /**
-     * If a peer also claims a flow, this node gives the flow up once it has been idle here this much longer than on the
-     * peer. The nodes compare idle times in whole seconds, at growing intervals.
+     * If this node and a peer both claim a flow, this node yields when the peer's last packet is newer by this margin.
+     * The nodes repeat the comparison at growing intervals, with a precision of one second.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -41,8 +40,8 @@ final class ReplicatedFlows {
     private static final int FREE_PART = 16;
 
     /**
-     * This node tracks at most twice as many flows per peer as the replica table can hold. It ignores further flows,
-     * and is then out of sync. It requests them again when the count falls to 15/16 of the limit.
+     * Limits the flows that this node tracks per peer, as a multiple of the replica table's capacity. Flows beyond the
+     * limit are ignored, which leaves this node out of sync. They are requested again once there is enough room.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -165,7 +164,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Asks this peer to resend a flow, because an update from another peer may have overwritten the replica. */
+    /** Requests a flow from this peer again. If two peers report the same flow, one copy overwrites the other. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -201,8 +200,8 @@ final class ReplicatedFlows {
      * <li>Otherwise the flow has ended, and the replica is removed. This is the normal case.
      * </ol>
      *
-     * <p>Several nodes may take over the same flow. They cannot divide the flows among themselves, because a node does
-     * not know which replicas the other nodes hold.
+     * <p>Under rule 2, several nodes may take over the same flow. This is deliberate: a node cannot leave a flow
+     * to the others, because it does not know whether they have a replica.
      *
      * @param all whether all peers have sent all of their flows. If not, the cleanup waits up to {@link #DROP_NANOS}
      */
@@ -269,8 +268,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Searches backwards from a flow's close event for its FIN or RST flags, and applies them. This node needs the
-     * flags to close its own copy of the flow. {@link #apply} misses them, as it uses only a flow's last event.
+     * {@link #apply} uses only the last event of each flow. If that is a close, the event before it may carry FIN or
+     * RST flags, which this node needs to close its own copy of the flow. This method applies that skipped event.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -312,7 +311,7 @@ final class ReplicatedFlows {
         handOver(others);
     }
 
-    /** If another peer also reports this flow, queues the replica for {@link #handOver} and returns true. */
+    /** Looks for another peer that also has this flow, to become the replica's owner. Returns false if none. */
     private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
@@ -343,8 +342,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // result.kept() lists the flows that both this node and the peer claim. Try to resolve each conflict later.
-        // This is possible only if the peer can keep a replica of the flow after giving it up.
+        // Both this node and the peer claim to own the "kept" flows. Schedule an attempt to agree on one owner. Skip
+        // flows that the peer cannot store as replicas, because it could not give them up.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

@@ -31,8 +31,8 @@ public interface Shadows {
     void remove(NodeId owner, List<FlowRecord> flows);
 
     /**
-     * Changes the owner of these replicated flows from peer {@code from} to peer {@code to}. Skips a flow if the stored
-     * replica has another owner, target or TCP sequence offset than expected.
+     * Transfers the replicas of these flows from one owning peer to another. A replica is transferred only if it
+     * belongs to the peer {@code from}, and has the same target and TCP sequence offset as the given flow.
      */
     void handOver(NodeId from, NodeId to, List<FlowRecord> flows);
 

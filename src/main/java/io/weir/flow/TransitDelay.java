@@ -1,14 +1,14 @@
 package io.weir.flow;
 
 /**
- * Estimates how much longer a frame took to arrive than the fastest frame so far. The absolute delay is unknown,
- * because the nodes' clocks differ. To allow for clock drift, the fastest time is raised by 1 ms every 10 s.
+ * Estimates a frame's network delay relative to a baseline: the lowest delay seen so far. The absolute delay is
+ * unknown, because the nodes' clocks differ. The baseline rises by 1 ms every 10 s, to allow for clock drift.
  */
 final class TransitDelay {
 
     /**
-     * A replicated flow's age is corrected only for delays of at least this length, because each correction allocates a
-     * new record. The data path tolerates an error of 500 ms.
+     * A replicated flow's age is increased by its time in transit. Delays below this value are ignored, to save an
+     * allocation. That is safe, because the data path tolerates ages that are off by up to 500 ms.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

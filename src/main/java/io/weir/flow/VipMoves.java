@@ -10,20 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Transfers idle TCP connections to a VIP's new node after a failover, so that its limits and admin commands cover
- * them. Active connections need no help, because a node takes over a flow when it receives one of its packets.
+ * After a failover, moves idle TCP flows to the node that now has their VIP. That node's limits and admin commands
+ * would otherwise miss them, because a node normally takes over a flow only when one of its packets arrives.
  *
- * <p>There are two mechanisms. First, the new node claims the VIP's flows. Second, the old node sends TCP probes, and
- * the replies trigger a takeover on the new node. Probes also work if only a floating gateway address has moved.
+ * <p>The new node claims all flows of the VIP. In addition, the old node sends TCP probes, whose replies reach the new
+ * node and trigger a normal takeover. The probes also cover failovers that move only a gateway address.
  *
- * <p>A cloud takes seconds to reroute a VIP, so replies may still reach the old node and return the flows to it. The
- * new node therefore claims and probes the flows again after the rerouting; see {@link #routed}.
+ * <p>A cloud takes seconds to reroute a VIP. Meanwhile, the replies still reach the old node, which takes the flows
+ * back. So the new node claims and probes the flows once the rerouting is done; see {@link #routed}.
  */
 final class VipMoves {
 
     /**
-     * The delay between gaining a VIP and taking over its flows. It lets neighbours learn the VIP's new location. It
-     * must exceed 2 s, because the previous node releases only flows that have been idle that long.
+     * How long a node waits after gaining a VIP before it takes over the VIP's flows. Neighbours need time to learn the
+     * VIP's new location. Also, the old node gives up a flow only after it has seen no packets for 2 s.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 

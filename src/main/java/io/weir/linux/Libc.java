@@ -73,8 +73,8 @@ public final class Libc {
     }
 
     /**
-     * Allocates memory until the arena closes, without touching its pages. Uses mmap so that the kernel gets the memory
-     * back. After a free, malloc may retain twice a large block's size (M_MMAP_THRESHOLD in mallopt(3)).
+     * Allocates memory without touching its pages. Closing the arena returns the memory to the kernel. This uses mmap,
+     * because malloc may keep even large blocks after they are freed (see M_MMAP_THRESHOLD in mallopt(3)).
      */
     public static MemorySegment allocate(long bytes, Arena arena) {
         return mmap(

@@ -80,8 +80,8 @@ public final class NativeFunction {
     }
 
     /**
-     * Returns a direct method handle for a libbpf function that accesses one map entry. The signature for {@code
-     * invokeExact} is always {@code int (int, pointer, pointer, long)}; surplus arguments are ignored.
+     * Returns a fast method handle for a libbpf function that accesses one map entry. Always invoke it as {@code int
+     * (int, pointer, pointer, long)}. A C function with fewer parameters ignores the extra arguments.
      */
     public static MethodHandle hot(String name) {
         return LINKER.downcallHandle(

@@ -35,7 +35,7 @@ import java.util.RandomAccess;
 public final class AnnotatedList<T> extends AbstractList<T> implements RandomAccess {
 
     private final List<T> elements;
-    /** The values attached to this list. Maps a default, such as {@code CheckOptions.NONE}, to the actual value. */
+    /** The extra values attached to this list. Each kind of value uses its own default as the map key. */
     private final Map<Object, Object> notes;
 
     private AnnotatedList(List<T> elements, Map<Object, Object> notes) {
@@ -44,9 +44,9 @@ public final class AnnotatedList<T> extends AbstractList<T> implements RandomAcc
     }
 
     /**
-     * Returns a copy of a list with a note (any extra value) attached. The list keeps its notes of other kinds.
+     * Returns a copy of the list with an extra value (a "note") attached. A list holds one note of each kind.
      *
-     * @param defaultValue identifies the kind of note by its default value, such as {@code CheckOptions.NONE}
+     * @param defaultValue the default for this kind of note, such as {@code CheckOptions.NONE}; used as the note's key
      */
     public static <T, N> List<T> of(List<T> elements, N note, N defaultValue) {
         if (!(elements instanceof AnnotatedList) && Objects.equals(note, defaultValue)) {

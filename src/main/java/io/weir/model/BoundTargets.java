@@ -21,8 +21,8 @@ public final class BoundTargets {
     }
 
     /**
-     * Validates link-local targets. Two targets must not have the same address and port on different interfaces. If
-     * {@code :reply-interfaces} is set, Weir must still be attached to each target's interface, to see its replies.
+     * Checks two rules for link-local targets. First, two targets must differ in more than just their interface.
+     * Second, Weir must be attached to each target's interface, or it would miss the target's replies.
      */
     static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));

@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. This record stores its {@link #options()} inside the list of
-     * codes. So passing an {@link AnnotatedList} also replaces the options, while a plain list keeps them.
+     * Returns a copy that expects these HTTP status codes. The copy normally keeps this check's {@link #options()}. The
+     * exception is if {@code codes} is an {@link AnnotatedList}: such a list carries its own options, which are used.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

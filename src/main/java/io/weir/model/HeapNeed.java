@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a per-target health check. Includes its configuration text, which a reload holds. */
+    /** The heap bytes for a target's own health check settings, including their text during a configuration reload. */
     private static final long OWN_CHECK = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
@@ -116,7 +116,7 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates a health check's heap use. Each path character costs 10 bytes, and each status code costs 40. */
+    /** Estimates how many bytes of heap a health check's configuration uses. */
     private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

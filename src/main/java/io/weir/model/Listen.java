@@ -46,7 +46,7 @@ public record Listen(
         this(interfaces, List.of(PortRange.of(port)), address, protocols);
     }
 
-    /** Fields that are kept in an {@link AnnotatedList}, because new record components would break the public API. */
+    /** Extra fields of Listen, attached to its interface list. New record components would break the public API. */
     private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }

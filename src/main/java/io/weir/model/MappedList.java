@@ -20,7 +20,7 @@ public final class MappedList<S, T> extends AbstractList<T> {
         return new MappedList<>(sources, view);
     }
 
-    /** Compares two lists' elements without computing them. May return false even if the elements are equal. */
+    /** A cheap test for whether two lists have equal elements at this index. False means "different or unknown". */
     public static boolean haveSameItem(List<?> one, List<?> other, int index) {
         return one instanceof MappedList<?, ?> first
                 && other instanceof MappedList<?, ?> second

@@ -202,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do it. */
+    /** Whether a target occurs twice. For speed, skips the conversion to text if all targets are IP addresses. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -219,8 +219,8 @@ public final class Rules {
     }
 
     /**
-     * Returns the sum of the weights if they are percentages and the sum is not 100. Weights are treated as percentages
-     * in groups of 2 to {@link Group#MAX_PERCENT_TARGETS} targets.
+     * Checks that percentage weights add up to 100, and returns their sum if they do not. Only a group of 2 to {@link
+     * Group#MAX_PERCENT_TARGETS} targets uses percentages, so any other group passes.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();

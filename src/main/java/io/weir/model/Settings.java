@@ -144,7 +144,7 @@ public record Settings(
         return changed(copy -> copy.control = other);
     }
 
-    /** Settings that are stored in an {@link AnnotatedList}, because new record components would break the API. */
+    /** Newer settings. Adding them as components of Settings would break the API; see {@link AnnotatedList}. */
     private record Hidden(
             List<IpAddress> sourceAddresses,
             List<Cidr> sourceNetworks,
@@ -214,7 +214,7 @@ public record Settings(
         return changed(copy -> copy.revisions = kept);
     }
 
-    /** Returns the hook command's name. The hook routes VIPs and NAT source addresses to the VRRP master. */
+    /** Returns the name of the command that makes a cloud route VIPs and NAT addresses to the VRRP master. */
     public Optional<String> addressHook() {
         return hidden().addressHook();
     }

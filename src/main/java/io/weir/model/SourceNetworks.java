@@ -17,8 +17,8 @@ public final class SourceNetworks {
     private SourceNetworks() {}
 
     /**
-     * Returns a warning if a NAT source address is unsuitable for a BGP cluster. A suitable address is unique to this
-     * node and lies in {@code :source-networks}. Replies to such an address reach a peer if this node fails.
+     * Returns a warning if a NAT source address could break connections in a BGP cluster. The address must be unique to
+     * this node. It must also lie in {@code :source-networks}, so that replies reach a peer if this node fails.
      */
     public static Optional<String> risk(IpAddress address, Proxy proxy, Settings settings) {
         if (proxy.sourceAddresses(settings).stream().noneMatch(listed -> listed.family() == address.family())) {

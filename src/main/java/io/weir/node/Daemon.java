@@ -157,8 +157,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Ignores changed ".checksum" values, which
-     * only mean that an access list file was edited.
+     * Requests a reload if the configuration file was edited during startup. Edits to the separate access list files do
+     * not count. They appear in the list of changes as paths that end in ".checksum".
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

@@ -221,7 +221,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start();
         NodeOutages.connect(this, pinPath, pins.isAdopted());
-        // Use a separate scheduler, so that at shutdown this task stops before the components that it polls.
+        // At shutdown, polling must stop first. Resources close in reverse order, so add a new scheduler here.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

@@ -45,7 +45,7 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** Each step of entering standby may take this long: enough for a peer's initial sync and 3 keepalived checks. */
+    /** The timeout for each step of entering standby. It allows for a peer's first sync and 3 keepalived checks. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

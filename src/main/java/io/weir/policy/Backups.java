@@ -31,8 +31,9 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. A peer's "unhealthy" report or a pending first check does not count against
-         * it. Either could cause a needless switch to a backup, which {@code :failback false} would not undo.
+         * Whether the target is available. A target that is not checked yet, or that only a peer reports as down,
+         * counts as healthy. This avoids a needless switch to a backup, which is permanent with {@code :failback
+         * false}.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -53,7 +54,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the backups to use if too few primaries are up. If all targets are down, it ignores their health. */
+    /** Selects the backups that step in when too few primaries are up. If no target is up, health is ignored. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

@@ -38,8 +38,8 @@ public sealed interface Circuit {
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
     /**
-     * The delay between a successful trial and closing the circuit. The target may still reset the trial connections,
-     * so allow 1 s for an RST to arrive and 1 s to poll the counters.
+     * How long a half-open circuit waits to close after its trial connections succeed. A faulty target may accept a
+     * connection and then reset it. So allow 1 s for the RST to arrive, and 1 s for Weir to notice it.
      */
     long SETTLE_MS = 2000;
 
@@ -56,7 +56,7 @@ public sealed interface Circuit {
      */
     record Open(long since, boolean held, long usual, String why) implements Circuit {}
 
-    /** The target gets a few trial connections. {@code usual} is its normal load, as defined in {@link Open}. */
+    /** The target gets a few trial connections. {@code usual} is its normal connection count per sliding window. */
     record HalfOpen(Trial trial, long usual) implements Circuit {}
 
     sealed interface Event {

@@ -142,7 +142,7 @@ public sealed interface Drain {
         return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }
 
-    /** Adds a peer's first reported connection count to the count with which this drain started. */
+    /** Adds a peer's connections to this drain's initial total. Called when the peer first reports its count. */
     default Drain joined(long connections) {
         return withCourse(course().joined(connections));
     }

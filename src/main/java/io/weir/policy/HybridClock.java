@@ -5,8 +5,8 @@ import java.util.Optional;
 
 /**
  * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock and the peers' timestamps, and never
- * goes back. It ignores timestamps far in the future, so that one peer's wrong time cannot spread. To overwrite data
- * that has a future timestamp, get an even later timestamp from {@link #after}.
+ * goes back. It does not follow timestamps far in the future, so that one peer's wrong time cannot spread. Stored data
+ * can therefore be ahead of this clock; use {@link #after} to get a timestamp that supersedes such data.
  *
  * @param time the last time that was sent or received
  */

@@ -31,7 +31,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Sort the busiest targets first. They then win ties in rounding, so fewer connections must be reset.
+        // Rounding favours the first targets in the list. Put the busiest first, so that they keep more connections.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -72,11 +72,11 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns temporary weights that send new connections only to underloaded targets. For example, a target with 50
-     * connections too few gets weight 50.
+     * Returns temporary weights that send new connections only to underloaded targets. Each target's weight is the
+     * number of connections that it lacks.
      *
-     * @param isLeastConnections if true, underloaded targets keep their normal weights. The least-connections algorithm
-     *     already prefers these targets, so higher weights would overload them
+     * @param isLeastConnections true to give the underloaded targets their normal weights instead. The
+     *     least-connections algorithm already prefers these targets, so higher weights would overload them
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();
@@ -94,9 +94,9 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Divides the lookup table's slots among the targets during a rebalance. Each target gets at least one, because the
-     * data path treats a target without slots as out of service. Such a target loses its UDP flows and pending
-     * handshakes. It also gets no connections when other targets refuse them or are full.
+     * Divides the lookup table's slots among the targets during a rebalance. Every target gets at least one slot.
+     * Otherwise the data path would treat it as out of service: the target would lose its UDP flows and pending
+     * handshakes, and could not serve as a fallback for other targets.
      *
      * @param steering the temporary weights from {@link #steering}; at least one must be positive
      */

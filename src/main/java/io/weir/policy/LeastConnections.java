@@ -5,11 +5,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts weights so that targets with fewer connections get more new ones. This class remains only for API
- * compatibility: nodes now do least-connections balancing in the data path.
+ * Adjusts weights so that targets with fewer connections get more new ones. The result is approximate: if a target's
+ * connections last k times as long as the others', it still ends up with ∛k times as many.
  *
- * <p>The balance is not exact. If one target's connections last k times as long as another's, it ends up with ∛k times
- * as many.
+ * <p>This class remains only for API compatibility. Nodes now do least-connections balancing in the data path.
  *
  * @param levels the factor by which each target's weight is multiplied
  */
@@ -35,9 +34,8 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     /**
      * Shifts new connections towards less loaded targets, by updating each target's weight multiplier ("level").
      *
-     * <p>The ideal multiplier is (geometric mean load / load)², so 1/4 for a target with twice the mean load. A higher
-     * exponent would balance better, but oscillate. Each call moves the multiplier a quarter of the way to its ideal,
-     * on a log scale.
+     * <p>Each call moves the multiplier one step towards (geometric mean of all loads / this target's load)². An
+     * exponent above 2 would balance the loads more evenly, but would make them oscillate.
      *
      * @param loads the targets that may get connections; a new or returning target starts with a multiplier of 1
      * @param weighted true if load means connections / weight; false if it means connections

@@ -88,8 +88,8 @@ public final class Maglev {
         private final long[] taken;
 
         /**
-         * Lists the free slots once the table is nearly full, because probing for them is slow by then. Any array
-         * length gives the same table. The fastest length grows with the square root of the table size.
+         * Lists the last few free slots, because finding them by probing a nearly full table is slow. The length of
+         * this array affects only the speed. The best length is proportional to the square root of the table size.
          */
         private final int[] last;
 
@@ -177,10 +177,7 @@ public final class Maglev {
             }
         }
 
-        /**
-         * Returns the inverse of n modulo the prime p. It uses the standard recurrence
-         * {@code inverse(n) = -(p / n) * inverse(p % n) mod p}.
-         */
+        /** Returns the multiplicative inverse of {@code number} modulo {@code prime}, by Euclidean division. */
         private static long inverse(int number, int prime) {
             return number == 1 ? 1 : (prime - prime / number) * inverse(prime % number, prime) % prime;
         }

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 /** Builds the weighted round-robin table. A target's slots are spread evenly, and its weight sets their number. */
 public final class RoundRobinTable {
     /**
-     * Each target needs 2 entries in the group's member list, and that list has only one entry per 16 table slots. So
-     * the table needs at least 32 slots per target. See {@code bpf/select/members.h}.
+     * The minimum number of table slots per target. The data path also keeps a list of the table's targets and weights,
+     * and the space for that list is proportional to the table's size. See {@code bpf/select/members.h}.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if a "healthy" result is only provisional, for example because the sender stopped checking
-     *     the target. A failed check on any node overrides a provisional result.
+     * @param upheld whether the sender vouches for a "healthy" result; false if it has stopped checking, for example.
+     *     If false, any node whose own check fails replaces the result
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {

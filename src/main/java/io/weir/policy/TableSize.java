@@ -17,7 +17,7 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** Above this number of targets, the Maglev table size is capped. Filling the largest table takes 30 ms. */
+    /** A group with more targets gets at most LARGEST_FOR_MANY slots. Larger tables take up to 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

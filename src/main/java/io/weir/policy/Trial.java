@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  */
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
-    /** The minimum fraction of a target's weight during the trial. With less, it might get no Maglev slot. */
+    /** A target on trial keeps at least this fraction of its weight, so that it still gets a Maglev table slot. */
     private static final double SMALLEST_SHARE = 0.01;
 
     private static final double LARGEST_FIRST_SHARE = 0.25;

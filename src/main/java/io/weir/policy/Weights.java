@@ -113,17 +113,16 @@ public final class Weights {
     public record Effective(int weight, int parts, Reason reason) {}
 
     /**
-     * Computes the effective weights. An excluded target, such as an unhealthy one, gets 0, and the others share its
-     * weight: {@code [50 30 20]} becomes {@code [71 0 29]}. Slow start, a half-open circuit breaker and least
-     * connections also scale weights. Rounding uses the largest remainder method, and the earlier target wins a tie.
+     * Computes each candidate's effective weight, in order. An excluded target, such as an unhealthy one, gets 0, and
+     * the others share its weight. Slow start, a half-open circuit breaker and least connections also scale weights.
+     * Rounding uses the largest remainder method, and the earlier target wins a tie.
      *
-     * <p>If every target is excluded or has a half-open breaker, the configured weights apply as a last resort. This
-     * gives clients a chance, and keeps the half-open targets from getting all the traffic. A target still gets 0 if it
-     * is drained, administratively down or unresolved, or has no interface.
+     * <p>If only excluded and half-open targets remain, clients would have no target, or would flood the half-open
+     * ones. So as a last resort, targets get their configured weights back. The last resort skips targets that are
+     * drained, administratively down or unresolved, or have no interface.
      *
-     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target always gets 0. If no target is left,
-     *     clients are rejected and can try elsewhere
-     * @return the weights in the order of the candidates
+     * @param whenNoTarget {@link WhenNoTarget#REJECT} makes the last resort skip all excluded targets. If no target is
+     *     left, clients are rejected and can try elsewhere
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
@@ -155,8 +154,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. Exception: for up to 8 targets and a total below 100,
-     * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
+     * Scales the weights so that they add up to about {@code whole}. In a small group with a small total, keeping equal
+     * weights equal matters more than the exact sum. So scaling [1 1] to 3 gives [2 2], not [2 1].
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
@@ -186,8 +185,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights to a total of {@code SCALED_SUM} for precision, and rounds them. Small integer weights are not
-     * scaled, so that a healthy group keeps exactly its configured weights.
+     * Converts the weights to integers. Small whole numbers stay as they are, so that a healthy group keeps its
+     * configured weights. Otherwise the weights are scaled to a total of {@code SCALED_SUM} to limit rounding errors.
      */
     private static int[] parts(double[] exact) {
         // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.

@@ -102,11 +102,10 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /**
-     * Waits for the target's SYN-ACK, and answers with an RST instead of an ACK. MySQL and MariaDB would count a
-     * completed handshake as a failed login.
+     * Tests the port without completing the TCP handshake, which MySQL and MariaDB would count as a failed login.
      *
-     * <p>Turning TCP_QUICKACK off delays the ACK by 200 ms, which leaves time to close the socket. An overloaded host
-     * may close too late, and the target's application then sees a reset connection.
+     * <p>With TCP_QUICKACK off, the kernel delays the handshake's final ACK by 200 ms. Closing the socket within that
+     * time sends an RST instead. If this host is too slow, the target's application sees a reset connection.
      */
     void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

@@ -127,8 +127,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Looks up SRV records. A large UDP answer may be incomplete, so the query is then repeated over TCP. By default,
-     * Consul truncates answers without setting the TC flag.
+     * Looks up SRV records. By default, Consul truncates UDP answers without setting the TC (truncated) flag. So if an
+     * answer is large enough to have been truncated, the query is repeated over TCP.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {

@@ -29,9 +29,8 @@ import org.slf4j.LoggerFactory;
  * Checks targets periodically, and reports when one becomes healthy or unhealthy. One thread starts the checks, and
  * each check runs on its own virtual thread.
  *
- * <p>Detecting a failed target takes at most {@code interval × unhealthy-threshold + timeout}. Two checks of one target
- * never overlap. So a timeout that exceeds the interval can delay the next check. For example, with an interval of 2 s
- * and a timeout of 5 s, a silent target is checked about every 6 s.
+ * <p>Detecting a failed target normally takes at most {@code interval × unhealthy-threshold + timeout}. It can take
+ * longer if the timeout exceeds the interval, because a check is skipped while the previous one is still running.
  */
 public final class HealthProber implements AutoCloseable {
 
@@ -99,7 +98,7 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** True if the target itself (not this host's network) has caused a failed check since it was last healthy. */
+        /** Whether a check has failed since the target was last healthy. Ignores faults in this host's network. */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -111,8 +110,8 @@ public final class HealthProber implements AutoCloseable {
         }
 
         /**
-         * Whether to blame this failed check on a recent outage of this host's link, rather than on the target. {@link
-         * #hasRouteChanged} is not enough, because the link-up event can arrive after the check has failed.
+         * Whether this check may have failed just because it began while this host's link was still down. The kernel's
+         * link-up event can arrive after the check's result, so this method infers the outage from the previous check.
          */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY
@@ -140,8 +139,8 @@ public final class HealthProber implements AutoCloseable {
      * Sets the targets to check. An existing target keeps its status, and is rescheduled only if its interval changes.
      *
      * @param remembered removed targets whose status must be kept, in case they come back
-     * @param known supplies a new target's initial status, for example from before a restart. One check is enough to
-     *     leave UNKNOWN; any other status changes only at the configured threshold
+     * @param known supplies a new target's initial status, for example from before a restart. If it returns UNKNOWN,
+     *     the first check decides the status
      */
     public synchronized void setTargets(
             Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
@@ -266,7 +265,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             begin(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // so that mayHaveBegunWithoutLink() allows only one retry
+            entry.last = Optional.of(result); // makes the condition above false next time: retry only once
             begin(target);
         } else {
             entry.last = Optional.of(result);
@@ -280,8 +279,8 @@ public final class HealthProber implements AutoCloseable {
         long now = clock.getAsLong() / 1_000_000;
         switch (result) {
             case CheckResult.Passed _ -> {
-                // After an outage of this host's own link, one passed check is enough to make the target healthy.
-                // Waiting for more is too slow: keepalived may move the VIPs here seconds after the link is back.
+                // If the target failed only because this host's link was down, one passed check makes it healthy.
+                // Recovery must be fast, because keepalived may move the VIPs here seconds after the link is back.
                 boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
                 entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;

@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 /** Reads the hosts file as the C library does (hosts(5)). A change to the file takes effect at the next lookup. */
 final class HostsFile {
 
-    /** A file modified within this time is not cached, because a second edit could get the same timestamp. */
+    /** Two edits in quick succession can get the same timestamp. So cache the file only once it is this old. */
     private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;
     private Optional<Version> read = Optional.empty();
 
-    /** Caches only the names that were looked up. An ad blocker can add hundreds of thousands of names to the file. */
+    /** Caches lookup results. The whole file is not cached, as ad blockers can add over 100,000 names to it. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
 
     HostsFile(Path file) {

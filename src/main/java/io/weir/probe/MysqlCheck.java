@@ -10,9 +10,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The check {@code :type :mysql}, for MySQL and MariaDB. It always attempts a login, because the server blocks hosts
- * that often disconnect without one (max_connect_errors). The answer "access denied" fails the check only if a {@code
- * :user} is configured.
+ * The health check for MySQL and MariaDB. These servers block a host that often disconnects without trying to log in
+ * (max_connect_errors). So if no {@code :user} is configured, the check tries a dummy user, and accepts "access denied"
+ * as a healthy answer.
  */
 record MysqlCheck() implements Check {
     static final String DEFAULT_USER = "weir";
@@ -35,14 +35,20 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** The highest packet number that the check sends in a login. It allows for several authentication methods. */
+    /** A server may ask for several rounds of authentication. The check gives up after this packet number. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**
-     * Login errors that still show a healthy MySQL server: access denied (1045, 1698), unavailable authentication
-     * method (1251, 1275, 1524), expired password (1820, 1862), TLS required (3159), and locked account (3118, 3955,
-     * 4150, 4151). For an unknown user, the server picks a random authentication method, so any of these errors can
-     * occur.
+     * The errors with which a healthy MySQL server may refuse an unknown user. They vary, because the server picks
+     * a random authentication method for such a user.
+     *
+     * <pre>
+     * access denied        1045, 1698
+     * method unavailable   1251, 1275, 1524
+     * password expired     1820, 1862
+     * TLS required         3159
+     * account locked       3118, 3955, 4150, 4151
+     * </pre>
      */
     private static final List<String> DENIED = Stream.of(
                     1045, 1698, 1251, 1275, 1524, 1820, 1862, 3159, 3118, 3955, 4150, 4151)

@@ -13,11 +13,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills leftover child processes of health check commands. It finds them by session ID, because programs such as
- * timeout(1) change their process group.
+ * Kills the child processes that a health check command leaves behind. They are found by session ID, not by process
+ * group, because programs such as timeout(1) start a new group.
  *
- * <p>A command such as ssh may start a daemon on purpose. So a daemon is killed only if Weir had to kill the command
- * itself. An inherited environment variable identifies such daemons.
+ * <p>Daemons normally survive, because a command such as ssh may start one on purpose. But if Weir had to kill the
+ * command, it kills the command's daemons too. It finds them by an environment variable that they inherit.
  */
 public final class ProcessReaper implements AutoCloseable {
 

@@ -9,7 +9,7 @@ import java.util.List;
 /** A TCP or TLS health check. It connects, and can then send configured data and check the response. */
 record StreamCheck() implements Check {
 
-    /** After sending a PROXY header, the check waits this long to see if the target sends a MySQL greeting. */
+    /** How long to wait for a greeting from the target, to find out whether the target is a MySQL server. */
     private static final int GREETING_TIMEOUT_MS = 100;
 
     @Override
@@ -22,7 +22,7 @@ record StreamCheck() implements Check {
         return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
     }
 
-    /** Checks that the target accepts connections. Completes the TCP handshake only to send a PROXY header. */
+    /** Checks that the target accepts connections. A SYN-ACK is enough, unless the check must send a PROXY header. */
     private static CheckResult connectOnly(Probe probe, CheckConnection connection) throws IOException {
         if (probe.clientPath().header().isEmpty()) {
             connection.halfOpen();

@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** The reader's longest sleep. During an upgrade, events from the old BPF programs do not wake the reader. */
+    /** Poll for events at least this often, because during an upgrade the old BPF programs cannot wake this thread. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;
@@ -158,12 +158,11 @@ public final class FlowStream implements AutoCloseable {
     }
 
     /**
-     * The data path's request to send keepalive probes to both ends of a TCP connection. See {@code bpf/flow/probe.h}.
+     * The data path's request to send TCP keepalive probes for one connection. See {@code bpf/flow/probe.h}.
      *
-     * @param source the client address and port as the target sees them
-     * @param target the target's address, if it is still known. Always empty in direct server return, because the
-     *     target's socket uses the VIP
-     * @param isDeleted whether this node has deleted the connection. If so, both ends must be reset
+     * @param source the client's address and port, as the target sees them
+     * @param target the target's address; empty if unknown, or in direct server return (the target uses the VIP)
+     * @param isDeleted true if this node has deleted the connection, so that client and target must be reset
      */
     public record ProbeRequest(
             Flow.Peer client, Flow.Peer vip, Flow.Peer source, Optional<Endpoint> target, boolean isDeleted) {}

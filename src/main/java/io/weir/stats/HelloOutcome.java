@@ -5,8 +5,8 @@ import java.util.Locale;
 /**
  * The result of reading a TLS ClientHello for SNI routing. The order must match {@code enum hello_outcome} in C.
  *
- * <p>If no SNI route matches, the connection goes to a source route or the default target. The option {@code
- * :when-no-name :reject} resets the connection instead, but only for {@link #UNREADABLE}, {@link #NOT_TLS}, {@link
+ * <p>A connection that matches no SNI route normally goes to a source route or the default target. With {@code
+ * :when-no-name :reject}, four outcomes reset the connection instead: {@link #UNREADABLE}, {@link #NOT_TLS}, {@link
  * #SILENT} and {@link #INCOMPLETE}.
  */
 public enum HelloOutcome {

@@ -46,6 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** Asks user space to probe both ends of a TCP connection. If {@code isDeleted}, the aim is to reset them. */
+    /** Asks user space to send TCP keepalives to client and target. For a deleted flow, the answers trigger RSTs. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

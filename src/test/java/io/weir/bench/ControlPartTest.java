@@ -22,8 +22,10 @@ class ControlPartTest {
 
     @Test
     void two_versions_are_compared_by_the_median_ratio_of_their_times() throws Exception {
-        // The times of the 3 rounds, as (current, release), are (1, 4), (4, 10) and (9, 10). The arguments are in
-        // execution order, and the release runs first in round 2.
+        // The two versions take turns running first. The last six arguments are their times, in execution order:
+        //   round 1: current 1, release 4   (ratio 0.25)
+        //   round 2: release 10, current 4  (ratio 0.40, the median)
+        //   round 3: current 9, release 10  (ratio 0.90)
         Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
@@ -42,7 +44,8 @@ class ControlPartTest {
 
     @Test
     void a_comparison_tolerates_a_benchmark_failure_in_an_old_commit_but_not_in_a_release() throws Exception {
-        // REVISION is an unreleased commit, so its failure only adds a note to the report.
+        // The benchmark fails in the build that is used for comparison. If that build is an unreleased commit
+        // (REVISION), the report just gets a note. If it is a release, the comparison throws.
         Row row = against(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");

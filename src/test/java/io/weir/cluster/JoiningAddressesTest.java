@@ -41,8 +41,8 @@ class JoiningAddressesTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
-        // SEED is a host name of PEER, which has already joined. So the node must not wait for SEED, even after the
-        // cached alias has expired.
+        // The node learns that the host name SEED leads to PEER, and caches this for VALID_NANOS. PEER then joins. The
+        // node must not start waiting for SEED again when the cache entry expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

@@ -109,7 +109,7 @@ class SharedFactsTest {
         fabric.close();
     }
 
-    /** Starts a drain on one node, and later undrains on another. Both commands must take effect on all nodes. */
+    /** Node 0 starts the drain, and must wait until the connections on node 1 have closed. */
     @Test
     void a_drain_completes_only_when_no_node_has_any_connections_left() {
         nodes.get(1).connections.set(3);

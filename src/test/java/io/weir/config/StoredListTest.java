@@ -61,8 +61,9 @@ class StoredListTest {
     }
 
     /**
-     * A shared configuration may name only files in the node's configuration directory. A "." or ".." in a path must
-     * not bypass this rule. The rule applies even if the configuration includes a copy of the file.
+     * A configuration that is shared across the cluster may refer only to files in the node's configuration directory.
+     * This test refers to a file elsewhere, by a path with "." or "..". That must be refused, even though the
+     * configuration has an embedded copy of an access list under that path.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

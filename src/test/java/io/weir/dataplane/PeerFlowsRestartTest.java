@@ -143,7 +143,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         }
     }
 
-    /** Also checks that a node drops all replicated flows if it starts with clustering disabled. */
+    /** The last step restarts the node with clustering disabled, which must drop the flows of every peer. */
     @Test
     void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);

@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * {@code Change.ABI} must be the first case. It discards the unread flow events of the previous test, which the
-     * other case would count as its own.
+     * The previous test leaves unread flow events behind, which would spoil this test's event count. The case {@code
+     * Change.ABI} discards old events as a side effect, so it must run first.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -155,11 +155,10 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Closes a new and an existing connection in the middle of a BPF map migration, and waits for their flows to time
-     * out.
+     * Makes flows end in the middle of a BPF map migration: once before the switch to the new maps (step COPIED), and
+     * once after it (step EXPIRY).
      *
-     * <p>Acts only at two steps of the migration: COPIED (before the switch to the new maps) and EXPIRY (after the
-     * switch).
+     * <p>Each time, closes one existing and one newly opened connection, and waits for their flows to time out.
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

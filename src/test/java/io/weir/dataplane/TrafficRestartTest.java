@@ -37,8 +37,9 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // Zero the Bloom filter of VIPs by briefly adding a wildcard listener. This simulates Weir's first
-                // release, which had no such filter. The restarted node must rebuild the filter.
+                // Simulate the maps of Weir's first release, which had no Bloom filter of VIPs. The restarted node must
+                // then rebuild the filter. Adding a wildcard listener zeroes the filter, and it stays zero after that
+                // listener is removed.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

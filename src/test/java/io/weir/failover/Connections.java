@@ -141,8 +141,8 @@ public final class Connections {
             Talk talk = talk(Kind.YOUNG, now);
             young.add(talk);
             survey.attempted(talk);
-            // Count the lifetime from the planned start, not the actual start. Otherwise a delay could push the number
-            // of open connections above the limit YOUNG.
+            // A connection that opens late still closes at its originally planned time. Otherwise late connections
+            // would overlap with newer ones, and too many would be open at once.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

@@ -140,9 +140,10 @@ public final class Drill implements AutoCloseable {
     /**
      * Starts the client's long-lived and short-lived connections, and waits until the traffic is steady.
      *
-     * @param each the normal number of new connections per second
-     * @param before the number of new connections in the last second before a measurement; ignored if it is below the
-     *     normal rate
+     * @param connections the number of long-lived connections
+     * @param each the normal rate of short-lived connections, per second
+     * @param before the rate during a one-second burst that precedes every measurement. There is a burst only if this
+     *     exceeds the normal rate
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);
@@ -191,10 +192,10 @@ public final class Drill implements AutoCloseable {
     }
 
     /**
-     * Returns the node that has the VIP now, or {@code first} if no node has it. The VIP can move again after a
-     * failover, because two VRRP backups can become master at once.
+     * Returns the node that has the VIP after a failover. This is not always the node that took it first: two VRRP
+     * backups can become master at once, and one of them then steps down.
      *
-     * @param first the node that took the VIP first
+     * @param first the node that took the VIP first; returned if no node has the VIP now
      */
     private Place holder(List<Place> among, Place first) {
         return among.stream().filter(rack::hasVip).findFirst().orElse(first);

@@ -106,8 +106,8 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /**
-     * Removes the VIPs, gateway addresses and PID files that a killed keepalived leaves behind. A stale PID file could
-     * name an unrelated process.
+     * Removes the VIPs, gateway addresses and PID files that a killed keepalived leaves behind. If an old PID file
+     * stayed and its PID were reused, keepalived would think that it is already running.
      */
     private void clean() {
         for (String address : List.of(

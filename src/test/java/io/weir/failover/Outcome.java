@@ -22,7 +22,10 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         PUSH,
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
-        /** Connections established from 0.1 s before the measurement started until the fault. */
+        /**
+         * Connections established just before the fault: either during the measurement, or up to 0.1 s before it
+         * started.
+         */
         YOUNGEST
     }
 

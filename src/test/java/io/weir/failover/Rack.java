@@ -190,8 +190,8 @@ public final class Rack implements AutoCloseable {
      * Adds a router between the client and the VIPs. The router has the address 192.0.2.1, and is also the backends'
      * default gateway.
      *
-     * <p>Also moves the second backend (10.0.0.2 and 2001:db8:1::2) to a separate host. A packet sent to the wrong
-     * backend then breaks its connection, which the test detects.
+     * <p>Also moves the second backend (10.0.0.2 and 2001:db8:1::2) off the host that it shared with the first. With
+     * separate hosts, a packet that is sent to the wrong backend breaks its connection, so tests notice the mistake.
      */
     void route() {
         host(ROUTER, 1);

@@ -83,8 +83,9 @@ class CloseFlagsTest {
     }
 
     /**
-     * The probes find connections that closed during the restart. Their FINs may have passed through the peer while it
-     * could not report them.
+     * While a peer's process restarts, its BPF programs keep forwarding packets, but nothing reports the FINs among
+     * them. The node that owns a connection can therefore miss its close. So after the restart, that node sends TCP
+     * probes to find out which connections are still open.
      */
     @Test
     void a_node_probes_its_tcp_connections_after_a_peer_has_restarted_and_resynced() {

@@ -39,7 +39,10 @@ class FlowExchangeTest {
                 .hasSize(5_000);
     }
 
-    /** The reply to a TCP keepalive probe may be routed to the new peer, so that peer must already know the flow. */
+    /**
+     * Weir sends TCP keepalive probes on idle connections. The network may deliver the reply to any node, including one
+     * that has just joined. That node can handle the reply only if it already knows the flow.
+     */
     @Test
     void idle_connections_are_not_probed_until_a_new_peer_has_received_all_flows() {
         nodes.run(Duration.ofSeconds(1));

@@ -224,8 +224,8 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // Set bit 0 of every fingerprint, so that only an even number of them can XOR to zero. The caller needs an
-            // even number of flows, because it splits them in half.
+            // This loop searches for flows whose fingerprints XOR to zero. Their number must be even, so that the
+            // caller can split them in half. Setting bit 0 ensures that: an odd number of 1 bits never XORs to zero.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

@@ -83,7 +83,8 @@ class IncomingStreamTest {
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).isEmpty();
-        // The peer restarts with replication enabled, and begins to send flow changes.
+        // The peer restarts with replication enabled, and sends flow changes. This node has missed the start of that
+        // stream, so it must ask for a new stream (an Again frame).
         receive(new FlowFrame.Changes(head(), List.of()));
         assertThat(stream.isInSync()).isTrue();
         assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);

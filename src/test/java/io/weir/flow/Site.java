@@ -39,8 +39,13 @@ final class Site {
     private long lives;
 
     /**
-     * Controls how the simulated router picks a node. The values 0 and 1 send all packets to a single node. A higher
-     * value enables ECMP, and is the seed of its hash.
+     * Selects where the simulated router sends packets.
+     *
+     * <ul>
+     * <li>0: all to the first node
+     * <li>1: all to the second node
+     * <li>2 or more: spread over the nodes by ECMP, with this value as the hash seed
+     * </ul>
      */
     private int shuffle;
 

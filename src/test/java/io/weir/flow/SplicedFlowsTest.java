@@ -93,8 +93,9 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // Node one never got the event for the new sequence offset, 8. A reconnect makes node one rescan its flows and
-        // find the change. The next checksum comparison then repairs the replica on node two.
+        // The sequence offset has changed from 7 to 8, but the test dropped the event, so the replicas still have 7.
+        // Reconnect a peer, which makes the flow's owner rescan its table and notice the change. The next checksum
+        // comparison must then repair the other peer's replica.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

@@ -49,8 +49,8 @@ class VipMovesTest {
     }
 
     /**
-     * The probes make idle connections send a packet. That packet reaches the new master, which then takes the
-     * connection over.
+     * The new master takes a connection over when it sees one of the connection's packets. An idle connection sends
+     * none, so the old master sends a keepalive probe to provoke one.
      */
     @Test
     void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
@@ -72,10 +72,10 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The backup has taken over both flows, but their packets still reach the old master. The backup returns
-        // a flow to the master only if the flow has been idle on the backup for 2 s:
-        // - Flow 0 gets a packet right after the takeover, so the backup keeps it.
-        // - Flow 1 gets a packet 4 s later, so the backup returns it.
+        // The backup has taken over both flows, but packets still reach the old master. Each packet makes the master
+        // claim its flow again. The backup gives up a flow only after 2 s without activity, counted from the takeover:
+        // - Flow 0 is claimed at once, which is too early. Both nodes end up owning it.
+        // - Flow 1 is claimed after 4 s, so the backup gives it up.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

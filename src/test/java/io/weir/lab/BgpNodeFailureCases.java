@@ -45,7 +45,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
         try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
                 CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
-            // Simulate an upgrade by resizing the flow table, which also makes the node copy its flows.
+            // An upgrade can make a node copy its flows to a new table. Force such a copy by changing the table's size.
             cluster.edit(
                     TWO,
                     text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
@@ -97,8 +97,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Each node uses its own address as the NAT source. Before the failure, one node joins and another goes on standby.
-     * Neither step may break a connection.
+     * Each node uses its own address as the NAT source. The test adds a third node and puts the first node on standby;
+     * all connections must survive these steps. Then it powers off the first node.
      */
     @Test
     @Tag("slow")
@@ -121,8 +121,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Expect to lose only the connections that use the dead node's NAT source address. Allow a small
-                    // error, because ofOne may also count health check connections.
+                    // Only the connections from the dead node's NAT source address should break. Their count, ofOne,
+                    // may include a few health checks, so allow a small error.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -131,8 +131,9 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one of the two servers, to make lost flow records visible. If a node loses the record of a connection to
-     * this server, it sends the next packet to the other server, and the connection breaks.
+     * Drains one of the two servers, so that the test notices if a node loses a flow record. A node without the record
+     * chooses a server again. Normally the hash would choose the same server and hide the loss. A drained server is
+     * never chosen, so its connection breaks.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

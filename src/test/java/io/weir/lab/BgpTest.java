@@ -115,7 +115,10 @@ class BgpTest extends BgpNodeFailureCases {
         return cluster;
     }
 
-    /** Killing the Weir process must not withdraw the routes. */
+    /**
+     * The test first kills the Weir process. That must leave the routes announced, because the BPF data path keeps
+     * forwarding.
+     */
     @Test
     @Order(2)
     void a_node_withdraws_bgp_routes_when_on_standby_or_without_healthy_targets() throws Exception {
@@ -202,8 +205,8 @@ class BgpTest extends BgpNodeFailureCases {
                 cluster.start(TWO);
                 cluster.awaitRoutes(ONE, TWO);
 
-                // Retry, because "weir standby" fails with a different error until lb-2 is ready. The router can learn
-                // the route to lb-2 before that.
+                // The router now has a route to lb-2, but lb-2 may not be ready yet. Until it is, "weir standby" fails
+                // for another reason. So retry until the expected error appears.
                 Await.until(
                         "standby is refused because of the missing connections",
                         Duration.ofMinutes(1),

@@ -242,8 +242,10 @@ class ClusterLabTest {
     }
 
     /**
-     * Whether the nodes are in sync and hold two replicas in total. The number per node can vary, because a node takes
-     * a connection over when it receives the reply to a keepalive probe.
+     * Whether the nodes are in sync, and both of the test's connections are replicated.
+     *
+     * <p>The replicas are summed over the two nodes, because a connection and its replica can swap nodes. That happens
+     * when the reply to a keepalive probe arrives at the node with the replica.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");

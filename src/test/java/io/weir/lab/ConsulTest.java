@@ -33,8 +33,8 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * Each measurement opens enough connections for this many round robin cycles. If Weir wrongly kept a removed
-     * instance, a single cycle might end before that instance's turn.
+     * How many round robin cycles each measurement covers. One is not enough: if Weir wrongly kept a removed instance,
+     * its cycle would be longer than the test expects, and the test could stop before reaching that instance.
      */
     private static final int CYCLES = 2;
 
@@ -104,9 +104,9 @@ class ConsulTest {
     }
 
     /**
-     * Over UDP, Consul returns only three of the five instances. With "enable_truncate", it also sets the DNS
-     * truncation flag, which makes Weir retry over TCP. The queries pass through dnsmasq, but dnsmasq sets that flag
-     * only for answers above 512 bytes.
+     * Over UDP, Consul returns only three of the five instances. Weir fetches the full list over TCP if the answer has
+     * the DNS truncation flag. The option "enable_truncate" makes Consul set that flag. The DNS forwarder in between,
+     * dnsmasq, would not add the flag itself, because the answer fits into 512 bytes.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

@@ -158,8 +158,9 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // The router's MTU is 1400. IPv4 packets grow by 20 bytes in translation, so the IPv4 end learns a path
-                // MTU of 1380. IPv6 packets shrink by 20 bytes, so the IPv6 end learns 1420.
+                // Each end's packets must fit the router's MTU of 1400 after translation. An IPv6 header is 20 bytes
+                // longer than an IPv4 header. So the IPv4 end learns a path MTU of 1400 - 20, and the IPv6 end learns
+                // 1400 + 20.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(

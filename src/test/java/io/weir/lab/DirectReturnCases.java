@@ -96,7 +96,7 @@ abstract class DirectReturnCases {
     @BeforeParameterizedClassInvocation
     void switchTo(XdpMode next) {
         office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // NATIVE is tested first, when Weir is not running yet
+        if (next != XdpMode.NATIVE) { // skip this check in the first round (NATIVE): Weir is not running yet
             assertThat(health()).isEmpty();
         }
         office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);

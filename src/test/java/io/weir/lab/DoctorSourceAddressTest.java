@@ -148,12 +148,15 @@ class DoctorSourceAddressTest {
         Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
     }
 
-    /** {@link RuntimeFile#ROUTED} lists the addresses that the network routes to this host. */
+    /**
+     * With an {@code :address-hook}, "weir doctor" tests a NAT source address only if the network routes that address
+     * to this host. It reads the routed addresses from the file {@link RuntimeFile#ROUTED}.
+     */
     @Test
     void doctor_needs_a_valid_list_of_routed_addresses_to_test_a_source_address() throws IOException {
         reject("ip saddr " + SOURCE);
-        // This test writes the list of routed addresses itself. A node with an :address-hook would overwrite that file,
-        // so only "weir doctor" gets a configuration with the hook.
+        // Configure an :address-hook for "weir doctor", but run the node without one. With a hook, the node would
+        // overwrite the file of routed addresses, which this test writes itself.
         String proxy = proxy("web", ":port 80", SOURCE);
         run(proxy, "");
         desired = ConfigFile.parse(

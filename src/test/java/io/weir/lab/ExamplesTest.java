@@ -234,8 +234,8 @@ class ExamplesTest {
     }
 
     /**
-     * Runs the example in a separate JVM inside the test's network namespace. Health checks use virtual threads, which
-     * always run in the namespace where their JVM was started.
+     * The example's health checks must run in the test's network namespace. They use virtual threads, which always stay
+     * in the namespace where their JVM was started. So the test starts a separate JVM in its namespace.
      */
     @Test
     @Order(4)

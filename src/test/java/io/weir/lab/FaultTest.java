@@ -60,8 +60,8 @@ class FaultTest {
     }
 
     /**
-     * A kernel tracepoint is the only way for Weir to detect a failed XDP redirect. Weir must count these frames as
-     * lost.
+     * Weir must also count the refused frames as lost. It learns of them from a kernel tracepoint, because an XDP
+     * program is not told when its redirect fails.
      */
     @Test
     @Order(1)

@@ -58,8 +58,8 @@ abstract class ManualFirewallCases {
     }
 
     /**
-     * The firewall sees only packets that the kernel forwards. The test therefore sends requests that exceed the
-     * backend link's MTU, which Weir passes to the kernel.
+     * Weir normally forwards packets itself, so they bypass the firewall. But it leaves a packet to the kernel if the
+     * packet exceeds the outgoing link's MTU. The test therefore sends large requests, to exercise the firewall rules.
      */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})

@@ -216,8 +216,8 @@ final class MockServer implements AutoCloseable {
     /**
      * Builds the server's replies for a send/expect health check.
      *
-     * <p>Ignores the steps in which the check expects no reply. Their data may arrive in the same read as the next
-     * step's data, so the server cannot wait for it separately.
+     * <p>Skips the steps that only send. After such a step, the check sends its next message without waiting. The
+     * server may get both messages in one read, and would hang if it waited for each separately.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

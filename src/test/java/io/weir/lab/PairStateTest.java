@@ -38,8 +38,9 @@ class PairStateTest {
     /**
      * A placeholder target that no test connects to.
      *
-     * <p>It needs a port of its own. The data path recognizes replies by their port, so with a shared port a test could
-     * pass even if the real server were missing from the BPF maps.
+     * <p>Its port must differ from the real servers' ports, because the data path recognizes replies by port. Otherwise
+     * the placeholder would make a real server's replies work, and could hide that the server is missing from the BPF
+     * maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 

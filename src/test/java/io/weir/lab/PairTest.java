@@ -66,8 +66,8 @@ class PairTest {
             Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
             seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
-            // Keep sending traffic until node 2 owns all flows. Node 1 gives up a flow only after it has seen none of
-            // the flow's packets for 2 s.
+            // All traffic now goes through node 2. Once a flow has bypassed node 1 for 2 s, node 1 stops owning it and
+            // keeps only a replica. Keep sending until node 1's replica count, held(), includes every flow.
             Await.until("the first node has given them up", () -> {
                 drill.client().mark();
                 allAnswer();

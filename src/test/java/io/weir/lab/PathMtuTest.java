@@ -211,8 +211,9 @@ class PathMtuTest {
     /**
      * Sets the MTU of the link under test.
      *
-     * <p>The data path caches the MTU of its server-side link, so wait for the cache to refresh. Otherwise oversized
-     * GSO packets could pass through the veth without causing the expected ICMP error.
+     * <p>For the load balancer's server-side link, also waits until the data path has refreshed its cached MTU. With
+     * the old MTU, the data path could forward an oversized GSO packet. The veth would accept that packet, and the test
+     * would not get its ICMP error.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);

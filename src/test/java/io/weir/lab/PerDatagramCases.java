@@ -53,8 +53,9 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns the VIP for this forwarding mode. Direct server return (DSR) and full NAT cannot share a VIP. DSR
-         * configures the VIP on the servers, so their full NAT replies to that VIP would never leave the server.
+         * Returns the VIP for this forwarding mode. Direct server return needs a separate VIP, because it makes the VIP
+         * a local address on every server. In full NAT, the servers send their replies to the VIP. If both modes used
+         * one VIP, those replies would never leave the server.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;

@@ -44,8 +44,9 @@ abstract class ProxyProtocolCases {
     private static final int BURST = 60;
 
     /**
-     * Firewall rules that let only SYNs reach the server, so that no handshake completes there. Otherwise the first
-     * clients would fill the accept queue, and the server would drop the other clients' SYNs.
+     * Firewall rules that let a burst of clients connect to a server with a short accept queue. Normally the queue
+     * would fill up, and the server would ignore further SYNs. These rules drop each handshake's final ACK, so the
+     * queue stays empty and every client gets a SYN-ACK.
      */
     private static final String ONLY_SYNS = """
             table inet handshakes {

@@ -61,10 +61,10 @@ abstract class RebalanceCases {
     }
 
     /**
-     * Each server's connection count may be off by 5 %, because a few clients can reconnect to an old server. (During
-     * the rebalance, the old servers still have 2 of the 4,099 Maglev slots.)
+     * Adds a third server, and rebalances. Each server must end up within 5 % of its fair share of the connections.
      *
-     * <p>With this tolerance, the chance of a false failure is below 1e-10.
+     * <p>The result is not exact, because each of the first two servers keeps one of the 4,099 Maglev slots during the
+     * rebalance. So a few clients may reconnect to them. The chance that this fails the test is below 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

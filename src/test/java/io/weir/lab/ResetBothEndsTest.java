@@ -39,8 +39,8 @@ class ResetBothEndsTest {
             """;
 
     /**
-     * {@link #PROXIES} and three more proxies. All of them reset connections that are idle for 2 s, except for the
-     * proxy "kept", which has the same timeout but sends no RST.
+     * {@link #PROXIES} and three more proxies, all with an idle timeout of 2 s. The proxy "kept" lets idle connections
+     * time out silently. The others reset them.
      */
     private static final String RESETTING_IDLE =
             (PROXIES + """
@@ -91,8 +91,9 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // These two connections must survive: "kept" uses a proxy without idle resets, and "active" keeps sending. Open
-        // them first, so that any wrong reset happens before the test ends.
+        // Weir must not reset these two connections: "kept" uses a proxy without idle resets, and "active" keeps
+        // sending. Open them first. If Weir wrongly timed them out, it would then do so before the other connections'
+        // resets, which the test waits for.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();

@@ -92,7 +92,7 @@ class ServersOnNodesTest {
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // bind to the host's address, or it would use the VIP
+        connect(first.host(), first.at(), FULL_NAT); // bind explicitly, or the source would be the VIP
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
         connect(client, DIRECT);

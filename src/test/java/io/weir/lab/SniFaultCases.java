@@ -103,8 +103,8 @@ abstract class SniFaultCases {
     }
 
     /**
-     * Forcing SYN cookies makes the target decline SACK. With SYN cookies, Linux needs TCP timestamps to support SACK,
-     * and Weir's SYN has no timestamp.
+     * To make the target decline SACK, this test forces it to use SYN cookies. In that mode, Linux declines SACK if the
+     * SYN has no TCP timestamp, and Weir's SYNs have none.
      */
     @Test
     @Order(2)

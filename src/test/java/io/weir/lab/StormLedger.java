@@ -31,14 +31,14 @@ final class StormLedger {
     }
 
     /**
-     * Returns a bit mask of the port's servers. It combines all configurations from a given one up to the latest.
+     * Returns a bit mask of all servers that the port may have used since an earlier moment.
      *
-     * @param then the index of the given configuration, as returned by {@link #now}
+     * @param then the value that {@link #now} returned at that moment
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Start one change earlier, because Weir may not have applied change number "then" yet when the test recorded
-        // it.
+        // Also include the configuration before the given one. The test can record a change before Weir applies it, so
+        // the older configuration may still have been in use.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

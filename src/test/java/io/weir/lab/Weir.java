@@ -83,8 +83,8 @@ final class Weir {
     /**
      * Waits until the data path uses the host's current MTUs and routes.
      *
-     * <p>Every route change makes Weir flush its next hop cache. This method adds and removes a dummy route, so that
-     * there is always a new flush to wait for.
+     * <p>Weir flushes its next hop cache after a network change. The flush for the caller's change may already be over,
+     * so we cannot wait for it. Instead, trigger another flush with a dummy route, and wait for that one.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

@@ -35,8 +35,9 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // Give the flow a timestamp in the future. This can happen in production: a migrated flow can have the
-            // timestamp 0, and jiffies wrap around, so 0 can look like a future time for weeks.
+            // The flow must move even if its timestamp seems to be in the future. That can happen after a migration,
+            // which may leave the timestamp at 0. The jiffies clock wraps around, so 0 looks like a future time in the
+            // weeks before each wrap.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -52,7 +53,7 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /** Also checks that a newer flow from the same client port can be migrated five seconds later. */
+    /** The ended flow blocks copying only briefly: five seconds later, a flow with the same ports is copied. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_upgrade_does_not_copy_a_flow_that_has_just_ended_in_the_new_table(Family family) {

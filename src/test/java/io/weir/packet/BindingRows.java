@@ -306,8 +306,8 @@ final class BindingRows {
         byte[] header = ProxyProtocolRows.Headed.v2(story).header();
         caller.opens();
         Step hello = story.client(caller.hello()).reading(Outcome.ROUTED);
-        // "shifted" models the client as the target sees it. Its stream starts with the PROXY header, and its initial
-        // sequence number is lower by the header's length.
+        // Weir inserts a PROXY header before the client's data, and lowers the initial sequence number to make room.
+        // Build a second Caller with both changes, to predict the packets that the target sees.
         Caller shifted = new Caller(story).saying(ClientHello.join(header, caller.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = caller.cookie;

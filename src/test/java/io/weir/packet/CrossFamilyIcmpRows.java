@@ -226,8 +226,8 @@ final class CrossFamilyIcmpRows {
     }
 
     /**
-     * Builds the translated ICMP error that the sender of {@code original} should receive. Weir gives the error a new
-     * IP header instead of copying the old header's fields.
+     * Builds the ICMP error that the sender of {@code original} should receive after IPv4/IPv6 translation. Weir builds
+     * the outer IP header from scratch, so fields such as the traffic class have fixed values.
      */
     private static Packet translated(End end, Header header, Packet original, int quoted) {
         Family family = end.peer().family();

@@ -174,7 +174,7 @@ class DeletedFlowsTest extends SurroundedTest {
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // another expiry scan must not remove the deleted flow's record
+            passAll(story); // wait for one more expiry scan; the client must still get RSTs afterwards
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);

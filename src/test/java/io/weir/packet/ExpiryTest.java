@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // The first flow has just timed out. The next assertion sees that change in the counters too, so it needs
-            // ending(TARGET).
+            // Each step checks how the counters have changed since the previous step. The first flow has timed out in
+            // between, so this step must also expect one ended connection: ending(TARGET).
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // Check that the flow's age has not wrapped around. If the flow looked less than a second old, this RST
-            // would count as a target failure.
+            // Weir counts a target's RST as a failure only in a flow's first second. This flow is old, so no failure
+            // must be counted. A failure here would show that the flow's age has wrapped around.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }

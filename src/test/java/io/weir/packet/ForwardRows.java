@@ -259,8 +259,8 @@ final class ForwardRows {
     /**
      * Returns a test case for packets that the data path must pass to the kernel's stack.
      *
-     * <p>The client's packet must reach the kernel with NAT applied. The reply must reach it unchanged, because the
-     * kernel would drop an incoming packet whose source is the VIP, a local address.
+     * <p>The client's packet must be passed with NAT applied, but the reply without. NAT would change the reply's
+     * source to the VIP, and the kernel drops incoming packets that claim to come from one of its own addresses.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

@@ -29,8 +29,8 @@ class HandshakeRaceTest extends SurroundedTest {
     private static final int ROUNDS = 400;
 
     /**
-     * The number of flows, each with its own client port. It is small because the test's flow table has only one
-     * bucket. The bucket needs room for PORTS + 1 IPv6 flows, because the race can create a duplicate.
+     * The number of flows, each with its own client port. The test's flow table has a single bucket. All flows must fit
+     * in it as IPv6 records, with room to spare for one duplicate that the racing threads may create.
      */
     private static final int PORTS = 7;
 

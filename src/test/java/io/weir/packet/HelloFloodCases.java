@@ -19,7 +19,7 @@ abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
-        // The flood must also create no half-open flows and occupy no ClientHello buffers.
+        // Also checks that the forged packets leave no state behind: no half-open flows and no ClientHello buffers.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();

@@ -63,8 +63,8 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path may connect to a target now. It normally has to wait until {@link #mustCall} is true. But
-     * if the client's data will match no SNI route, it may connect as soon as the first byte has arrived.
+     * Whether the data path is allowed to connect to a target now. If the client's data matches no SNI route, the data
+     * path may detect that early. So in that case, the model allows connecting at any time after the first byte.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

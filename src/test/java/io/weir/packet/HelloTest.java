@@ -157,7 +157,8 @@ class HelloTest extends HelloFloodCases {
                 } else if (random.nextBoolean()) {
                     conversation.targetRepeats();
                 } else {
-                    // The test would be flaky if a pause ended close to a timeout. Multiples of 0.35 s avoid that.
+                    // Pause for a multiple of 0.35 s, so that the clock never stops right at one of Weir's timeouts.
+                    // There, a tiny timing difference could change the test's result.
                     double seconds = 0.35 * (1 << random.nextInt(6));
                     if (seconds < left) {
                         left -= seconds;

@@ -156,11 +156,11 @@ final class Hellos {
         });
     }
 
-    /** Simulates that this many more days have passed since a target last declined SACK. */
+    /** Simulates the passing of time, by backdating the record of when a target last declined SACK. */
     void ageSackByDays(double days) {
         Field seen = HelloAbi.TargetOptions.SACK_SEEN;
-        // At the tests' rate of a million jiffies per second, one day overflows 32 bits. Truncate the value as the data
-        // path does.
+        // The data path computes the jiffies per day in 32 bits. That overflows in tests, whose clock runs at a million
+        // jiffies per second. Overflow in the same way here, so that both agree on the length of a day.
         long day = Integer.toUnsignedLong((int) (86_400L * Setup.HZ));
         BpfMap map = objects.map(MapShape.TARGET_OPTIONS);
         try (Arena arena = Arena.ofConfined()) {

@@ -37,7 +37,10 @@ import java.util.stream.Stream;
 /** Writes a {@link Setup} into the maps. */
 final class Installation implements AutoCloseable {
 
-    /** The minimum size of a Maglev table in tests. With fewer slots, the data path ignores the group's target list. */
+    /**
+     * Tests pad each Maglev table to at least this many slots, so that they exercise the BPF map "members". The data
+     * path does not use that map for smaller tables.
+     */
     private static final int LISTED = 64;
 
     /**
@@ -232,8 +235,8 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // Repeat each slot until the Maglev table has at least LISTED slots, or the data path would not use
-                // the "members" map. [A, B] becomes [A, A, ..., B, B, ...], so every flow keeps its target.
+                // The data path uses the map "members" only for large Maglev tables, so enlarge this table. Repeating
+                // each slot in place, as in [A, A, B, B], keeps every flow on the same target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);
@@ -341,8 +344,8 @@ final class Installation implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // The targets of a port range may use the listener's ports, so mark these as target ports too. Shifting
-                // by 2 turns PORT_LISTENER_* into PORT_TARGET_*.
+                // A listener with several ports may forward packets without changing their destination port. So mark
+                // its ports as target ports too. Shifting by 2 turns PORT_LISTENER_* into PORT_TARGET_*.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

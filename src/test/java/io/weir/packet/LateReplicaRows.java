@@ -131,8 +131,8 @@ final class LateReplicaRows {
      * Enables replication, and fills the map "failure_marks" with dummy entries. This map tracks the connections that
      * are waiting for a peer's replica.
      *
-     * @param ageSeconds the age of the dummy entries. Entries expire after 1 s, so 0 simulates a full map, and 2
-     *     simulates an empty map
+     * @param ageSeconds the age of the dummy entries. Pass 0 to leave no room in the map. Pass 2 to create expired
+     *     entries, which the data path may overwrite
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

@@ -178,11 +178,12 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK, so the client probably has a direct connection to
-                            // it from the same port. Weir should send the retransmitted SYN to another target.
+                            // TARGET sent data instead of a SYN-ACK. So the client's port is probably in use by a
+                            // connection to TARGET that bypasses the VIP. Weir now prefers any other target for this
+                            // SYN.
                             //
-                            // At first there is no other target. Weir then retries TARGET, in case the direct
-                            // connection has ended.
+                            // The first retransmission still goes to TARGET, because it is the only target and the port
+                            // may be free again. Once OTHER_TARGET is added, the next one goes there.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -88,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // Disable the VIP filter. It could make the data path ignore replies, because a NAT source address need not
-            // be a VIP.
+            // The data path uses the bitmap NO_VIPS to skip packets that are not addressed to a VIP. Clear the bitmap,
+            // so that replies to the test's NAT source addresses are not skipped.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

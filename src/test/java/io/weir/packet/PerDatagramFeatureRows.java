@@ -61,8 +61,9 @@ final class PerDatagramFeatureRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // Warm up the fast path with one datagram. Send it from another client port, so that the
-                            // existing flow is not affected.
+                            // The datagram under test must take the fast path, which needs one earlier datagram as a
+                            // warm-up. Send the warm-up from another client port, so that it cannot end the existing
+                            // flow.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -186,8 +187,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // A datagram takes the slow path if the flow's timestamp is 0.25 s old. Sending one every 0.2 s
-                        // therefore exercises both the fast path and the slow path.
+                        // Let time pass, so that some datagrams take the slow path too. The fast path handles a
+                        // datagram only while the flow's timestamp is less than 0.25 s old.
                         story.later(0.2);
                     }
                 }),

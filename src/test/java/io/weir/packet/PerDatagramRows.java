@@ -80,9 +80,9 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // The weights must hold on both the fast and the slow path. A datagram takes the slow path if
-                        // its flow's timestamp is 0.25 s old. This pause makes that common for OTHER_TARGET, which
-                        // gets a datagram about every 0.4 s, and rare for TARGET.
+                        // Pause, so that the weights are tested on both the fast and the slow path. A datagram takes
+                        // the slow path when its flow's timestamp needs a refresh, which is due after 0.25 s.
+                        // OTHER_TARGET is chosen so rarely that most of its datagrams take the slow path.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);

@@ -254,10 +254,11 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s. No handshake times out in this time.
+         * Advances the clock by 0.3 s. That is long enough to make a reset connection's port reusable (stage CLOSED),
+         * but too short for a handshake to time out.
          *
-         * <p>The clock stands still while any connection is CLOSED. Otherwise a packet could arrive a second or more
-         * after the RST, and would reopen that connection.
+         * <p>Does nothing if a connection is already CLOSED. The data path reopens a reset connection if a packet
+         * arrives a second or more after the RST, and this test does not model that.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -44,8 +44,8 @@ class SourcePortRotationTest extends SurroundedTest {
     }
 
     /**
-     * Simulates a connection that the target refuses, and returns its NAT source port. The target's RST frees the port
-     * at once, so only port rotation keeps the next connection from reusing it.
+     * Simulates a connection that the target refuses, and returns its NAT source port. The refusal frees the port at
+     * once. So if the next connection gets a different port, that proves that Weir rotates the ports.
      */
     private static int portOfRefusedConnection(DataPath path, Hook hook, Translated packets) {
         int port = Tcp.in(

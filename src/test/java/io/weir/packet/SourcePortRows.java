@@ -124,9 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // Age the first three flows, so that later flows can take their NAT ports.
-                                    // Otherwise a later flow could fail, because the random search may miss the last
-                                    // free ports.
+                                    // NAT ports are searched at random, so a new flow could miss the last free ones and
+                                    // fail the test. To prevent that, let the first three flows grow old enough for
+                                    // their ports to be reused.
                                     story.later(3);
                                 }
                             }

@@ -150,8 +150,8 @@ public final class Story {
     }
 
     /**
-     * Injects a packet from a target into the BPF hook under test. If that hook is TC egress, it runs on the
-     * client-side interface.
+     * Injects a packet from a target into the BPF hook under test. An ingress hook sees the packet arrive from the
+     * target. The egress hook sees the packet leave towards the client.
      */
     public Step target(Packet packet) {
         Side side = Arrays.stream(Role.values())
@@ -175,8 +175,8 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // Normalize a TCP checksum of 0xffff (as XDP writes it) to the equivalent 0x0000 (as the tests expect it). Any
-        // SNI test can hit this value by chance, because SYN cookies depend on the time.
+        // The TCP checksums 0xffff and 0x0000 are equivalent. XDP writes 0xffff and the tests expect 0x0000, so convert
+        // it. Otherwise SNI tests would fail at random, because their checksums depend on time-based SYN cookies.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());

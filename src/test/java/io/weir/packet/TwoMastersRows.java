@@ -153,8 +153,9 @@ final class TwoMastersRows {
     }
 
     /**
-     * Builds a test case for a packet that only resembles an announcement from a second VRRP master. After a real
-     * announcement, the data path drops neighbour solicitations. After this packet, it must still pass them.
+     * Builds a test case for a packet that must not be mistaken for a second VRRP master's announcement of this host's
+     * address. Such a mistake would make the data path drop neighbour solicitations. So the test sends the packet, and
+     * then checks that a solicitation still passes.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

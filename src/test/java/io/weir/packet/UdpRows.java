@@ -103,7 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // A high watermark of 3 simulates a table of 4 flows, so UDP may use 2 of them.
+                            // Simulate a table with room for 4 flows; the high watermark is 3/4 of the table size. Two
+                            // UDP flows then fill UDP's half.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);

@@ -89,8 +89,8 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Allow 3 trial connections per half-open phase, plus 20 / 4 because the circuit breaker can react one second
-        // late. Clients open 20 connections per second, and the target gets a quarter of them.
+        // Each half-open phase allows 3 trial connections. The circuit breaker can react one second late, so also allow
+        // one second of the target's normal traffic: a quarter of the 20 connections per second.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -36,9 +36,11 @@ class ImbalanceTest {
 
     @Test
     void a_rebalance_gives_weight_only_to_targets_that_have_too_few_connections() {
-        // A fair share is 100 connections. The last two targets lack 50 and 100, so they get the weights 50 and 100.
+        // Four targets of weight 7 have 250, 100, 50 and 0 connections. Each should have 100, so only the last two get
+        // a weight during the rebalance.
         //
-        // The argument "true" selects least connections. These two targets then keep their configured weight, 7.
+        // Normally, that weight is the number of connections that the target lacks. With the least-connections
+        // algorithm, steering(true), it is the configured weight.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
         assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
         assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);

@@ -60,15 +60,15 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * A target's share of the connections swings above and below its ideal share. Returns the peak deviation of each
-     * swing. An overshoot of up to 0.1 does not count as a swing, because it is within the algorithm's precision.
+     * Returns the amplitude of each swing, as a target's share of the connections oscillates around the ideal share. A
+     * new swing starts when the share crosses the ideal by more than 0.1, the algorithm's precision.
      *
-     * @param distances the deviation from the ideal share after each weight update, on a logit (log-odds) scale
+     * @param distances how far the share is from the ideal after each weight update, in log-odds
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // "furthest" is the peak deviation of the current swing. The target starts with all connections, for which the
-        // deviation is infinite. Use ln(1000) instead, which corresponds to a share of 99.9 %.
+        // "furthest" is the peak deviation of the current swing. The first swing starts with the target holding 100 %
+        // of the connections, which is infinite on the log-odds scale. Use odds of 1000 to 1 instead.
         double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {

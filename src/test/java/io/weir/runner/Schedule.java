@@ -21,8 +21,8 @@ import org.junit.platform.commons.support.AnnotationSupport;
 final class Schedule {
 
     /**
-     * The slowest test classes, in starting order. The first three run in parallel. SystemTest is CPU-heavy because it
-     * starts six nodes, so the next two classes must use little CPU.
+     * The slowest test classes, in the order in which they start. SystemTest needs a lot of CPU for its six nodes. The
+     * second and third entries run at the same time as SystemTest, so choose classes that need little CPU for them.
      */
     private static final List<String> LONGEST =
             List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
@@ -55,8 +55,10 @@ final class Schedule {
     }
 
     /**
-     * Returns the next class for the one JVM that runs no lab tests. Empty if only lab tests are left. Running lab
-     * tests in every JVM would overload a small machine.
+     * Takes the last test class from the queue, or returns empty if only lab tests are left.
+     *
+     * <p>Lab tests would overload a small machine if all test JVMs ran them at once. So one JVM uses this method to
+     * avoid them.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

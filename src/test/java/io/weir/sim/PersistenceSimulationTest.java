@@ -25,9 +25,10 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates of a client's persistence entry. It must exceed the network delay. An update
-     * carries its age, not a timestamp, so a delay makes it look newer than it is. It could then overwrite a later
-     * update.
+     * The minimum time between two updates of a client's persistence entry.
+     *
+     * <p>Nodes order updates by their age, which does not include the time in transit. So an old update that was
+     * delayed could overwrite a newer one. To prevent that, this interval is longer than the network delay.
      */
     private static final int APART_MS = 4_000;
 

@@ -105,8 +105,8 @@ final class SimHost implements Host {
     }
 
     /**
-     * Breaks the link to a peer. Half of the time, this node notices quickly and gets a {@code down} callback. Unless
-     * the peer reconnects, this node always gets a {@code dead} callback later.
+     * Breaks the link to a peer. With a probability of 50%, this node soon gets a {@code down} callback. Later, if the
+     * peer has not reconnected, this node gets a {@code dead} callback.
      */
     void lose(NodeId peer) {
         Link link = links.get(peer);

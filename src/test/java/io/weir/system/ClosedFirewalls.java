@@ -14,8 +14,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks that a node reports {@code connections_fail} when the servers' firewalls block clients but allow health
- * checks. Run this before any other test traffic, because one successful connection delays the report by 30 seconds.
+ * Checks that a node raises the alert {@code connections_fail} when the servers' firewalls block clients but allow
+ * health checks.
+ *
+ * <p>A node suppresses this alert for 30 seconds after a successful connection. To avoid that wait, run this check
+ * before any other test traffic.
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
 

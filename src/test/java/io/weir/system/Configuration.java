@@ -57,7 +57,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
     static final int REMOVED = 1;
 
-    /** The address of the host name that is used in source routes. It matches no test client. */
+    /**
+     * Some source routes specify their clients by a host name. That name resolves to this address, which no test client
+     * uses.
+     */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
     /** The variants of the configuration. A test switches between them with a reload or a revision. */
@@ -210,8 +213,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         .formatted(service.has(SMALL_BACKLOG) || service.has(SERVER_RESETS) ? 200 : 2);
             // Clients on the node itself need either :local-clients or a listener on lo. The tests cover both.
             case CLIENTS_ON_NODES -> usesLocalClientsKey(service) ? ":local-clients true" : "";
-            // Weir enables :cross-family by default if, for example, an IPv4 VIP has only IPv6 targets. Some services
-            // omit the key to test this default.
+            // Some services omit :cross-family, to test that Weir enables it automatically where it is needed. An
+            // example is an IPv4 VIP with only IPv6 targets.
             case CROSS_FAMILY ->
                 service.listsVips()
                                 && Stream.of(HOST_NAMES, TARGET_FILES, TARGETS_FROM_SRV)
@@ -262,8 +265,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // Several servers share this target file. To list the file only once, emit it for just one of
-                        // them. Do not use server 1 for that, because the test can remove it.
+                        // Several servers share one target file, which must appear only once in the configuration. So
+                        // emit it for a single server, chosen among those that the test never removes.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -219,8 +219,8 @@ enum Feature {
             // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
             // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // DSR cannot be tested with SERVER_RESETS: a server's RST bypasses Weir, so Weir would count the connection
-            // as open for minutes. Weir does not support the other listed features with DSR.
+            // Weir does not support these features with DSR. SERVER_RESETS is listed for a different reason: a server's
+            // RST bypasses Weir, so Weir would count the connection as open for minutes.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
             // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
             // address, so a packet sent to the VIP from one node would never reach the other node.
@@ -233,8 +233,9 @@ enum Feature {
             // CLIENTS_ON_NODES makes Weir listen on the loopback interface, which does not support native XDP.
             case XDP_NATIVE -> List.of(XDP_GENERIC, CLIENTS_ON_NODES);
             case PER_DATAGRAM -> List.of(HASHED_PERSISTENCE, STORED_PERSISTENCE);
-            // With SOURCE_NETWORKS, a server on a Weir node sends its replies through the router. They may come back on
-            // an unexpected interface, where Weir would miss the server's FIN. See docs/full-nat.md.
+            // SOURCE_NETWORKS excludes SERVERS_ON_NODES. With both, a server on a Weir node would send its replies out
+            // to the router. The router could return them on an interface where Weir does not expect replies, and Weir
+            // would then miss the server's FIN. See docs/full-nat.md.
             case SOURCE_NETWORKS -> List.of(SERVERS_ON_NODES);
             // A target from a file or an SRV record has a single port, so it cannot serve a port range.
             case TARGET_FILES -> List.of(PORT_RANGE, TARGETS_FROM_SRV);

@@ -172,8 +172,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // LISTED_CLIENTS may connect several times before Weir has stored their server in the persistence table. So
-        // only hash-based persistence is guaranteed for them.
+        // Table-based persistence applies only after Weir has stored a client's server. LISTED_CLIENTS may open several
+        // connections before that, and these can reach different servers. So exempt these clients.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -195,8 +195,8 @@ record Judge(History history) {
      * Whether the set of targets changed while a client was opening these two connections. If so, the connections may
      * reach different servers despite session persistence.
      *
-     * <p>Either connection may be the last to reach a server, because SNI routing delays connections without a
-     * ClientHello.
+     * <p>The checked period lasts until both connections have reached a server. The older connection can get there
+     * last, because SNI routing holds it back while waiting for a ClientHello.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -103,8 +103,8 @@ final class Node {
         lab.write(
                 this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
-        // Lookups of unknown names must fail at once, so use 127.0.0.1 as the name server. If the test runs a DNS
-        // server there, that server does not forward queries.
+        // Use 127.0.0.1 as the name server, so that lookups of unknown names fail at once. Either nothing listens
+        // there, or the test's own DNS server answers without asking other servers.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }

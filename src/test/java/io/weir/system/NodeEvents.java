@@ -145,9 +145,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to provoke asymmetric routing. The second master announced the VIPs last, so all hosts now use it.
-            // Expire the ARP entries on one side only (clients or servers), so that this side may return to the first
-            // master. If both sides repeated ARP, they would pick the same master.
+            // Try to provoke asymmetric routing, where clients and servers use different VRRP masters. At this point
+            // they all use the second master, because it announced the VIPs last. Make either the clients or the
+            // servers repeat ARP, which may move them to the first master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

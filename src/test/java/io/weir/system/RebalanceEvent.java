@@ -179,8 +179,9 @@ final class RebalanceEvent {
                 reset.add(one);
                 openLike(one.plan);
             }
-            // After resetting a connection, the rebalance waits for the client to reconnect. A test client may have
-            // finished or moved to another node. Open an extra connection, so that the rebalance does not time out.
+            // After resetting a connection, the node waits for the client to reconnect. That may never happen here,
+            // because a test client can finish or move to another node. So open a connection in the client's place, or
+            // the rebalance would time out.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
             if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
@@ -203,11 +204,11 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns the connections to this proxy that have stayed open since {@code time}. Considers only connections that
-     * this event opened.
+     * Returns this event's connections to {@code proxy} that have stayed open since {@code time}, and are known to pass
+     * through the VRRP master.
      *
-     * <p>All returned connections must pass through the VRRP master, so clients that run on a node are left out. With
-     * BGP the list is empty, because the test cannot tell which node carries a connection.
+     * <p>A client that runs on a node may bypass the master, so its connections are left out. With BGP there is no
+     * master, so the list is empty.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

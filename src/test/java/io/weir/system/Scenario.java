@@ -59,14 +59,14 @@ record Scenario(
     }
 
     /**
-     * Randomly enables options that the last Weir release does not support. This step runs last and changes nothing
-     * else, so the rest of the scenario can still run on that release.
+     * Randomly enables options that were added since the last Weir release. They are chosen after the older options, so
+     * they cannot displace any. The same scenario can then run on the last release, just without the new options.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // Adding a new option must not change the other random choices for a seed. So every option declared after
-            // SOURCE_NETWORKS gets its own random generator.
+            // A seed must keep producing the same choices when someone adds an option to this test. So later additions
+            // (those after SOURCE_NETWORKS) each use a separate generator, and leave the shared one untouched.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -78,11 +78,11 @@ record Scenario(
     }
 
     /**
-     * Inserts at most one random fault between the scenario's events. Scenarios that use configuration revisions are
-     * rare, so they get up to four faults.
+     * Inserts random faults between the scenario's events, normally zero or one. Few scenarios use configuration
+     * revisions, so those get up to four faults to be tested often enough.
      *
-     * <p>The faults use their own random generator and only features that the scenario already has. This keeps the rest
-     * of the scenario unchanged.
+     * <p>Adding faults must not change the rest of the scenario that a seed produces. So this method uses a separate
+     * random generator, and skips faults that would need extra features.
      */
     private Scenario withAccidents() {
         Random random = Seed.random(~seed);

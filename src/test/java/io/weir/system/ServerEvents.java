@@ -72,7 +72,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // Weir never retries on an inactive backup, so a retry needs two primaries. Server 0 is always a primary.
+        // A retry needs a second primary server, because Weir does not retry on inactive backups. Server 0 is always a
+        // primary, so the result depends on server 1.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

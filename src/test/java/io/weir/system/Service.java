@@ -161,8 +161,8 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>In the ONE_SWITCH topology, the default source is a VIP of the target's address family. If there is no such
-     * VIP, Weir falls back to the node's own address, which cannot fail over. An explicit address avoids that.
+     * <p>IPv4/IPv6 translation in the ONE_SWITCH topology needs such a list if the proxy has no VIP of the targets'
+     * address family. Without the list, Weir would use the node's own address, which cannot fail over.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

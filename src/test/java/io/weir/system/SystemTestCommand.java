@@ -86,8 +86,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>When testing an older Weir version ({@code --against}), leaves out new configuration keys and faults that need
-     * new commands, such as damaged files. {@code --accidents} puts those faults back.
+     * <p>With {@code --against}, the scenario must run on an older Weir version, so it uses no new configuration keys.
+     * It also omits "accidents" (injected faults such as damaged files), because they need new commands. Pass {@code
+     * --accidents} to include them anyway.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

@@ -72,8 +72,9 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run between two disruptions. Connections opened just before a disruption are allowed to break
-     * ({@code History.LEAD_SECONDS}). The wait must be longer than that, or it would test nothing.
+     * Lets traffic run between two disruptions. The test tolerates the loss of connections that are younger than {@code
+     * History.LEAD_SECONDS} when a disruption begins. This wait is longer, so that some connections are old enough to
+     * be checked.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());

@@ -56,8 +56,8 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock before polling. The wait then fails only if the problem still exists after the
-                // deadline.
+                // Read the clock before polling, so that a slow poll cannot cause a timeout based on an outdated
+                // result.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

@@ -84,11 +84,11 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Makes a host resolve the VRRP addresses again during a split brain. Waits until the host has learned the MAC
-     * address of {@code announcer}, and then deletes the host's neighbour entries for these addresses.
+     * Makes a host resolve the VRRP addresses again while two nodes are master. Waits until the host has learned the
+     * MAC address of {@code announcer}, and then deletes the host's neighbour entries for these addresses.
      *
-     * <p>Each entry is deleted exactly once. "ip neighbour flush" could also delete the fresh entry, and both masters
-     * would then answer a second ARP request.
+     * <p>The host must send just one ARP request per address, because both masters would answer a repeated request.
+     * That rules out "ip neighbour flush": it deletes in several passes, so it could make the host ask twice.
      *
      * @param announcer the node that has just claimed the addresses
      */

@@ -67,8 +67,8 @@ final class MetricsPage extends Handler.Abstract {
     }
 
     /**
-     * Reads the metrics, and then reserves their size in the memory budget. The size is unknown in advance, so a read
-     * can exceed the budget. Synchronization ensures that only one scrape does so at a time.
+     * Reads the metrics, and charges their size to the memory budget. The size is known only once the metrics are in
+     * memory, so the budget can be overrun. This method is synchronized to limit the overrun to one scrape.
      */
     private synchronized Reading read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {

@@ -20,8 +20,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * Like {@link #REMEMBERED}, but for targets from files or SRV records. They have their own limit, so that they
-     * cannot evict the counts of configured targets.
+     * How many discovered targets (from files or SRV records) keep their counts after they are removed. Configured
+     * targets have a separate limit, so that discovered targets cannot evict their counts.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
@@ -41,7 +41,7 @@ final class MonotonicCounts<K, S> {
     /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
     private static final class Account<S> {
 
-        /** When a data path counter is removed or reset, its last value is added to this total. */
+        /** The sum of the final values of removed or reset counters. It keeps the exported totals from falling. */
         private final long[] carried;
 
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
@@ -105,12 +105,12 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
         account.lastScrape = currentScrape;
-        // Never clear wasConfigured: a target removed from the configuration is still scraped until its flows end.
+        // The flag stays set, so that endScrape() does not mistake a removed static target for a discovered one.
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }
 
-    /** Ends a scrape. If the scrape did not include a target or proxy, assumes that it was removed. */
+    /** Ends a metrics scrape. Targets and proxies that did not appear in the scrape are treated as removed. */
     void endScrape() {
         if (accounts.size() > keysUpdatedInScrape) {
             accounts.forEach((key, account) -> {

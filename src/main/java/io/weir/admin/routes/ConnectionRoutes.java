@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int PAGE = 100;
 
     /**
-     * A cursor that sorts before all connections. The first page uses it, because the node caches its flow table scan
-     * for later pages only if a request has a cursor.
+     * The cursor for the first page; it sorts before all connections. Passing a cursor makes the node cache its scan of
+     * the flow table, so that later pages can reuse the scan.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

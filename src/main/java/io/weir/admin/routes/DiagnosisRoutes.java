@@ -75,7 +75,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** A periodic trace event that reports how many packets were skipped so far. Packet events lack this field. */
+    /** The number of packets that a trace has skipped so far. Empty if parsed from another type of trace event. */
     public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {

@@ -124,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices wait here until all route changes are sent, so that clients see a cause before its effect. */
+        /** Notices that wait for pending route changes to be sent first. Those changes may have caused the notices. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {

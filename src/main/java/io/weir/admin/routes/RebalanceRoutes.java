@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * HTTP routes that plan and run a rebalance. A rebalance runs on its request's thread, and ends with the request.
+ * HTTP routes that plan and run a rebalance, which moves connections from overloaded to underloaded targets.
  *
- * <p>If the HTTP client hangs without disconnecting, the request times out after 30 s. Until then, the rebalance keeps
- * sending new connections to the underloaded targets.
+ * <p>A rebalance runs on the thread of its HTTP request, and stops when the client disconnects. If the client hangs
+ * instead, new connections keep going to the underloaded targets until the request times out after 30 s.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Send a keepalive, so that no more connections are reset if the caller has disconnected. Sending the
-            // progress event is not enough, because only the second write after a disconnect fails.
+            // Stop rebalancing if the HTTP client has disconnected. It takes two writes to detect a closed socket, so
+            // send this keepalive in addition to each progress event.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

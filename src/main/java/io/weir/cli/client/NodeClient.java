@@ -181,7 +181,7 @@ public final class NodeClient {
             return join(response);
         }
 
-        /** Returns a top-level string field of the JSON response. Returns early if the field is in the first bytes. */
+        /** Returns a top-level string field of the JSON response, if possible without waiting for the whole body. */
         public Optional<String> peek(String field) {
             return CliJson.peek(prefix.join(), field).or(() -> CliJson.peek(await().body, field));
         }

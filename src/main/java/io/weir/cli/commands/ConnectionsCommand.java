@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. After an error, the caller may start again and read the BPF flow table. That would repeat
-     * any rows already printed, so errors after the first row are made fatal (FAILED).
+     * Prints the connections. An error after the first row is rethrown as fatal. Otherwise the caller could fall back
+     * to reading the BPF flow table directly, and would print the same rows again.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

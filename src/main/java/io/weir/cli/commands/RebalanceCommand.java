@@ -105,7 +105,7 @@ final class RebalanceCommand extends NodeCommand {
             markFailedIf(view.status() != RebalanceStatus.BALANCED);
             return false;
         }
-        // Print a line after each 1/PROGRESS_LINES of the planned resets, and a last line when all are done.
+        // Print PROGRESS_LINES evenly spaced progress reports, and one more when all resets are done.
         long linesDue = view.clients().isEmpty() && view.reset() == view.planned()
                 ? PROGRESS_LINES + 1
                 : (long) PROGRESS_LINES * view.reset() / Math.max(1, view.planned());

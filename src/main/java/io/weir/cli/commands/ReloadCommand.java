@@ -97,10 +97,10 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** Warns if the file given with -c differs from the running configuration. A node reloads only its own file. */
+    /** A node reloads the file it was started with, not the one given with -c. Warns if their settings differ. */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
-            return; // skip a pipe: this command has already consumed it to find the node's address
+            return; // the file may be a pipe, which cannot be read a second time
         }
         Desired read = services().load(file).desired();
         // Ignore a difference in stats-enabled, because the node's option --stats overrides that setting.

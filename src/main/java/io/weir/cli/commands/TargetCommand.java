@@ -74,7 +74,7 @@ final class TargetCommand extends NodeCommand {
         });
     }
 
-    /** Throws if the user omitted an existing target's port. Users may expect that to work, as in "weir drain". */
+    /** Throws if the user named a target by its host alone. Unlike "weir drain", this command needs the port. */
     private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** A command that replaces the whole configuration. It first validates it on all nodes and asks the user. */
+/** A command that replaces the whole configuration, after validation on all nodes and confirmation by the user. */
 abstract class TextCommand extends NodeCommand {
 
     /**
@@ -51,8 +51,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's configuration and access lists as EDN, for a backup. The CLI escapes control characters when
-     * it prints, and an escape between two tokens is invalid EDN. So such characters are replaced with spaces.
+     * Returns a revision's configuration and access lists as EDN, for a backup. Control characters between tokens
+     * become spaces. Otherwise the CLI would print them as escape sequences, and the backup would not parse.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

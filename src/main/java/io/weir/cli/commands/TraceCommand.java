@@ -133,9 +133,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // Direct server return leaves a packet's addresses unchanged, so print the target instead. Skip ICMP errors,
-        // which may be going to the client. Also skip packets that Weir fragments: they look unchanged in any mode,
-        // because only their fragments are translated.
+        // A packet forwarded with unchanged addresses normally uses direct server return, so show which target got it.
+        // There are two exceptions. An ICMP error may be going to the client. A packet that Weir fragments only looks
+        // unchanged, because its fragments are translated afterwards.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -69,7 +69,7 @@ public final class Demo implements AutoCloseable {
     static LockFile.Held acquire(LockFile file) {
         try {
             return file.tryLock(0).orElseThrow(OverlappingFileLockException::new);
-        } catch (OverlappingFileLockException held) { // the lock is taken, possibly by this process
+        } catch (OverlappingFileLockException held) {
             throw CommandFailure.failed("another demo is running: wait until it ends");
         } catch (IOException e) {
             throw CommandFailure.failed("cannot lock out other demos: " + e.getMessage(), e);

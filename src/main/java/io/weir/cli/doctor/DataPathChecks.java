@@ -118,8 +118,8 @@ public final class DataPathChecks {
     }
 
     /**
-     * Checks how full the flow table is, and warns about packet counters that indicate a problem. {@code flows} counts
-     * two entries per connection.
+     * Checks how full the flow table is, and warns about packet counters that indicate a problem. The table reports two
+     * entries per connection, so its numbers are halved.
      */
     static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();

@@ -25,8 +25,8 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Matches the keepalived script commands that SELinux allows to read the BPF file system. The script must be in
-     * /usr/libexec/keepalived, and must be executed directly. So "sh -c SCRIPT" matches, but "sh SCRIPT" does not.
+     * Under SELinux, a keepalived script can read the BPF file system only if it is in /usr/libexec/keepalived and is
+     * executed as a program. This pattern matches such commands: "sh -c SCRIPT" qualifies, but "sh SCRIPT" does not.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 

@@ -127,8 +127,8 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
     }
 
     /**
-     * Whether Weir can translate a backend's reply. The reply must arrive on the interface that leads to the backend,
-     * or on an interface where the proxy does not listen.
+     * Whether a backend's reply arrived on an interface where Weir can translate it. The interface that leads to the
+     * backend always qualifies. Any other interface qualifies unless the proxy listens on it.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();

@@ -66,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists all files and ports that the systemd service cannot use. Not all of them prevent it from starting. */
+    /** Lists the configured files and ports that the systemd service cannot use, even if it can start anyway. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();

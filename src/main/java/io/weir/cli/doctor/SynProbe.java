@@ -28,8 +28,8 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
     private static final Duration ROUND = Duration.ofMillis(500);
 
     /**
-     * Whether the packet is the backend's reply to this probe. Ignores replies to a NAT address, because the probe must
-     * test the backend's route to the client's own address.
+     * Whether the packet is the backend's reply to this probe. The probe tests the backend's route to the client, so
+     * only a reply to the client's address counts. A reply to a NAT address would prove nothing about that route.
      */
     private boolean isAnsweredBy(ByteBuffer packet) {
         ByteBuffer expected = ByteBuffer.allocate(2 * client.bytes().length + 4)

@@ -181,7 +181,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /** Checks keepalived.conf if :vrrp-notify-fifo is not set. Manual migrations to Weir often omit that setting. */
+    /** Checks keepalived.conf for a node without :vrrp-notify-fifo, a setting that manual setups often forget. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());

@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // Check for VIPs before taking the lock. If a node is running, acquire() fails with the advice to stop it.
-            // That advice is premature while this host still has the VIPs.
+            // The operator must first move the VIPs away, and then stop the node. Report errors in that order: check
+            // the VIPs here, before acquire() can complain about a running node.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

@@ -26,7 +26,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                // Older nodes lack this endpoint. The exception has no HTTP status, so use find() to detect a 404.
+                // An older node answers 404. To detect that, ask again with find(), which returns empty on a 404.
                 if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }

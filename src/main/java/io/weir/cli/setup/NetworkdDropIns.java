@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Marks Weir's existing drop-in files to be emptied, so that networkd stops adding the old addresses. */
+    /** Plans to empty all drop-in files from an earlier setup, so that networkd stops adding their addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);

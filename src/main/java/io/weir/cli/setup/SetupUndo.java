@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Implements {@code weir setup --undo}. It restores the files and services listed in a {@link SetupRecord}. During the
- * undo, it stops keepalived and BIRD to hand the VIPs to a peer. It also renames the node's state files, because old
- * state would override the next setup.
+ * Implements {@code weir setup --undo}: restores the files and services that setup changed ({@link SetupRecord}). First
+ * it stops keepalived and BIRD, so that a peer takes over the VIPs. It also moves the node's saved state aside, so that
+ * the state cannot override the configuration of a later setup.
  */
 public final class SetupUndo {
 
@@ -53,8 +53,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Finds the state files that the restored configuration does not need. If that configuration cannot be loaded,
-     * assumes that it needs the stored revisions and proxy state.
+     * Finds the state files that become obsolete when setup is undone and the previous configuration returns. If that
+     * configuration cannot be loaded, the stored revisions and proxy state are kept, to be safe.
      */
     private List<Path> findStaleState() {
         Path file = etc.resolve("weir/weir.edn");
@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // The undo leaves the operator's own keepalived.conf in place. Its "weir-ready" check passes even if Weir has
-        // no proxies. So this host could take the VIPs without serving them.
+        // A keepalived.conf that the operator wrote stays active after the undo. Weir may then have no proxies, but it
+        // still tells keepalived that it is ready. So warn that this host could take VIPs that it does not serve.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -167,8 +167,8 @@ public final class SetupUndo {
     /**
      * Undoes the setup. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands false to only restore the configuration files, without running commands or renaming state
-     *     files. Use false for files outside /etc, which no service reads
+     * @param runsCommands whether to run service commands and rename state files, besides restoring the configuration.
+     *     Pass false if the setup wrote to a directory other than /etc, and so affected no service
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
@@ -199,8 +199,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file by renaming its backup. Unlike copying, renaming keeps the owner and permissions, and follows no
-     * symlink. The BIRD daemon's unprivileged user could have replaced BIRD's configuration file with a symlink.
+     * Restores a file by renaming its backup, which keeps the owner and permissions. Copying would be unsafe: the BIRD
+     * daemon's user could replace its configuration file with a symlink, and so make root overwrite any file.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

@@ -131,7 +131,7 @@ public final class Switchover {
                         + " cannot move with the VIPs: name a free address in this host's subnet towards the servers");
     }
 
-    /** Returns this host's addresses, except keepalived's VIPs and the address that it uses to reach its peer. */
+    /** Returns this host's addresses, except keepalived's VIPs and the source address for traffic to the peer. */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         Optional<IpAddress> inCluster = network.addressTowards(peer, vrrpAddresses);
         return network.addresses().stream()

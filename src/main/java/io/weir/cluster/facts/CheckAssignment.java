@@ -123,7 +123,7 @@ final class CheckAssignment {
         if (check == null) {
             return 0;
         }
-        // The number of intervals that one check can take before it times out.
+        // Checks never overlap, so one slow check can occupy several intervals.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());

@@ -74,8 +74,8 @@ public final class DrainWait {
     }
 
     /**
-     * Makes drains wait for two connection-counting intervals or more after a peer dies. By then, the counts include
-     * the connections that other nodes took over from the dead peer.
+     * Sets how often the nodes count their connections. When a peer dies, its connections go uncounted until other
+     * nodes take them over and count again. So drains then wait at least two intervals before they complete.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -85,7 +85,7 @@ public final class DrainWait {
         hasUnclaimedFlows = held;
     }
 
-    /** Restores the drains after a restart. Each drain waits, with a timeout, for the given peers to rejoin. */
+    /** Restores the drains after a restart. Peers may still have connections, so drains give them time to rejoin. */
     void restore(Set<NodeId> peers, Conditions conditions, long now) {
         participants = peers;
         if (isShared) {
@@ -96,7 +96,7 @@ public final class DrainWait {
         }
     }
 
-    /** Adds a peer. Drains now wait for its connections too, unless it reports that it does not share drains. */
+    /** Adds a peer. Drains wait for the peer's connections too, unless the peer has drain sharing turned off. */
     void up(NodeId id) {
         living.put(id, true);
         departed.remove(id);

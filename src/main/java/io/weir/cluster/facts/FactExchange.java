@@ -30,7 +30,10 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /** Peers need time to learn that health sharing was enabled here. Failed checks are resent after this delay. */
+    /**
+     * When this node enables health sharing, its peers ignore its reports of failed checks until they learn of the
+     * change. So the node sends those reports again after this delay.
+     */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;
@@ -140,7 +143,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // apply the overrides locally too, or an older queued update could undo them
+        learned(facts); // also queue the overrides for our own engine, so that they win over older queued updates
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {

@@ -26,9 +26,9 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state. It expires some time after all nodes have removed the target.
+     * A target's health, circuit or drain state, with an age that lets the state of removed targets expire.
      *
-     * @param ageMs how long ago the target was last seen in a node's configuration; 0 if it is in the sender's
+     * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 
@@ -36,10 +36,10 @@ sealed interface FactFrame {
      * Asks a peer to synchronize the state of the targets, such as their health and drains.
      *
      * @param kinds the kinds of state that the sender shares
-     * @param checks a hash of the sender's health check configuration. Nodes with the same hash share the work of
-     *     checking. 0 means that the sender runs all checks itself
-     * @param unconfirmed state entries that the sender will soon delete. The peer refreshes an entry by sending it
-     *     back, if the peer still uses the target
+     * @param checks a hash of the sender's health check settings. Nodes with equal hashes divide the checks among
+     *     themselves. 0 if the sender runs all checks itself
+     * @param unconfirmed entries that are about to expire on the sender. To keep an entry alive, a peer that still uses
+     *     the entry's target sends the entry back
      */
     record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
             implements FactFrame {
@@ -60,8 +60,8 @@ sealed interface FactFrame {
     /**
      * Ends the response to a synchronization request ({@link Digest}).
      *
-     * @param checks echoes the request's hash of the health check configuration. The requester sends a new request if
-     *     this hash is out of date
+     * @param checks the hash of the requester's health check configuration, copied from the request. If that
+     *     configuration has changed in the meantime, the requester synchronizes again
      */
     record Done(long checks) implements FactFrame {}
 

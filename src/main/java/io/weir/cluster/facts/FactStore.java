@@ -17,9 +17,9 @@ import java.util.function.Predicate;
  * Stores the target state that the nodes share: health, circuit breakers and drains. Each item is called a fact. The
  * store also holds facts about targets that are configured only on peers.
  *
- * <p>When a target is removed from all nodes, its facts expire in two steps. After 6 sync intervals ({@code
- * :push-pull-interval-ms}), the nodes stop sending them, so that deleted facts cannot come back. After 12 intervals,
- * the nodes delete them. A target that is added again before then keeps its state, such as a drain.
+ * <p>When a target is removed from all nodes, its facts are kept for 12 sync intervals ({@code
+ * :push-pull-interval-ms}), in case it is added again. The nodes stop sending these facts halfway through that time.
+ * Otherwise, the first node to delete a fact would get it back from a peer.
  */
 final class FactStore {
 
@@ -138,7 +138,7 @@ final class FactStore {
         }
     }
 
-    /** Lists the entries that are about to expire. An entry is renewed if a peer still has its target configured. */
+    /** Lists the entries that will soon expire, unless a peer confirms that their targets are still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
                 .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)

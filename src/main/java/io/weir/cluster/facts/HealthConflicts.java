@@ -13,9 +13,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reports targets that pass their health check on one node but fail it on another. The reports never change a weight. A
- * node that disagrees with the cluster sends its own check result to its peers every second. The peers forget the
- * result when these messages stop.
+ * Finds targets that pass their health check on one node but fail it on another. This is only for diagnosis.
+ *
+ * <p>While a node's check result contradicts the cluster's, the node sends that result to its peers every second.
  */
 final class HealthConflicts {
 

@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 /**
  * Decides which health reports this node trusts. An operator's reports are always trusted.
  *
- * <p>A peer's "unhealthy" report is trusted only while that peer is alive and checks the target. Otherwise the peer
- * would never report a recovery, so any node that finds the target healthy may replace the report.
+ * <p>A peer may report a target as unhealthy, and then die or stop checking the target. That peer will never report a
+ * recovery. So its report is no longer trusted, and a passed check on any node replaces it.
  *
- * <p>Peers with an older Weir version differ in two ways: they always accept the latest check result, and they announce
- * circuit breakers that were opened by failed checks.
+ * <p>Older Weir versions have no such rule: the latest check result always wins. Unlike this version, they also tell
+ * their peers when failed checks open a circuit breaker.
  */
 final class HealthTrust {
 
@@ -42,7 +42,7 @@ final class HealthTrust {
         this.listener = listener;
     }
 
-    /** Applies the settings for health sharing. Returns true if this changes the health check configuration. */
+    /** Applies the health sharing settings. Returns true if they change how the nodes divide the health checks. */
     boolean configure(Sync sync) {
         isHealthShared = sync.health();
         return assignment.setCheckers(sync.checkers());

@@ -56,7 +56,7 @@ final class LocalDecisions {
      * Converts a local change, such as a drain, to an update for the peers. Returns empty if they need no update.
      *
      * @param current the target's current state in the cluster
-     * @param reportsHealthy whether to report a passed health check even if {@code current} is empty
+     * @param reportsHealthy whether to report a healthy target for which the cluster has no health state yet
      */
     Optional<SharedFact> toFact(
             Decision decision,
@@ -66,7 +66,7 @@ final class LocalDecisions {
             long wall) {
         if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
             ownChecks.put(checked.target(), checked);
-            // Mark the first "healthy" result as provisional, so that a peer's failed check can override it.
+            // No node has reported on this target yet. Report it as healthy, but let any failed check override that.
             return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wall))) : Optional.empty();
         }
         SharedFact known = current.orElse(null);
@@ -85,10 +85,10 @@ final class LocalDecisions {
     }
 
     /**
-     * Stores a check result, and returns whether to send it to the peers.
+     * Stores a health check result, and returns whether to send it to the peers.
      *
-     * <p>If the cluster has a trusted "unhealthy" report, a passed check is sent only if this node's previous check
-     * failed. So a newly started node cannot overrule the report with its first check.
+     * <p>To overrule a trusted "unhealthy" report, this node must see the target recover: a failed check, then a passed
+     * one. Otherwise any newly started node could overrule the report with its first check.
      *
      * @param failure the cluster's "unhealthy" report on the target, or null
      */
@@ -163,8 +163,8 @@ final class LocalDecisions {
     }
 
     /**
-     * Discards this node's "healthy" check results for targets that were reported as failed. Returns the targets whose
-     * results were discarded.
+     * Discards this node's earlier "healthy" check results for the given targets, which a peer has since reported as
+     * failed. Returns the targets that had such a result.
      */
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);

@@ -59,8 +59,8 @@ record Dialer(IpAddress bind, LinkContext context) {
             return new DialedConnection(channel, context.admit(session, remote.getAddress()), context.refusals());
         } catch (RefusedLinkException refused) {
             closeQuietly(channel);
-            // Do not count TRUNCATED, because the peer may just be stopping or overloaded. Do not count WRONG_NODE,
-            // because requireIntendedPeer() has already counted it.
+            // Count the failed handshake, with two exceptions. A truncated handshake may only mean that the peer is
+            // stopping or overloaded. WRONG_NODE was already counted by requireIntendedPeer().
             if (refused.refusal() != LinkRefusal.TRUNCATED && refused.refusal() != LinkRefusal.WRONG_NODE) {
                 context.refusals().add(refused.refusal(), "the node at " + address);
             }

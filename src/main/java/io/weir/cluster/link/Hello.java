@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The connecting node's first message. It is unencrypted. If it offers no keys, so is the whole connection.
+ * The connecting node's first message, sent in the clear. If it lists no key ids, the connection stays unencrypted.
  *
  * <pre>"WEIR" | 0x01 | link kind (1 byte) | key count (1) | nonce (32) | key ids (8 each, preferred first)</pre>
  *
- * <p>Version 1 nodes reject any other format, so the nonce carries the protocol version. It ends with the text
- * "version" and a one-byte number. The other node answers with the newest version that both support.
+ * <p>Old nodes would reject any change to this format. So the sender puts its protocol version at the end of the
+ * nonce, as the text "version" and one byte. The receiver answers with the newest version that both support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 

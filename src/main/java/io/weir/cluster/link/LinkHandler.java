@@ -21,7 +21,7 @@ public interface LinkHandler {
         return node.name();
     }
 
-    /** Whether an outgoing connection reached the right node. It is closed unless the result is {@code WANTED}. */
+    /** Which node an outgoing connection reached. The connection is kept only for {@code WANTED}. */
     enum Answer {
         WANTED,
         /**
@@ -33,7 +33,7 @@ public interface LinkHandler {
         WRONG_NODE
     }
 
-    /** Decides whether to keep an outgoing connection. Not called if this node expected a specific node id. */
+    /** Decides whether to keep a connection that this node opened without knowing which node would answer. */
     default Answer answered(PeerAddress dialed, Identity answering) {
         return Answer.WANTED;
     }

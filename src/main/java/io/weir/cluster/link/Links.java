@@ -135,7 +135,7 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes all connections with a dead node. Only the outgoing links created by {@link #keep} remain. */
+    /** Closes the connections with a dead node, except the persistent links that {@link #keep} has opened. */
     public void forget(UUID boot, PeerAddress address) {
         acceptor.closeIf(session -> session.peer().boot().equals(boot));
         closeOnDemand((route, _) -> route.destination().address().equals(address));
@@ -147,8 +147,8 @@ public final class Links implements AutoCloseable {
     }
 
     /**
-     * Whether the last attempt to connect to the address failed. Returns false if the handshake only timed out, or if
-     * the first attempt is still running.
+     * Whether the last connection attempt showed that the peer is unreachable or rejects this node. A handshake timeout
+     * does not count, because the peer may just be slow. False while the first attempt is still running.
      */
     public boolean isUnavailable(PeerAddress address) {
         return controlLink(address).filter(OutgoingLink::isUnavailable).isPresent();

@@ -163,8 +163,8 @@ public final class OutgoingLink implements AutoCloseable {
             if (!closed) {
                 String reason = Dialer.describe(broken);
                 failure = Optional.of(reason);
-                // A close during the handshake counts as "unavailable": a TCP proxy behaves like that when the peer
-                // behind it is down. A handshake timeout does not count, as the peer may just be slow.
+                // A TCP proxy in front of a dead peer accepts our connection and then closes it. So treat a close
+                // during the handshake as "unavailable". A timeout is different: the peer may just be slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
                 unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
                 LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);

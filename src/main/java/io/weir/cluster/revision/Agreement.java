@@ -166,7 +166,7 @@ public final class Agreement {
         step(now);
     }
 
-    /** Accepts or refuses a revision that a peer proposes. May send no answer while its parent is missing here. */
+    /** Accepts or refuses a peer's proposed revision. May not reply if this node lacks the preceding revision. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
@@ -340,7 +340,7 @@ public final class Agreement {
                 living,
                 unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
                 statuses.values().stream().anyMatch(Status::canTakeOver),
-                !hasRefused && peerHasNewerRevision()); // after refusing a revision, a node may stay behind forever
+                !hasRefused && peerHasNewerRevision()); // a node that has refused a revision is stuck, not catching up
     }
 
     private List<String> peersWithout(Predicate<Status> expected) {

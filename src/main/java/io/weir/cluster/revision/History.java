@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // Do not report a conflict again after the operator has acknowledged it. Compare first revisions by text,
-        // because reinstalling a node gives its first revision a new id.
+        // Skip conflicting revisions that the operator has acknowledged. A reinstalled node recreates its initial
+        // revision under a new id, so recognize initial revisions by their text.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,24 +114,24 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether the initial revision {@code first} equals a revision in {@code chain}, apart from access lists. The lists
-     * may differ because a reinstalled node can have newer ones, and older Weir versions store none.
+     * Whether {@code chain} contains the same configuration as {@code first}, a node's initial revision. Access lists
+     * are ignored, because a reinstalled node may have newer lists, and older Weir versions store no lists.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // Exception: the lists do matter if the chain has just one revision, and both revisions have lists.
+                // If two initial revisions compete and both store access lists, different lists are a real conflict.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
 
     /**
-     * Guesses from the revision numbers whether {@code header} is an ancestor of the whole {@code chain}. We cannot
-     * follow parent links here, because the revisions in between may be damaged or deleted.
+     * Guesses whether {@code header} is an ancestor of the oldest revision in {@code chain}. The revisions between the
+     * two may be damaged or deleted, so this compares revision numbers instead of following parent links.
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A chain at its length limit may have pruned ancestors. Creation times help to rule them out: an ancestor
-        // cannot be newer than its descendant.
+        // A revision with a lower number is usually an ancestor. But a full chain has been pruned, so the revision may
+        // be on a branch from the pruned part. Assume so if it was created after the chain's oldest revision.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

@@ -156,8 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the revisions to try, newest first. The newest is left out if the operator did not confirm it in time. In
-     * that case, this method also tries to store a rollback revision.
+     * Lists the configuration revisions that this node may run, newest first. If the operator missed the deadline to
+     * confirm the newest revision, this method excludes that revision and tries to roll it back.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

@@ -47,8 +47,8 @@ public record Revision(Header header, String stored) {
      *
      * @param parent the id of the preceding revision; empty for an initial revision
      * @param content a hash of the configuration text, including its embedded access lists
-     * @param withoutLists a hash that excludes the access lists. Only initial revisions compute it; the others repeat
-     *     {@code content} here
+     * @param withoutLists for an initial revision, a hash of the text without the access lists. For later revisions,
+     *     the same value as {@code content}
      * @param isFirstWithLists whether this is an initial revision with embedded access lists
      * @param confirmSeconds the time limit for confirming the revision before it is rolled back; 0 means no limit
      * @param settles the ids of conflicting revisions that an operator has agreed to discard

@@ -197,7 +197,7 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Keep the original timestamp, because the automatic rollback timer starts from it.
+                // Backdate the file to when the revision was added. The automatic rollback timer counts from then.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * @param onDisk the file with only the revision's metadata. It survives a reboot, and is overwritten in place
  *     so that writing works on a full disk
  * @param runtimeCopy the file with the whole revision. A reboot removes it
- * @param isAdopted whether this process found pinned BPF programs. If not, {@code runtimeCopy} is stale
+ * @param isAdopted whether this process took over a running data path. If not, {@code runtimeCopy} is stale
  */
 public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
 
@@ -41,7 +41,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the serialized revision; only its header and zero padding if read from {@code onDisk}
+     * @param stored the serialized revision. The file {@code onDisk} holds only its header, padded with zeros
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 

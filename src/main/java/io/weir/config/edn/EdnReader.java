@@ -272,7 +272,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // For words such as "1e+" and "a/b/c/d", the scanner throws no EdnSyntaxException, so use a generic message.
+        // The generic message is for words such as "1e+" and "a/b/c/d", where the scanner throws another exception.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

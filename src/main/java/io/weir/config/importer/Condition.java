@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** The most names or prefixes in a key set. To save memory, {@link RuleList} does not index larger sets. */
+    /** To save memory, {@link RuleList} does not index a condition with more than this many names or prefixes. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -79,8 +79,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. All ports of a proxy
-     * must serve the same address families. For example, 0.0.0.0:80 and [::]:443 cannot be merged into one proxy.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Two ports can share a
+     * proxy only if these sets are equal, because a proxy serves the same address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {
@@ -194,8 +194,8 @@ final class Draft {
     }
 
     /**
-     * Converts an imported idle timeout to Weir's settings, capped at Weir's maximum. A capped timeout gets no {@code
-     * :on-idle :reset}, because Weir would then reset connections earlier than the original did.
+     * Converts an imported idle timeout to Weir's settings. A timeout above Weir's maximum has to be shortened. In that
+     * case, omit {@code :on-idle :reset}, or Weir would reset connections that the old load balancer kept open.
      */
     static Map<String, String> idleTimeout(long millis) {
         Map<String, String> keys = new LinkedHashMap<>(Map.of("connection-timeout-sec", seconds(millis)));

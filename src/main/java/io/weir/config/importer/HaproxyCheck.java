@@ -94,11 +94,7 @@ final class HaproxyCheck {
         return keys;
     }
 
-    /**
-     * Computes Weir's health check timeout from HAProxy's "timeout connect" and "timeout check". Normally the result is
-     * {@code max(check, min(connect + check, interval))}. For a check that only connects, it is {@code min(connect,
-     * interval)}.
-     */
+    /** Combines HAProxy's "timeout connect" and "timeout check" into Weir's single timeout for a whole health check. */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
         Long answer = timeouts.get("check");
         if (answer == null) {
@@ -114,8 +110,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Makes a health check send a PROXY header exactly when HAProxy would. By default, HAProxy omits the header for a
-     * server with "port" or "addr". Weir's default differs: it omits the header for a port that serves no clients.
+     * Makes the imported health check send a PROXY header exactly when HAProxy would. Sets :proxy-protocol only where
+     * Weir's default could differ. That default omits the header if the checked port serves no clients.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");

@@ -260,7 +260,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // in TCP mode, HAProxy ignores these algorithms and uses round robin
+                if (isHttp) { // TCP mode is fine: there, HAProxy treats these algorithms as round robin
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

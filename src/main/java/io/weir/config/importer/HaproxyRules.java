@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The errors of unsupported "accept" rules, by HAProxy phase (such as "connection"). HAProxy accepts by default, so
-     * these errors matter only if a "reject" rule follows in the same phase.
+     * The "accept" rules that could not be imported, with their errors, by HAProxy phase. An error is reported only if
+     * a "reject" rule follows in the same phase. Otherwise the rule is redundant, as HAProxy accepts by default.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

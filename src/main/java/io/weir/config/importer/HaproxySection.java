@@ -233,8 +233,8 @@ final class HaproxySection {
     }
 
     /**
-     * Sets the proxy's idle timeout. HAProxy has one per backend, but Weir has only one per proxy, so the longest wins.
-     * If a backend has no timeout, the proxy does not reset idle connections.
+     * Merges the idle timeouts of the HAProxy backends, because a Weir proxy has only one. Uses the longest finite
+     * timeout. If any backend allows unlimited idle time, also stops the proxy from resetting idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();

@@ -21,7 +21,7 @@ public final class Import {
     public enum Effect {
         /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A backend on this host now sees the client's address instead of a local address. */
+        /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
         CLIENT_ADDRESS,
         /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,
@@ -33,7 +33,7 @@ public final class Import {
         LONGER_NAMES,
         /** The original load balancer and Weir treat clients differently while a server is down. */
         SERVER_DOWN,
-        /** The effect is unknown, because the line could not be converted. */
+        /** A configuration line could not be converted, so Weir's behavior may differ in any way. */
         ANYTHING;
 
         static Effect clientsOf(IpAddress.Family family) {

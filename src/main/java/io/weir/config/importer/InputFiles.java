@@ -114,7 +114,7 @@ final class InputFiles {
         }
     }
 
-    /** Returns the paths that an include directive in {@code file} matches. A path without wildcards need not exist. */
+    /** Expands the wildcards in an include directive. A plain path is returned even if the file does not exist. */
     static List<Path> matching(Path file, Directive naming) {
         Path pattern = resolveSibling(file, naming.word(1), naming);
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));

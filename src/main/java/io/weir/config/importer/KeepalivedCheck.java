@@ -58,8 +58,8 @@ final class KeepalivedCheck {
     /**
      * Converts a keepalived health check, such as TCP_CHECK, to Weir's settings. Empty if the server has no check.
      *
-     * @param port the port in the real_server line, or 0 if there is none
-     * @param served the target's port in Weir, which is also the default check port; 0 if it is not fixed
+     * @param port the port that keepalived checks by default, from the real_server line; 0 if that line has none
+     * @param served the port that Weir checks by default; 0 if the target serves several ports
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()
@@ -173,7 +173,7 @@ final class KeepalivedCheck {
         }
     }
 
-    /** Joins a directive's hex strings. A leftover digit becomes a byte of its own, so "abc" gives "ab0c". */
+    /** Joins a directive's hex strings. In a string of odd length, pads the last digit: "abc" becomes "ab0c". */
     private static String bytes(Directive line) {
         return Forms.hex(line.from(1).stream()
                 .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))

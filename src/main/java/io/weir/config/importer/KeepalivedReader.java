@@ -121,8 +121,7 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // Comment out the include directive, because the files' contents replace it. If macros are not being expanded,
-        // do this only for the simple form "include FILE".
+        // The included files are inlined below, so comment out the include directive.
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

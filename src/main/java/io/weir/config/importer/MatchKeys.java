@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The client prefixes and TLS server names that appear in the imported rules. {@link Routing} evaluates the rules for
- * these values, and also for an unlisted client and an unlisted name.
+ * The client prefixes and TLS server names that the imported rules mention. {@link Routing} derives Weir's routes by
+ * evaluating the rules for each of these values. It also tries an unlisted value, to find the default route.
  */
 final class MatchKeys {
 

@@ -26,8 +26,8 @@ final class ProxyText {
     private static final Set<String> ORDER = Patterns.keywords(
             "mode encapsulation gue-port source-addresses proxy-protocol algorithm session-persistence");
     /**
-     * A proxy has one value for each of these options. If its imported server pools differ in one, that is an error,
-     * because picking either value would change the traffic that some servers receive.
+     * All server pools that are imported into one proxy must agree on these options, because Weir sets them per proxy.
+     * Picking one pool's value would change the traffic that the other pools' servers receive.
      */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
@@ -166,10 +166,7 @@ final class ProxyText {
         return Forms.map(keys);
     }
 
-    /**
-     * Returns the prefixes for :deny. For example, importing a listener on 0.0.0.0 may add ::/0, because Weir's
-     * wildcard listener would otherwise accept IPv6 clients too.
-     */
+    /** Returns the prefixes for :deny, so that Weir refuses the same clients as the imported listener did. */
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
         boolean isV4 = first.address().equals(ImportedListener.ANY_V4);
@@ -180,8 +177,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // The original listener served only one IP version, but Weir's wildcard listener serves both. So deny clients
-        // of the other version. If there is an :allow list, only the clients on that list need to be denied.
+        // The imported listener served only one IP version, but Weir's wildcard listener serves both. So deny the
+        // clients of the other version, except those that an :allow list already keeps out.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -216,8 +213,8 @@ final class ProxyText {
             leading.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Fall back to hash-based persistence unless the main pool has a persistence table. SNI routes cannot use such
-        // a table. The option set here affects only the default pool, so enable it only if that pool has persistence.
+        // Without a persistence table, or with SNI routes (which cannot use one), persistence must use a hash. The
+        // proxy-level option applies only to the default pool, so set it according to that pool.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();

@@ -73,7 +73,7 @@ record Routing(
             this.rules = rules;
             this.origin = origin;
             this.names = matchKeys.names;
-            // Collect the client prefixes, shortest first. Weir's wildcard listeners accept both IPv4 and IPv6.
+            // Collect the prefixes of the listener's IP version, shortest first. A wildcard has both versions.
             Stream.concat(
                             ImportedListener.ALL_CLIENTS.stream(),
                             matchKeys.prefixes.stream().sorted(Comparator.comparingInt(Cidr::prefixLength)))

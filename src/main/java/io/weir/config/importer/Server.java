@@ -43,7 +43,7 @@ final class Server {
         }
     }
 
-    /** Makes this entry get its servers from SRV records. Its weight becomes a percentage of each record's weight. */
+    /** Takes this entry's servers from SRV records. The entry's weight then scales the SRV weights, in percent. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

@@ -39,8 +39,8 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // Targets with different kinds of checks share only the timing settings. Sharing :send, :expect, :steps or
-        // :command would not work: a target that sets its own :type does not inherit them.
+        // If the targets use different kinds of checks, put only the timing settings in the proxy's default check. Each
+        // target then sets its own :type, which stops it from inheriting :send, :expect, :steps and :command.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {

@@ -156,11 +156,11 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration, so that VIPs added to Weir later also fail over. The
-     * script moves these VIPs to the host that has keepalived's first virtual address.
+     * Adds the weir-vips script to keepalived's configuration. The script provides failover for future VIPs that
+     * keepalived does not know about: it keeps them on the same host as keepalived's first virtual address.
      *
-     * <p>keepalived runs the script every second, and also as a notify script. It allows only one notify script per
-     * VRRP state, so states that already have one are left unchanged.
+     * <p>The script runs every second, and whenever the VRRP state changes. Exception: a state that already has a
+     * notify script keeps it, because keepalived allows only one per state.
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */
@@ -252,7 +252,7 @@ final class VrrpText {
         }
     }
 
-    /** Returns the keepalived checks that monitor {@code program}. Stopping the program would make them fail. */
+    /** Returns the keepalived checks that monitor {@code program}, and so would fail if it were stopped. */
     private List<Directive> trackersOf(String program) {
         return trackers.stream()
                 .filter(definition -> Stream.concat(Stream.of(definition), definition.block.stream())

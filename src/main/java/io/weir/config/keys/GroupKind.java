@@ -26,10 +26,7 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /**
-     * Use this instance only to write target lists or to generate their JSON schema. Parsing needs an instance that
-     * knows the proxy's defaults.
-     */
+    /** Writes target lists and their JSON schema. Do not parse with it, because it lacks the proxy's defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
     private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
@@ -124,8 +121,8 @@ public final class GroupKind implements Kind<Group> {
     }
 
     /**
-     * Returns a key for detecting duplicate targets. IP endpoints are compared as objects, because formatting them is
-     * slow. This misses no duplicates, because {@code :host} does not accept IP addresses.
+     * Returns a key for detecting duplicate targets. An IP target's key is its endpoint object, which avoids slow
+     * formatting. Other targets use their text, which is never an IP address.
      */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();

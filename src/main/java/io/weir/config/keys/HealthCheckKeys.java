@@ -87,8 +87,8 @@ public final class HealthCheckKeys {
     }
 
     /**
-     * Merges 20 or more consecutive status codes into a range, such as 200-299. Fewer codes are not merged, because
-     * older Weir versions cannot parse ranges.
+     * Groups consecutive status codes into ranges for output, such as 200-299. Older Weir versions cannot parse ranges.
+     * To keep most configurations readable for them, a range is used only for 20 or more codes.
      */
     private static List<List<Integer>> ranges(List<Integer> codes) {
         List<List<Integer>> ranges = new ArrayList<>();

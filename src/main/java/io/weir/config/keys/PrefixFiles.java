@@ -57,8 +57,8 @@ public final class PrefixFiles {
     });
 
     /**
-     * Parses a list of prefixes, given inline or as a file name. For admin API requests (JSON), Weir never reads the
-     * file. So a request can only name a file that is already loaded.
+     * Parses a list of prefixes, given inline or as a file name. An admin API request (JSON) cannot make Weir open a
+     * file. It can only refer to a file that Weir has already loaded.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
             LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());

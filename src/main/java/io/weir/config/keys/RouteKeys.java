@@ -25,7 +25,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
-    /** Used for serialization and the JSON schema. Unsuitable for parsing, because it ignores the proxy's defaults. */
+    /** A source route's format, for output and the JSON schema. Do not parse with it: it ignores proxy defaults. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);

@@ -90,8 +90,8 @@ public final class IneffectiveSettings {
     }
 
     /**
-     * Reports weights that look like mistyped percentages, such as 50, 30 and 15. Skips groups with :srv or :file
-     * targets, because their weights are only scale factors.
+     * Reports weights that add up to nearly 100, because they may be mistyped percentages. Skips groups with :srv or
+     * :file targets, where a configured weight only scales the weights of the discovered servers.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()

@@ -120,8 +120,8 @@ public final class Keys<R> {
     }
 
     /**
-     * A shortcut for optional keys. If the key is absent, registers its name as valid and returns true; the caller then
-     * uses the default. Never skips during {@link #declaredBy}, which must see every key.
+     * Whether the caller can skip an absent optional key, and use its default. A skipped key is still registered as a
+     * valid name. Always false while {@link #declaredBy} is listing the keys, so that its list is complete.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -159,7 +159,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and parses one configuration key. The getter arguments supply the key's value for writing a file. */
+    /** Declares and parses one configuration key. Its methods take a getter, used to write the key back to a file. */
     public final class Declaration {
 
         private final String name;
@@ -176,10 +176,7 @@ public final class Keys<R> {
             }
         }
 
-        /**
-         * Wraps a getter's result in an Optional. During parsing, getters are never called, so this returns a dummy to
-         * save an allocation.
-         */
+        /** Makes a getter return an Optional. Parsing never calls getters, so a dummy then saves an allocation. */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }

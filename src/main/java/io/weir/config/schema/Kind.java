@@ -73,7 +73,7 @@ public interface Kind<T> extends Reader<T> {
         return of(reader, this::write, this::schema);
     }
 
-    /** Accepts an integer from min to max. With the subject "weights are", errors say "weights are MIN-MAX". */
+    /** Accepts an integer from min to max. {@code subject} precedes the range in errors, for example "weights are". */
     static Kind<Integer> whole(String subject, int min, int max) {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
@@ -165,7 +165,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Makes a value nullable: an empty Optional is written as nil. When parsing, {@link Keys} handles nil itself. */
+    /** Wraps a kind so that an empty Optional is written as nil. Reading nil is left to {@link Keys}. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> kind.read(value).map(Optional::of),
@@ -234,7 +234,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        Function<T, Object> writer = kind::write; // reuse one function object: MappedList compares functions with ==
+        Function<T, Object> writer = kind::write; // created once, as MappedList compares its functions by identity
         return of(
                 value -> readItems(value, kind, allowed),
                 items -> MappedList.of(items, writer),

@@ -99,8 +99,9 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        if (isV4) { // Loose reverse path filtering (rp_filter = 2) requires an address on the device.
-            // Leave all/rp_filter alone, because the kernel uses the higher of that value and the device's.
+        // Give the device an address, or even a loose rp_filter (2) drops its packets. The device's 2 overrides
+        // all/rp_filter, because the kernel uses the higher value.
+        if (isV4) {
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }
         return commands;

@@ -125,8 +125,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * With --address-hook, returns the interface that holds or routes a NAT source address; otherwise empty. Subnets
-     * cannot be used for this, because some clouds give each host only a /32.
+     * Finds the interface for a NAT source address that is outside this host's subnets. This case is allowed only with
+     * --address-hook, which is meant for clouds, where a host may have just a /32.
      */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);
@@ -134,8 +134,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Requires a NAT source address that fails over together with the VIP. The operator must supply one, unless the VIP
-     * is on the interface that leads to the backends. In that case, the VIP itself is used.
+     * Throws unless there is a NAT source address that moves with the VIP in a failover. The VIP itself qualifies if it
+     * is on the interface that leads to the backends. Otherwise the operator must supply an address.
      */
     private void requireMovingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);

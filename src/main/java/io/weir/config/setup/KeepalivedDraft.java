@@ -79,7 +79,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
                 .filter(held -> held.address().family() == Family.V4)
                 .findFirst()
                 .orElse(addresses.getFirst());
-        // Setup knows only one address of the peer. So unicast adverts must use the interface that leads to it.
+        // Send unicast VRRP adverts from the interface that reaches the peer's only known address.
         Held sender = request.unicast() ? network.find(own).orElseThrow() : first;
         Predicate<Held> isOfFamily =
                 held -> held.address().family() == sender.address().family();

@@ -103,10 +103,10 @@ public final class Setup {
     }
 
     /**
-     * Returns the VIPs and source addresses that Weir's systemd service must assign at each start. Only on-link
-     * addresses qualify. The format is {@code ADDRESS/BITS dev INTERFACE}.
+     * Returns the on-link VIPs and source addresses that Weir's systemd service must assign at each start, as {@code
+     * ADDRESS/BITS dev INTERFACE}. Omits addresses that something else has already assigned to this host.
      *
-     * @param added the addresses that the service assigns today. Any other address on this host is skipped
+     * @param added the addresses that the service itself has assigned
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

@@ -96,8 +96,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether backends may run on the two nodes of a VRRP pair. This requires full NAT. In plain NAT, the standby node
-     * would not route its replies through the active node. In DSR, the standby node would need the VIP.
+     * Whether the two nodes of a VRRP pair can also be backends. A backend on the standby node works only in full NAT.
+     * In plain NAT, its replies would bypass the active node. In DSR, it would need the active node's VIP.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;

@@ -29,8 +29,8 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
     private static final int ETHERNET_MTU = 1500;
 
     /**
-     * Estimates the tunnel's MTU and senders from the interfaces that lead to the targets (all interfaces, if a route
-     * is unknown). The senders are their subnets, the configured source addresses and the cluster's seed nodes.
+     * Estimates the tunnel's MTU, and the addresses from which load balancers may send tunnel packets. The estimate is
+     * based on the configuration and on this host's interfaces towards the targets.
      */
     public static TunnelPath fromThisHost(Proxy proxy, Settings settings) {
         List<Cidr> senders = new ArrayList<>();

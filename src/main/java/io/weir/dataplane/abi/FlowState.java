@@ -30,8 +30,8 @@ public enum FlowState {
     }
 
     /**
-     * Whether the flow is treated as half-open, which means that it may be evicted. This includes GUEST flows:
-     * connections that completed their handshake while the table had no room for another established flow.
+     * Whether the flow counts as half-open, and so may be evicted. GUEST flows are a special case: their handshake is
+     * complete, but they stay evictable because the table had no room for more established flows.
      */
     public boolean isHalfOpen() {
         return switch (this) {

@@ -5,12 +5,11 @@ import io.weir.model.Settings;
 import java.util.Optional;
 
 /**
- * Sizes the BPF maps for {@code :max-connections}. A flow record takes 64 bytes, or 128 for IPv6. At the connection
- * limit, the flow table is about one third full (two thirds with IPv6). The spare room holds half-open flows and keeps
- * lookups short.
+ * Sizes the BPF maps. The flow table gets about three 64-byte slots for each allowed connection. An IPv4 flow uses one
+ * slot, and an IPv6 flow uses two. The spare slots hold half-open flows and keep lookups short.
  *
- * @param totals true to reserve traffic counters for all flows. If false, up to 65,536 are still reserved, so that
- *     statistics can be enabled later. Running out of counters is reported as {@code no_memory}
+ * @param totals true to reserve traffic counters for every flow. False reserves at most 65,536, in case statistics are
+ *     enabled later. A flow that gets no counter is reported as {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -53,14 +52,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the NAT source port index: 3.5 per flow table bucket, because both maps are
-     * resized together. The minimum leaves room for ports in TIME-WAIT.
+     * Returns the number of buckets in the map of NAT source ports. The number is proportional to the flow table's
+     * size, because both maps are resized together. MIN_PORT_SETS gives small setups room for ports in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** The flow count at which new UDP and DSR flows become evictable, because their clients may be spoofed. */
+    /** UDP and DSR flows are easy to spoof. So once the table holds this many flows, new ones can be evicted. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

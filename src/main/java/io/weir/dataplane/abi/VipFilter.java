@@ -29,7 +29,7 @@ public final class VipFilter {
         return filter;
     }
 
-    /** Adds a VIP by clearing its bit. An empty argument means a wildcard listener, and clears all bits. */
+    /** Adds a VIP, or all addresses if the argument is empty. The filter is inverted, so adding clears bits. */
     public void add(Optional<IpAddress> listener) {
         if (listener.isEmpty()) {
             Arrays.fill(words, 0);

@@ -117,13 +117,13 @@ public final class Attachments {
     }
 
     /**
-     * Replaces each attached BPF program atomically. An old program may not find the flows that a new program
-     * creates, so the reply path must be upgraded first. The order is:
+     * Replaces the attached BPF programs one by one, each atomically. An old program may not recognize the replies
+     * of a flow that a new program has created. So the hooks are upgraded in this order:
      *
      * <ol>
      * <li>Target-facing interfaces, which receive replies.
      * <li>Client-facing interfaces, which create flows.
-     * <li>Egress hooks, which handle only the replies that ingress missed.
+     * <li>Egress hooks. They can wait, because they are only a fallback for replies that ingress missed.
      * </ol>
      *
      * @param listening the names of the client-facing interfaces
@@ -234,9 +234,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to NICs whose settings have changed, so that their drivers check XDP support again.
-     * Drivers check it only at attach time. After a change, XDP may have become possible. Or the MTU may now be too
-     * large for XDP, and the driver would silently drop large packets.
+     * Reattaches the data path to NICs whose settings have changed. A driver checks only at attach time whether its
+     * settings allow XDP. Without a new check, a raised MTU could make the driver silently drop large packets.
+     * Reattaching also enables XDP on a NIC whose old settings ruled it out.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */

@@ -55,8 +55,8 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. Does nothing if another Weir instance on
-     * this host is attached, because it may need the entries. If its process is stopped, it could not restore them.
+     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries, unless another Weir data path is attached
+     * on this host. That data path may need the entries, and may have no running daemon to add them again.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

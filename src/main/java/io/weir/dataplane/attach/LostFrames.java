@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects failed XDP redirects, counts the lost frames, and stops redirecting to the affected NIC. Detection ends when
- * the Weir process exits. The data path then trusts any driver that has claimed to support redirects.
+ * Counts the frames lost in failed XDP redirects, and stops further redirects to the affected NIC. This works only
+ * while the Weir process runs. Without the process, the data path trusts every driver that claims to support redirects.
  */
 public final class LostFrames implements AutoCloseable {
 

@@ -49,7 +49,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // On loopback, Weir chooses TC by itself. Do not report that choice as "set by :xdp-mode".
+        // Loopback uses TC even if the user did not ask for it, so do not give :xdp-mode as the reason.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -93,8 +93,8 @@ public final class PacketDelayLoop {
     }
 
     /**
-     * Writes the veth's ifindex (0: none) to a BPF map. If this veth serves as the fragment queue, the write also
-     * resets the state of that queue.
+     * Tells the BPF programs which veth interface to use for delaying packets; 0 means none. For {@code Use.FRAGMENTS},
+     * this also resets the state of the fragment queue.
      */
     private void publish(int interfaceIndex) {
         txIndex = interfaceIndex;

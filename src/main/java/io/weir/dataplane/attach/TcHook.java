@@ -45,8 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // An older Weir version may have attached clsact filters although the kernel has backported TCX. Keep using
-        // those filters until the next detach, because an additional TCX link would run the program twice.
+        // If Weir is already attached through clsact filters, keep using them: adding a TCX link would run the program
+        // twice. This happens after an upgrade from a version that did not detect a kernel's backported TCX support.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -56,8 +56,8 @@ public final class TcHook {
     }
 
     /**
-     * Returns the interfaces that may have one of Weir's clsact filters. Unlike TCX links, these filters are not
-     * pinned, so all of Weir's interfaces are candidates.
+     * Returns the interfaces to search for Weir's clsact filters. A filter leaves no pin in bpffs that would show where
+     * it is attached, so all of Weir's interfaces must be searched.
      */
     Set<String> unpinned() {
         return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
@@ -105,7 +105,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Create the marker even if the filter already existed, because older Weir versions created no marker.
+            // Record that TC filters are attached. Do so for existing filters too, as older Weir versions did not.
             pins.markFilters(true);
         }
     }

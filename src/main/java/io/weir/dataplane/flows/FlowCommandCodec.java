@@ -35,7 +35,7 @@ public final class FlowCommandCodec {
     private Map<Integer, String> knownNames = Map.of();
     private Map<String, Integer> proxyNumbers = Map.of();
 
-    /** @param proxyNames supplies the proxy names by number. The maps are cached, so they must be immutable */
+    /** @param proxyNames supplies a map from proxy number to name. The map is cached, so it must be immutable */
     public FlowCommandCodec(Jiffies jiffies, Supplier<Map<Integer, String>> proxyNames) {
         this.jiffies = jiffies;
         this.proxyNames = proxyNames;

@@ -68,8 +68,8 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     /**
-     * Visits the local flow of each key, in list order. A BPF program looks up the keys in batches. From user space,
-     * each lookup would cost a system call and a copy of a whole bucket.
+     * Visits the local flow of each key, in list order. For speed, a BPF program looks up the keys in batches. That
+     * avoids a system call and a copy of a whole hash bucket for each key.
      */
     void read(List<Cursor> keys, Consumer<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();

@@ -32,7 +32,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** If a target has not acknowledged a flow's PROXY header, a drain ignores the flow after this idle time. */
+    /** How long a drain waits for an idle flow whose PROXY header the target has not acknowledged. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;
@@ -96,8 +96,8 @@ public final class HalfOpenTargets {
     }
 
     /**
-     * Whether a drain should stop waiting for this idle flow. Such a flow can linger for hours, for example if a
-     * failover interrupted its handshake before the target acknowledged the PROXY header.
+     * Whether this half-open flow has been idle for so long that a drain should ignore it. Otherwise the drain could
+     * wait for hours, for example for a PROXY protocol handshake that a failover has interrupted.
      */
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);

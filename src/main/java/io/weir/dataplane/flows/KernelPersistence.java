@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** A peer's entry is stored as if it had changed this long ago, so that this node does not replicate it back. */
+    /** Recently changed entries are sent to peers. Received entries are backdated this much to avoid an echo. */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

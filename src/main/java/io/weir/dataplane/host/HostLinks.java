@@ -71,7 +71,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 // 0 means that the VLAN's parent interface is in another network namespace.
                 .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
-        // Find the interfaces that strip VLAN tags and carry a VLAN. The VLAN may be on their bond or bridge.
+        // Find the interfaces that carry a VLAN (directly, or as part of a bond or bridge) and strip its tags.
         Set<Integer> untagging = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)

@@ -104,7 +104,7 @@ public final class HostRecord {
             throw new DataplaneException(
                     "the data path under " + pins.root() + " " + elsewhere.get() + ", or set another :pin-path", 0);
         }
-        // The entries are obsolete: they describe a network namespace that the data path has left.
+        // This record was written in another network namespace, where Weir is no longer attached. Discard it.
         entries.clear();
         store();
     }

@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * Every 15 s, Weir probes the neighbours whose MAC address has not been confirmed for this long. A changed MAC
-     * address is thus noticed within two rounds (30 s).
+     * A neighbour is probed if its MAC address has not been confirmed for this long. The value is just under the 15 s
+     * polling interval, so that Weir notices a changed MAC address within two polls.
      */
     private static final int MAX_AGE_SECONDS = 12;
 

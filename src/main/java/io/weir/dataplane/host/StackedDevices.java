@@ -57,8 +57,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Resets the sysctl {@code route_localnet} to its original value on keepalived's macvlans of this interface. Call
-     * this before detaching the data path, or other hosts could reach this host's loopback addresses.
+     * Restores {@code route_localnet} on keepalived's macvlans of this interface. That sysctl lets other hosts reach
+     * 127.0.0.0/8, and only the data path blocks them. So call this before detaching the data path.
      */
     public void closeLocalnet(String name) {
         above(Set.of(name))
@@ -72,9 +72,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether the device is a macvlan of keepalived. Only these stacked devices may get {@code route_localnet}, which
-     * is safe only if the data path can drop all spoofed loopback packets. keepalived's macvlans are in private mode,
-     * so no packet bypasses the data path. That is not true of bridges or other macvlans.
+     * Whether the device is one of keepalived's macvlans. Enabling {@code route_localnet} on these is safe: they are in
+     * private mode, so all their packets pass through the data path, which drops spoofed loopback packets. On bridges
+     * and other macvlans, such packets could bypass the data path.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

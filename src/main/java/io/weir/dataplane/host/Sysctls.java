@@ -62,9 +62,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Enables IPv6 forwarding on an interface. The kernel also requires {@code conf/all/forwarding}. Setting that
-     * changes every interface, so this method first saves their old values. As a side effect, the interfaces ignore
-     * router advertisements unless {@code accept_ra} is 2.
+     * Enables IPv6 forwarding on an interface. This needs {@code conf/all/forwarding}, which enables forwarding on
+     * every interface. So each interface's old setting is first saved, to be restored later. Note that an interface
+     * with forwarding enabled ignores router advertisements, unless its {@code accept_ra} is 2.
      */
     public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -111,8 +111,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Restores the sysctl {@code route_localnet}. Call this before detaching the data path. Otherwise other hosts could
-     * reach this host's loopback addresses, because the data path would no longer drop their packets.
+     * Restores the sysctl {@code route_localnet}. While it is on, only the data path keeps other hosts from reaching
+     * this host's loopback addresses. So call this method before detaching the data path.
      *
      * @param interfaceName the interface, or empty for all interfaces
      */

@@ -53,8 +53,8 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows called if the VIP filter must be rebuilt. It must add the VIPs of existing flows, because a flow
-     *     can outlive its listener
+     * @param addFlows adds the VIPs of existing flows when the Bloom filter of VIPs is rebuilt. The listeners' VIPs are
+     *     not enough, because a flow can outlive its listener
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());

@@ -24,8 +24,8 @@ final class ConnectionTable {
     private final TargetTable targets;
 
     /**
-     * The number of targets and listeners removed since the last cleanup. It starts at 1, because the previous process
-     * may have left stale counters behind.
+     * Counts removed targets and listeners, whose counters {@link #cleanUp} must delete. Starts at 1 to force a first
+     * cleanup, because a previous Weir process may have left stale counters in the BPF maps.
      */
     private int removals = 1;
 

@@ -16,12 +16,12 @@ public final class DelayedBinding {
     private DelayedBinding() {}
 
     /**
-     * Loads the SNI program with its maps, and enables the tail call to it. An existing SYN cookie secret is kept,
-     * because clients may hold cookies that were made with it.
+     * Loads the SNI program with its maps, and enables the main program's tail call to it. An existing SYN cookie
+     * secret is kept, because clients may hold cookies that were made with it.
      *
-     * <p>If the kernel refuses the program, packets that need SNI routing are dropped, so that no client reaches the
-     * wrong targets. Keeping the previous version's SNI program is not an option: it shares scratch memory with the
-     * main program, and the new main program may lay out that memory differently.
+     * <p>If the kernel refuses the program, packets that need SNI routing are dropped rather than misrouted. In an
+     * upgrade, Weir cannot fall back to the old SNI program, because it and the new main program may disagree on the
+     * layout of their shared scratch memory.
      *
      * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason

@@ -16,7 +16,7 @@ final class MemberLists implements AutoCloseable {
     /** A target list has room for one entry per 16 slots of its Maglev table. */
     private static final int SLOTS_PER_ENTRY = 16;
 
-    /** Maglev tables with fewer slots get no list of their targets. The data path scans the table itself instead. */
+    /** From this size on, a Maglev table gets a list of its targets. Smaller tables are quick enough to scan. */
     private static final int MIN_SLOTS = 4 * SLOTS_PER_ENTRY;
 
     /** Stored in place of the target count if the targets do not fit into the list. */

@@ -57,8 +57,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual bucket count. If it differs from {@code sizes.buckets()}, the table keeps
-     *     its old flow limits
+     * @param buckets the flow table's actual bucket count. An existing table may not have the size that {@code sizes}
+     *     asks for; its flow limits are then left unchanged
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());

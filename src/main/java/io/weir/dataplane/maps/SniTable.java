@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Schedules a cleanup of unused SNI counters for the next change to an SNI route. A reload removes listeners before
-     * routes, so one cleanup covers all the removed listeners.
+     * Notes that a removed listener may have left SNI counters behind. They are not deleted until the next change to an
+     * SNI route, so that a reload that removes many listeners needs only one cleanup.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

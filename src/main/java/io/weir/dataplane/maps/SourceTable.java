@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** How long {@link #number} reserves the index that it returns, so that the caller can write it to a BPF map. */
+    /** A number is not reused for this long after it is handed out, so the caller has time to store it in a map. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;
@@ -49,7 +49,7 @@ public final class SourceTable {
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
 
-    /** Creates a table that never frees an entry. Such a table is suitable for adding only a few addresses. */
+    /** Creates a table that never frees an entry. Add only a few addresses, or the table will fill up. */
     public SourceTable(BpfMaps maps) {
         this(maps, () -> IntStream.range(0, FlowAbi.SOURCE_VIP).boxed().collect(Collectors.toSet()));
     }

@@ -41,8 +41,8 @@ public record EarlierFlow(
         Translation translation) {
 
     /**
-     * A flow's state for full NAT, direct server return and the PROXY protocol. {@code source} is the index of its
-     * source address. The index stays valid in an upgrade, because the map of source addresses is copied too.
+     * A flow's state for full NAT, direct server return and the PROXY protocol. {@code source} is an index into the BPF
+     * map of NAT source addresses. An upgrade copies that map along with the flows, so the index stays valid.
      */
     public record Translation(int mode, int source, int sourcePort, long firstSequence, int tunnel) {
 

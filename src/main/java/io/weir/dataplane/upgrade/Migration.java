@@ -25,20 +25,19 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues. Java sends each
- * flow to the new BPF programs, which insert and count it. There are three steps:
+ * Copies the old BPF maps to new maps after a resize or an upgrade, while traffic continues:
  *
  * <ol>
- *   <li>A first pass copies everything.
+ *   <li>A first pass copies everything. It hands each flow to the new BPF programs, which insert it.
  *   <li>The new programs replace the old ones (the "switch").
  *   <li>A second pass copies the flows that began or closed since the first pass.
  * </ol>
  *
- * <p>Step 3 does not copy established flows again, because it could revive a flow that has just ended. Changes
- * to these flows between steps 1 and 2 may therefore be lost.
+ * <p>The second pass skips all other flows, so their latest changes may be lost. Copying such a flow again
+ * would be unsafe: if it has just ended in the new maps, it would come back to life.
  *
- * <p>Flow expiry is paused during the copy, but another Weir version's expiry cannot be paused. If a flow
- * expires in the old maps, {@link #closeEnded} closes its copy.
+ * <p>Flow expiry is normally paused during the copy. This is impossible if the old maps belong to another
+ * Weir version. A flow can then expire after it was copied, and {@link #closeEnded} closes the copy.
  */
 final class Migration {
 
@@ -152,10 +151,10 @@ final class Migration {
         mapCopies.forEach(copy -> lost += copy.copyAll());
     }
 
-    /** Copies the flows to the new table. A flow that is already there is overwritten only if its state is stale. */
+    /** Copies the flows from the old table to the new one. Skips flows that already have an up-to-date copy. */
     void copyFlows() {
-        // The state REPLACED marks an ended flow. Copy such a flow only if an operator deleted it, because Weir must
-        // keep rejecting its packets.
+        // Skip flows that have ended (state REPLACED). Flows that an operator deleted are an exception: Weir needs
+        // their records to keep rejecting their packets.
         adopt(flow -> flow.state() != FlowState.REPLACED || (flow.flags() & FlowAbi.FLOW_DELETED) != 0);
     }
 
@@ -183,8 +182,8 @@ final class Migration {
     }
 
     /**
-     * Marks recently active flows as this node's own in the new table. This node may have taken over a peer's flow, and
-     * told the peers, after the flow was copied. The new table would then still name the old owner.
+     * Corrects the owners of flows in the new flow table. This node may take over a peer's flow just after the upgrade
+     * has copied it. The copy then still names the peer as owner, so this method claims all recently active flows.
      *
      * @param since a time just before the copying began, in jiffies
      */
@@ -252,11 +251,11 @@ final class Migration {
     }
 
     /**
-     * Closes the copies of flows that ended during the upgrade. A flow has ended if no old table contains it any more.
-     * Call {@link #complete} on all migrations first.
+     * An upgrade copies flows to a new table while traffic continues, so a flow can end after it was copied. This
+     * method closes each copy whose original is gone. Call {@link #complete} on all migrations first.
      *
-     * <p>Does nothing if the new table was in use before the copy. Such a table has live flows that were never in an
-     * old table.
+     * <p>Does nothing if the new table was already in use before the copying. Flows that began in that table have no
+     * original, and would be closed by mistake.
      *
      * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedFlows implements EarlierFlows {
 
     /**
-     * Each flow has a client entry and a reply entry. To save time, an established flow's reply entry is not read if
-     * the client has sent a packet within this many seconds.
+     * If an established flow's client has sent a packet within this many seconds, the flow is clearly active. We then
+     * save time by not looking up when the target last replied.
      */
     private static final long BUSY_SECONDS = 10;
 

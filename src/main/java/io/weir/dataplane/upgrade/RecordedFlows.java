@@ -28,8 +28,9 @@ import java.util.stream.Collectors;
 final class RecordedFlows implements EarlierFlows {
 
     /**
-     * The flow record layout of Weir's second release, as "name:size" pairs. The last byte is zero padding in builds
-     * without SNI routing. The fields that an upgrade reads have the same offsets in the current layout.
+     * Matches the flow record layout of Weir's second release, written as "name:size" pairs. An upgrade can read such
+     * records directly, because the fields that it needs have not moved. The last field is "scales" in builds with SNI
+     * routing, and zero padding in other builds.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -61,8 +62,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether an old flow record can be read with the current layout. The field {@code probes} may be missing, as in
-     * Weir's third release, because an upgrade does not read it.
+     * Whether an older version's flow records can be read with the current struct layout. This includes the records of
+     * Weir's third release. They lack only the field {@code probes}, which an upgrade never reads.
      */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());

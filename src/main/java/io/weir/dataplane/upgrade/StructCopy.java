@@ -46,8 +46,8 @@ record StructCopy(List<Piece> pieces) {
     }
 
     /**
-     * Whether an integer can be copied although its width has changed. The copy takes the first bytes, so both fields
-     * must be little-endian. The new field may also be a byte array.
+     * Whether an old integer field can be copied to an integer or byte array of another width. The copy keeps the
+     * leading bytes, which preserves the value only in little-endian order.
      */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()

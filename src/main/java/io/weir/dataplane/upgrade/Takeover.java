@@ -62,8 +62,8 @@ import java.util.stream.Stream;
 public final class Takeover implements AutoCloseable {
 
     /**
-     * A {@link Migration} makes a second pass over the flows created since its first pass began. That start time is
-     * moved back by this many seconds, because the BPF clock can lag.
+     * A {@link Migration} copies all flows, and then makes a second pass for those created in the meantime. The second
+     * pass looks back this many extra seconds, because the BPF clock that timestamps flows can lag.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -128,8 +128,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // refusal() loads the SNI program, which creates the SNI maps. A load error can be ignored here, because it
-            // affects only SNI routes.
+            // Load the SNI program now, to create its maps. refusal() does the loading and returns any error. Ignore
+            // the error, because everything except SNI routing still works.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -284,9 +284,9 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Makes the expiry timer free deleted and timed-out flows now, so that the live flows fit into a smaller table. The
-     * timer frees such flows early only if the table is at least half full. This method simulates a full table by
-     * temporarily setting the high watermark to 0.
+     * Frees deleted and timed-out flows now, so that the live flows fit into a smaller table. Normally the expiry timer
+     * frees them early only when the table is at least half full. To trigger that cleanup, this method briefly sets the
+     * table's high watermark to 0.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);
@@ -305,9 +305,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Estimates the kernel memory of the maps. A hash map's overhead is 48 bytes per element and 16 per bucket. Without
-     * preallocation, the kernel allocates each element on demand. It then adds 8 bytes, and rounds up to the
-     * allocator's next size class.
+     * Estimates the kernel memory of the BPF maps. The constants are the kernel's overhead in a hash map. LIST_BYTES is
+     * an extra cost per element in maps that are not preallocated.
      */
     private static final class MemoryEstimate {
 

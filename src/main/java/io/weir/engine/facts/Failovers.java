@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 /**
  * Implements {@code :failback false}, which keeps traffic on a backup even after the primary target recovers.
  *
- * <p>This class drains the failed primary, because a drain survives restarts and applies on all nodes, even those with
- * older Weir versions. The drain lasts until the operator cancels it or no backup is available.
+ * <p>It works by draining the primary when the primary fails. Drains already survive restarts and reach all nodes, even
+ * older Weir versions. The drain ends when the operator cancels it or no backup is available.
  *
- * <p>Limitation: the primary can get traffic again if service discovery removes it and later adds it back.
+ * <p>Limitation: if service discovery removes the primary and adds it back, the primary can get traffic again.
  */
 public final class Failovers {
     private final State state;
@@ -43,8 +43,8 @@ public final class Failovers {
     }
 
     /**
-     * Drains the targets that have failed over to a backup, and undrains those that are needed again. Returns {@code
-     * state} itself if nothing changes.
+     * Implements {@code :failback false}: once a backup replaces a failed target, drains that target so that traffic
+     * does not return to it. Undrains it when it is needed again. Returns the same instance if nothing changes.
      *
      * @param planned the proxies, with the weights computed for this state
      */
@@ -69,8 +69,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // Undrain the targets that are needed again. A drain applies to all groups, so skip a target if a backup still
-        // replaces it in another group.
+        // Undrain the targets that a group needs again, and drain the failed targets that a backup has replaced. A
+        // drain affects all groups, so if two groups disagree about a target, the target stays drained.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }

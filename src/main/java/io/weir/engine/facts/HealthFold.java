@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // A null result means that checks of this target have stopped, so forget its status. But keep UNKNOWN: the
-            // target may have been added again since, and UNKNOWN makes it wait for its first check.
+            // A null result means that the target is no longer checked, so forget its status. The exception is UNKNOWN:
+            // that target may just have been added again, and must keep waiting for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -146,15 +146,15 @@ final class HealthFold {
             } else if (after != null && isDown(before, state.checks().doubt(target))) {
                 backSince.put(target, now);
             } else if (state.checks().is(target, Status.UNKNOWN)) {
-                backSince.replace(target, now); // first check result: restart slow start, if it is running
+                backSince.replace(target, now); // count a new target's slow start from its first check result
             }
         }
         return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
     }
 
     /**
-     * Whether the target is confirmed unhealthy. A peer's unverified report does not count. If it did, a false report
-     * would be followed by a false recovery, which triggers slow start.
+     * Whether the target is confirmed unhealthy. A peer's unverified report is not enough, because it may be wrong. The
+     * next successful check would then look like a recovery, and put a healthy target into slow start.
      */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;

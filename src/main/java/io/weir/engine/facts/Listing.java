@@ -31,7 +31,7 @@ public record Listing(List<Member> members, Set<Endpoint> former) {
      */
     public record Member(Endpoint endpoint, int weight, int tier, Optional<String> host) {
 
-        /** Returns a target with this member's weight, scaled to {@code source.weight()} percent. */
+        /** Copies {@code source} with a new weight: this member's weight times {@code source.weight()} / 100. */
         public Target asTarget(Target source) {
             long scaled = Math.ceilDiv((long) weight * source.weight(), 100);
             return new Target(source.destination(), (int) Math.min(scaled, Target.MAX_WEIGHT), source.healthCheck());

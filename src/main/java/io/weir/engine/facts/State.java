@@ -63,7 +63,6 @@ public record State(
         Conditions conditions = restored.conditions();
         Map<ProxyTarget, PeerFacts.SharedDrain> drains = new HashMap<>();
         restored.drains().forEach((target, fact) -> {
-            // Restore a cluster-wide drain only if the saved local state also shows the target as drained.
             if (conditions.isDrained(target)) {
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }

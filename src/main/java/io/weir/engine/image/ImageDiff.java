@@ -81,7 +81,7 @@ public final class ImageDiff {
         // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
         // connections could reach the old targets.
         emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
-        // Set each port's new flags (see PortBits), but keep its old flags. removals() clears those later.
+        // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
         new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attempt to attach or detach a BPF program. {@code backoff} delays only retries of the same write. */
+    /** A failed attempt to attach or detach a BPF program. {@code backoff} determines when it may be repeated. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;

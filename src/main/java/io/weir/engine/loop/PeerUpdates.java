@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Two causes of an open circuit are not sent to peers. A missing route affects only this host. Failed
-            // health checks reach the peers in separate messages, which the peers can verify.
+            // Do not tell the peers if the circuit opened because of a local fault, such as a missing route. The same
+            // goes for failed health checks: the peers get those results separately, and can verify them.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that each target's drain must wait for. This includes connections from before a listener
-     * change, which still carry the proxy's old id.
+     * Counts the connections that each target's drain must wait for. A proxy can get a new id when its listener
+     * changes, so connections that carry an obsolete proxy id are counted too.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

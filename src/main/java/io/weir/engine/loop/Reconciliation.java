@@ -115,8 +115,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state. Only local changes may be sent to peers. So this method applies the external events
-     * first, and then restarts change tracking for the local events.
+     * Applies events to the state, external events first. Peers must be sent only the changes that local events cause.
+     * So the second call of {@code peerUpdates.begin()} discards the changes tracked up to that point.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -204,7 +204,7 @@ final class Reconciliation {
             List<PendingCommand> accepted = accept(commands, installed, now);
             Map<String, String> hookErrors = install(now);
             Optional<DataplaneException> failure = commandFailure(hookErrors);
-            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors unless a command will report them
+            if (accepted.isEmpty() || failure.isEmpty()) { // log the errors if no caller will receive them
                 hookErrors.values().forEach(message -> LOG.warn("{}", message));
             }
             if (failure.isPresent() && mustRollBack) {

@@ -180,10 +180,10 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /**
-     * Whether an out-of-service target keeps its UDP flows and persistence entries.
+     * Whether a target that takes no new clients still serves its existing UDP flows and sticky clients.
      *
-     * <p>With a persistence table, clients stay on their target even after its drain has finished. FTP needs this,
-     * because a new data connection must reach the server that has the control connection.
+     * <p>Sticky clients (those in the persistence table) stay even after the target's drain has finished. FTP needs
+     * this, because a new data connection must reach the server that has the control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

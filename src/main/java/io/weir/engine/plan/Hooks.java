@@ -20,7 +20,8 @@ import java.util.TreeMap;
 /**
  * Decides which interfaces Weir attaches to, and why.
  *
- * @param replies the interfaces that lead to targets. {@link #LOOPBACK_ADDRESS} stands for targets such as 127.0.0.1
+ * @param replies the names of the interfaces that lead to targets. For a target such as 127.0.0.1, the set holds the
+ *     placeholder {@link #LOOPBACK_ADDRESS}
  */
 public record Hooks(Set<String> replies) {
 
@@ -79,11 +80,11 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which Weir must receive the targets' replies.
      *
-     * <p>Weir normally sees a local target's replies as they leave the host. In two cases they go to a local address
-     * instead, so Weir must attach to loopback: IPv4/IPv6 translation, and source NAT flows taken over from a peer.
+     * <p>A target on this host replies through lo if its flow uses source NAT. That happens if the flow is translated
+     * between IPv4 and IPv6, or was taken over from a peer. So lo is included only if such flows are possible.
      *
-     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from the loopback
-     * interface. Translated connections to local targets then hang.
+     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from lo. Translated
+     * connections to targets on this host then hang.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
@@ -91,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // For a target at 127.0.0.1 or ::1, attach to lo only if a proxy translates between IPv4 and IPv6. Flow
-        // replication is no reason to attach here, because a peer's flows never go to a loopback target.
+        // A target at 127.0.0.1 or ::1 never serves flows from a peer. So for such a target, Weir needs to attach to lo
+        // only if a proxy translates between IPv4 and IPv6.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

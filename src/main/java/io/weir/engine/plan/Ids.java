@@ -79,7 +79,7 @@ public record Ids(
      */
     public record TargetId(int index, int portBits, long idleSince) {}
 
-    /** The data from which a Maglev table is built. A target with weight 0 gets no slot, but keeps its UDP flows. */
+    /** The input for building a Maglev table. A target with weight 0 gets no new flows, but its UDP flows continue. */
     public record TableKey(List<Member> members, int size, TableOrder order) {}
 
     public record Member(Endpoint endpoint, int weight) {

@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether this plan has been written to the BPF maps. If so, the maps use no ids other than {@link #ids}. */
+    /** Whether this plan has been written to the BPF maps, so that {@link #ids} covers every id in those maps. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -68,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns {@code targets} plus all unconfigured targets that are still in the BPF maps. After a failover, they may
-     * have flows on a removed listener's port, so that port must be kept until they are idle.
+     * Returns the targets that must be idle before a removed listener's port is released. Besides the listener's own
+     * {@code targets}, these are all removed targets still in the BPF maps: a failover may bring flows to them.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -115,8 +115,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Recovers the listeners' ports from the BPF port map after a restart. Merges adjacent ports with equal flags into
-     * a range, but only where the {@link #ranges} mask shows that a range may have been configured.
+     * Reads the listeners' ports back from the BPF map after a restart. The map lists single ports, so port ranges must
+     * be guessed. Adjacent ports with equal flags become one range if the saved {@link #ranges} mask allows it.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

@@ -17,10 +17,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Gives each proxy a numeric id for the BPF maps. A proxy keeps its id as long as its listener is in the maps.
+ * Gives each proxy a numeric id, which is the key of its routes in the BPF maps.
  *
- * <p>A proxy gets a new id when its listener changes. Routes are keyed by this id, so the old and the new listener
- * would otherwise share their routes while both exist.
+ * <p>A proxy keeps its id until its listener changes. During such a change, the old and the new listener are both in
+ * the maps. The new listener gets a new id, so that each has its own routes.
  *
  * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */

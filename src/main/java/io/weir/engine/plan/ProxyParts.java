@@ -59,10 +59,7 @@ final class ProxyParts {
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /**
-         * Calls the visitor once per use of a target group: once for each proxy's default group, and once for each BPF
-         * map entry of a route.
-         */
+        /** Visits every reference to a target group. A proxy has one, and a route has one per BPF map entry. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
@@ -138,8 +135,8 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // Reuse the old status list if possible, because identical lists are fast to compare. MappedList is a lazy
-            // view, so it avoids copying thousands of routes.
+            // A proxy can have thousands of routes. So reuse the old list if the routes are unchanged, which makes
+            // later comparisons fast. Otherwise create a view instead of a copy.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);

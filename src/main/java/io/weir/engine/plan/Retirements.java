@@ -16,14 +16,14 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>Flows do not store their interface. So an interface waits for all flows of its former proxies, and for all flows
- * of deleted proxies. It ignores flows that began after it lost its last listener.
+ * <p>Flows do not record their interface, so Weir waits for every flow that might use it. A flow counts if it began
+ * before the interface lost its last listener, and its proxy either listened there or has been deleted.
  *
  * @param listeners for each interface index, the ids of the existing proxies that have ever listened there
  * @param since for each interface index, the time when it lost its last listener
- * @param inherited the interfaces attached before a restart. Their former proxies are unknown, so this class assumes
- *     that any proxy with a flow from before the restart listened there
- * @param startedAt when this process first computed the map contents
+ * @param inherited the interfaces that were attached before this process started. Any proxy that still has a flow from
+ *     that time is assumed to have listened on them
+ * @param startedAt when this process first computed the contents of the BPF maps
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
@@ -113,8 +113,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that have no listeners left. They keep their old XDP mode, because a driver
-     * could refuse the new mode and fail the reload. A change to AUTO or TC is applied, as it cannot be refused.
+     * Returns the attachments of interfaces that have no listeners left. Such an interface must not make a reload fail.
+     * So if a reload changes :xdp-mode to a mode that a driver could refuse, the interface keeps its current mode.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

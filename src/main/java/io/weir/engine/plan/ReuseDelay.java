@@ -48,8 +48,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets to check for remaining flows. A target is included once {@link #targetMs}
-     * milliseconds have passed since it or its listener was removed.
+     * Returns the indices of the targets that are due to be checked for remaining flows. These are removed targets, and
+     * the targets of removed listeners. They become due {@link #targetMs} ms after the removal.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

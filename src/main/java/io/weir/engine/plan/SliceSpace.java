@@ -12,7 +12,7 @@ final class SliceSpace {
 
     static final int CAPACITY = MapLimits.WEIR_SLOTS;
 
-    /** Large tables may fill only half of the array, so that there is still room for small tables. */
+    /** A large Maglev table is refused if the array would become over half full. This saves room for small ones. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;

@@ -90,7 +90,7 @@ final class TableNumbers {
                 return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
-        // No space is left. As a last resort, compute the table in each allowed size, and reuse an existing copy.
+        // There is no space for a new table. Try to share an identical existing table, of any allowed size.
         for (int size : demand.sizes()) {
             if (bySlots.get(filled(demand, size)) instanceof Slice identical) {
                 return identical;

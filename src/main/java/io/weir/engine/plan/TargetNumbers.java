@@ -15,7 +15,7 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /** Targets of replicated flows must leave this many indices free for configured targets. */
+    /** This many indices are reserved for this node's own targets, so that peers' targets cannot fill the map. */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -58,8 +58,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. The
-     * index needs no reference count, because it is never freed while flows use it.
+     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. It
+     * is safe to release the index at once, because a released index stays allocated while any flow uses it.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -33,7 +33,7 @@ public final class TrialPlan {
         return shortage(desired, Map.of());
     }
 
-    /** Like {@link #shortage(Desired)}, but counts each host name as one address. Empty if there are no host names. */
+    /** Checks that the BPF maps have room if each host name resolves to one address. Skipped if there is no name. */
     public static Optional<String> shortageWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()

@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether to select targets by hashing only the client's address. Proxies with a persistence table do this too, if
-     * they use a hash. A new client has no table entry yet, but its parallel connections must reach one target.
+     * Whether to hash only the client's address when selecting a target. This also helps a proxy that stores each
+     * client's target in a table: a new client's parallel connections reach one target even before it is stored.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

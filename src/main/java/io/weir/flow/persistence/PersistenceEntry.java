@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for one client. The newer entry decides the server. If it names a different server address, it
-     * also decides the lifetime. Otherwise (same address, or cleared by an operator) the longer lifetime wins.
+     * Merges two entries for one client, by keeping the newer entry. The result gets the longer of the two lifetimes if
+     * both entries name the same server address, or if the newer entry has no server (an operator cleared it).
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

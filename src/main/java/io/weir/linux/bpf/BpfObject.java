@@ -29,7 +29,7 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The verifier log's size (the maximum in Linux 5.1). Before Linux 6.4, an overflowing log loses its end. */
+    /** The verifier log is as large as Linux 5.1 allows, because kernels before 6.4 cut off the end on overflow. */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =

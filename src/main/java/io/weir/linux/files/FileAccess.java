@@ -36,7 +36,7 @@ public record FileAccess(boolean isReadable, Optional<Path> changeable) {
         }
     }
 
-    /** Returns the topmost directory in which other users can replace files or subdirectories. */
+    /** Walks down a path from the root, and returns the first directory whose entries other users can replace. */
     private static Optional<Path> replaceable(List<Entry> folders) {
         return folders.stream()
                 .takeWhile(Entry::othersEnter)

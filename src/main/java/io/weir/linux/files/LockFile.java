@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 /**
  * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
  *
- * <p>To exclude older Weir versions, this class also locks their lock file. It takes only a read lock there. Old
- * versions made that file world-readable, so any user could block a write lock by holding a read lock.
+ * <p>Older Weir versions write-lock a different file, {@code legacy}. This class keeps them out by read-locking that
+ * file. It avoids a write lock there, because the file is world-readable, so any user could block such a lock.
  */
 public final class LockFile {
 
@@ -106,7 +106,8 @@ public final class LockFile {
      * Finds the lock holder's pid in /proc/locks. Each line ends with the pid, device:inode, first byte and last byte:
      * {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
      *
-     * <p>The device is not compared, so any user could fake a match. Untrusted users' processes are thus ignored.
+     * <p>Ignores untrusted users, who could fake a match by locking a file with the same inode number on another
+     * device.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -58,7 +58,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         }
     }
 
-    /** Whether this is the Weir service's user: the owner of /run/weir. Only root can set that owner. */
+    /** Whether the Weir service runs as this user. Checks the owner of /run/weir, which only root can set. */
     static boolean isServiceUser(int user) throws IOException {
         return Entry.of(OwnFiles.RUN)
                 .filter(entry -> entry.isDirectory() && entry.user() == user)

@@ -16,7 +16,7 @@ public final class RawSocket {
     private RawSocket() {}
 
     /**
-     * Sends a packet on a new socket. A shared socket's buffer would fill up with packets waiting for ARP.
+     * Sends a packet. Each call opens its own socket, because packets that wait for ARP could clog a shared one.
      *
      * @param packet the packet with its IP header; the kernel fills in the IPv4 header checksum
      * @param address the destination, 4 or 16 bytes in network order

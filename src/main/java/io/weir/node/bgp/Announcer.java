@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Controls the BGP announcements, and polls BIRD's sessions. Whether a VIP is announced depends on the node's readiness
- * and on target health. The NAT source addresses ({@link SourcePrefixes}) stay announced even if all targets are
- * unhealthy, because open connections still need them. They depend only on readiness.
+ * and on target health. For NAT source addresses ({@link SourcePrefixes}), only readiness matters: open connections
+ * need these addresses even if all targets are unhealthy.
  */
 public final class Announcer {
 

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The BGP routes for replies in full NAT. Each node announces a host route for each of its NAT source addresses. It
- * also announces the enclosing networks, so that it can receive a failed peer's replies.
+ * The BGP routes that bring full NAT replies back to this node. The node announces each of its NAT source addresses. It
+ * also announces the enclosing networks, so that it can receive the replies for a peer that has failed.
  *
- * <p>Limitation: PROXY protocol connections of a failed peer can stall if their target runs on this node. The target's
- * replies go out to the router, which may send them back here. They then arrive on an unexpected interface, so Weir
- * treats them as forged and does not update the connection's TCP state.
+ * <p>Limitation: a failed peer's PROXY protocol connections can stall if their target runs on this node. The target
+ * still replies to the peer's address, so the replies leave this node and may return through the router. Weir does not
+ * expect a local target's packets from there, so its TCP state tracking ignores them as forged.
  */
 public final class SourcePrefixes {
 

@@ -46,7 +46,7 @@ public final class ConnectionResets {
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
-    /** The unhealthy targets that were serving as a last resort during the previous scan. */
+    /** The failed targets that were still in use at the previous scan, because no healthy target was left. */
     private Set<Place> lastResorts = Set.of();
 
     public ConnectionResets(Engine engine, TrackedFlows flows, DataPathCounts counts) {
@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset the connections of each newly failed target. If a failed target gains connections later (for example
-        // from a peer), reset those too, but not while the target is serving as a last resort.
+        // Reset a target's connections when it fails, and again if it gains more (for example from a peer). Postpone
+        // the repeated reset while Weir is using the failed target as a last resort.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

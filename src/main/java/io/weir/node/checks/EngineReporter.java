@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // Report the failure again if the engine blames the wrong side: this host (no route or link) or the target.
-        // That can happen after a restart, or when the cause of the failure changes.
+        // The engine records whether a failure is this host's fault, such as a missing route. That record can be
+        // outdated after a restart, or if the cause has changed. Correct it by reporting the failure again.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -102,8 +102,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Schedules periodic DNS lookups for the targets' host names. For host names in source routes, only saves the
-     * current addresses in the DNS cache.
+     * Schedules periodic DNS lookups for the targets' host names. Routes that match clients by host name get no
+     * periodic lookups. This method just saves their known addresses in the DNS cache file.
      */
     void update(Snapshot snapshot) {
         Desired desired = snapshot.desired().orElseThrow();
@@ -129,8 +129,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sends a host name's known addresses to the engine. Even a failed lookup can supply addresses from the DNS cache
-     * file, which the engine does not read itself.
+     * Sends a host name's known addresses to the engine, even if the lookup failed. In that case the addresses may come
+     * from the DNS cache file, and the engine has no other way to learn them.
      */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {

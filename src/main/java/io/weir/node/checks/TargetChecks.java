@@ -76,8 +76,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * @param remembered the targets that DNS has returned recently. They keep their health status
-     * @param shared the targets that peers check for this node
+     * @param remembered targets that were recently in DNS. They keep their health status in case they return
+     * @param shared targets whose health checks are run by peers instead of this node
      */
     synchronized void update(Snapshot snapshot, Set<ProxyTarget> remembered, Set<ProxyTarget> shared) {
         Settings settings = snapshot.settings().orElseThrow();
@@ -94,7 +94,7 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Leave a target's health check to the assigned peers while all nodes consider the target healthy.
+        // Skip the targets that peers check for this node, as long as all nodes consider those targets healthy.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {

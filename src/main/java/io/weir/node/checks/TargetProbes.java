@@ -137,7 +137,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         });
     }
 
-    /** Passes the health checks to the listener, now and after each change. The cluster divides them among nodes. */
+    /** Reports the health checks now and after each change, so that the cluster can divide them among its nodes. */
     public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
         checks.listen(listener);
     }
@@ -214,9 +214,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         return names.results.subscribe(capacity);
     }
 
-    /**
-     * Runs the query. An empty result may mean that the target list is stale, so refreshes the list and tries again.
-     */
+    /** Runs the query. If it finds nothing, refreshes the possibly stale target list and runs the query again. */
     private <T> Optional<T> retryAfterUpdate(Supplier<Optional<T>> query) {
         return query.get().or(() -> {
             update();

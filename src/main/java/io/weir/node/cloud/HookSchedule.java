@@ -5,24 +5,24 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Decides when the master calls the address hook for one list of addresses. Times are in milliseconds.
+ * Decides when the VRRP master calls the address hook for one list of addresses. Times are in milliseconds.
  *
  * <p>The hook is an operator's program that may, for example, call a cloud API. Its {@code take} command routes
  * the addresses to this host, and its {@code status} command checks that routing.
  *
  * <pre>
- * call     result                        next call
- * (start)                                status, at once
- * status   success                       status, after a pause
- * status   failure                       take, at once
- * take     any, on the first attempt     status, after 1 s (a successful status resets the attempt count)
- * take     success after a failed take   status, after 1 s
- * take     all other cases               status, after a pause
+ * last call                                   next call
+ * none                                        status, at once
+ * successful status                           status, after a pause
+ * failed status                               take, at once
+ * first take since status began to fail       status, after 1 s
+ * successful take after a failed take         status, after 1 s
+ * any other take                              status, after a pause
  * </pre>
  *
- * <p>The pause doubles from 1 s up to 10 s. It starts short, because the old master's hook may still be running.
- * Failures do not reset the pause; otherwise a failing API or two competing masters could exhaust the API's rate
- * limit. The calls never stop, because a split brain can move the addresses away at any time.
+ * <p>The first pause is only 1 s, because the old master's hook may still be running and take the addresses back.
+ * The pause then doubles up to 10 s. It is never reset, so that repeated failures cannot exhaust the API's rate
+ * limit. The checks continue forever, because a split brain can move the addresses away at any time.
  */
 final class HookSchedule {
 
@@ -42,7 +42,7 @@ final class HookSchedule {
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
-    /** The number of attempts to move the addresses to this host since the hook last confirmed that they are here. */
+    /** How often the address hook was asked to move the addresses here. Reset when it confirms that they are here. */
     private int takes;
 
     private boolean hasTakeFailed;
@@ -57,8 +57,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the address hook's current error. Before the hook has routed the addresses to this host, its {@code
-     * status} check is expected to fail, so that failure is not an error.
+     * Returns the current error of the hook, the command that routes addresses to this host. A failed {@code status}
+     * call is reported only after a successful {@code take} call. Until then, such failures are normal.
      */
     Optional<String> failure() {
         return failure;
@@ -91,7 +91,7 @@ final class HookSchedule {
         }
     }
 
-    /** Records that the hook returned no exit code. This is an error, because the VIPs could be on any host. */
+    /** Records that the hook script timed out or did not start. We then cannot tell which host has the VIPs. */
     void unanswered(String reason, long now) {
         if (next == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");

@@ -39,7 +39,7 @@ import java.util.stream.Collectors;
  *
  * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
  *
- * <p>A rollback can bring back a source that is now unreadable. That source may have no targets until it can be read.
+ * <p>A configuration rollback may restore a source that is no longer readable. Its target list may then be empty.
  */
 public final class Discovery implements AutoCloseable {
 

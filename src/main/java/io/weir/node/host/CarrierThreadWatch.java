@@ -55,8 +55,8 @@ public final class CarrierThreadWatch {
             return;
         }
         carriers.setParallelism(Math.min(4 * busy, MAX_CARRIERS));
-        // The JDK starts a new carrier thread only when its task queue is full. So submit empty tasks until that
-        // happens.
+        // Raising the parallelism does not start a carrier thread: the JDK waits until the scheduler's queue is full.
+        // So fill the queue with empty tasks.
         for (int i = 0;
                 i < MAX_WAKEUPS && carriers.getPoolSize() == size && carriers.getMountedVirtualThreadCount() == busy;
                 i++) {

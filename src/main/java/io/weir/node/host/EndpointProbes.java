@@ -12,17 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends TCP probes to find out whether the client and the target still have a connection. A probe is an empty
- * segment with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise
- * with an RST (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
+ * Sends TCP probes to find out whether the client and the target still have a connection. A probe is an empty segment
+ * with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise with an RST
+ * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
  *
- * <p>The probe to the client is a SYN-ACK. NATs and firewalls let it pass as a retransmission, but would drop a
- * plain ACK with a wrong sequence number.
+ * <p>The probe to the client is a SYN-ACK. NATs and firewalls let it pass as a retransmission, but would drop a plain
+ * ACK with a wrong sequence number.
  *
- * <p>The probe to the target is normally an ACK, because a SYN could open a new connection without a PROXY header.
- * Weir uses a SYN only when it is aborting the connection.
- *
- * <p>These probes are unrelated to health checks and to {@code bpf/mode/proxy_guard.h}.
+ * <p>The probe to the target is an ACK, or a SYN if Weir is aborting the connection. A SYN is unsafe for routine
+ * probes: if the target has already closed the connection, the SYN could open a new one that lacks a PROXY header.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

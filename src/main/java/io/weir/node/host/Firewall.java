@@ -139,7 +139,7 @@ final class Firewall {
                 .allMatch(chain -> isCertain(chain, packet, Outcome.ACCEPTED));
     }
 
-    /** Whether Weir can prove that the chain gives the packet this outcome. Weir cannot evaluate every rule. */
+    /** Whether the chain is sure to give the packet this outcome. False if that depends on an unsupported rule. */
     private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome wanted) {
         Outcome outcome = new FirewallWalk(rules, packet, wanted).through(chain.key(), 0);
         return (outcome == Outcome.ENDED ? chain.policy() : outcome) == wanted;

@@ -95,8 +95,9 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>Weir cannot always tell whether a rule matches. Such a rule is skipped if its outcome equals {@code wanted},
-     * the outcome that the caller is trying to prove. A different outcome makes the result UNSURE.
+     * <p>The caller wants to prove that a packet has the outcome {@code wanted}. If it is unknown whether a rule
+     * matches, both cases must lead to that outcome. So this method checks the verdict, and then continues as if
+     * nothing matched.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

@@ -41,8 +41,8 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
     }
 
     /**
-     * Reports the interfaces on which IP forwarding is off. The readiness check fails only if Weir is attached to such
-     * an interface. Stacked devices, such as macvlans, do not affect readiness, because most packets bypass them.
+     * Reports the interfaces on which IP forwarding is off. On an attached interface, this makes the node unready. On a
+     * device stacked on top of one, such as a macvlan, it is only a warning, because few packets pass through there.
      *
      * @param families the address families of the targets on other hosts
      */

@@ -61,8 +61,8 @@ public final class HeldVips {
      * Describes the VIPs that this host holds.
      *
      * @param roles this host's last reported role in each VRRP instance
-     * @param listeners each listener's VIP (absent for a wildcard listener), or an empty set if the BPF maps are
-     *     unreadable
+     * @param listeners the listeners' VIPs. An empty Optional stands for a wildcard listener. If the BPF maps are
+     *     unreadable, the set has no elements
      * @param addresses maps this host's addresses to their interfaces
      */
     static List<String> of(

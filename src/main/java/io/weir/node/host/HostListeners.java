@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * Merges the per-VIP copies of each proxy that translates between IPv4 and IPv6 (see {@link #resolved}). Such a
-     * proxy must be checked as a whole, because its IPv4 VIP can be the NAT source for its IPv6 clients.
+     * {@link #resolved} splits each proxy into one copy per VIP. This method undoes that for proxies that translate
+     * between IPv4 and IPv6. Their VIPs belong together: an IPv4 VIP can be the NAT source for IPv6 clients.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

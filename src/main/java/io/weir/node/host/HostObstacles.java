@@ -69,7 +69,7 @@ public final class HostObstacles {
                 .toList();
     }
 
-    /** Looks up and caches routes to targets. Covers only the needed proxies, as each lookup queries the kernel. */
+    /** Caches the routes to the targets of the selected proxies. Each new target costs a kernel query. */
     private void findPaths(Predicate<Proxy> needed) {
         Set<Endpoint> missing = targetsOfAll(needed);
         missing.removeAll(paths.keySet());

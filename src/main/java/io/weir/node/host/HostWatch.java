@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check whether a new target needs the data path attached to another interface. The delay is harmless:
-     * until Weir attaches there, the TC egress program translates the target's replies.
+     * How often to check for new targets, which may be behind an interface that Weir is not attached to yet. Such a
+     * target works in the meantime, because Weir also translates replies as they leave the host.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -112,7 +112,7 @@ public final class HostWatch implements AutoCloseable {
     private void pollTargets() {
         polls++;
         Map<Integer, Endpoint> before = polledTargets;
-        // The target map stays the same object until a target is added or removed, so != is a cheap first test.
+        // Comparing all targets is slow, so skip that if the engine returns the same map object as last time.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
                 || polls % INTERFACE_POLL_SECONDS == 0
@@ -138,8 +138,8 @@ public final class HostWatch implements AutoCloseable {
     /**
      * Returns the interface on which each target's replies arrive.
      *
-     * <p>If a target runs on this host, its interface is "lo". This node needs that entry to take over a peer's flows
-     * to the target. Loopback targets such as 127.0.0.1 need no entry, because peers cannot reach them.
+     * <p>A target on one of this host's addresses is mapped to "lo", so that this node can take over a peer's flows to
+     * it. Addresses such as 127.0.0.1 are an exception, because a peer cannot have flows to them.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

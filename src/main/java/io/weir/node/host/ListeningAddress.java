@@ -12,7 +12,7 @@ import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An address on which the Weir process listens. The strings name its settings, as in ":metrics :bind :port". */
+/** An address and port on which the Weir process listens, with the names of the configuration keys that set them. */
 public record ListeningAddress(String section, String addressKey, String portKey, IpAddress address, int port) {
 
     public static List<ListeningAddress> of(ControlPlane control) {

@@ -27,8 +27,8 @@ import java.util.stream.Stream;
 /**
  * Finds host settings that are certain to block traffic, and suggests fixes.
  *
- * <p>Most of Weir's traffic bypasses the firewall. There are two exceptions: packets to targets on this host, and
- * replies on interfaces where Weir is not attached.
+ * <p>Weir mostly bypasses the firewall, so firewall rules matter for only two kinds of balanced traffic: packets to
+ * targets on this host, and replies that arrive on an interface where Weir is not attached.
  */
 public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwarding kernel) {
 
@@ -139,8 +139,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Returns advice if the firewall rules would drop a target's replies. Conntrack never sees the client's packets, so
-     * it classifies TCP replies as "invalid".
+     * Returns advice if the firewall would drop a target's replies. The client's packets bypass conntrack, because Weir
+     * forwards them. So conntrack knows no connection for a TCP reply, and classifies it as "invalid".
      */
     private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
         Family family = target.address().family();

@@ -81,7 +81,7 @@ public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implemen
         return Hashes.crc32(Pins.canonical(pinPath).toString());
     }
 
-    /** Whether the path is missing or an empty directory. Root may create the directory before Weir starts. */
+    /** Whether nothing is pinned at this path. The directory may still exist, as root can create it in advance. */
     public static boolean isEmpty(Path path) {
         if (!Files.isDirectory(path)) {
             return !Files.exists(path);

@@ -13,13 +13,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that states whether this host is ready to hold the VIPs. It contains {@code ready}, or {@code not-ready} and
- * the reason. The VRRP daemon reads it every second with the script {@code weir-ready}, which starts no JVM. The file
- * stays when the Java process stops or crashes, because the BPF data path keeps forwarding.
+ * A file that tells the VRRP daemon whether this host is ready to hold the VIPs. It contains {@code ready}, or {@code
+ * not-ready} and the reason. The daemon reads it every second with the script {@code weir-ready}, which needs no JVM.
+ * The file stays when the Java process exits, because the BPF data path keeps forwarding.
  *
- * <p>The host is ready once the data path is attached to every listening interface and has synced connections from the
- * peers. Only a newly loaded data path needs this sync; a process restart does not. The host is not ready in standby,
- * or while it can serve no client, for example because IP forwarding is off.
+ * <p>The host becomes ready once the data path is attached to every listening interface. A newly loaded data path must
+ * also receive the peers' connections first. However, the host is never ready while it is in standby or cannot serve
+ * any client (for example, because IP forwarding is off).
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -68,8 +68,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes a stale ready file if no data path is attached. Call this before attaching, or {@code weir-ready} could
-     * succeed too early. A run without proxies leaves such a file, as happens when the Debian package is installed.
+     * Removes the ready file unless a data path is attached. An earlier run without proxies, as after installing the
+     * Debian package, leaves the file behind. Call this before attaching, or the host would look ready too early.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

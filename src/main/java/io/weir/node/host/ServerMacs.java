@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Gives the data path the MAC addresses of the remote servers, so that no frame is load balanced twice. This is needed
- * for direct server return without a tunnel.
+ * Gives the data path the MAC addresses of the remote servers, for direct server return without a tunnel.
  *
- * <p>Suppose that hosts A and B each run both a load balancer and a server. A forwards a frame to the server on B. B's
- * data path must not balance that frame again, and recognizes it by its source MAC, which is A's.
+ * <p>Suppose that hosts A and B each run both Weir and a server. Weir on A forwards a frame to the server on B. The
+ * frame is still addressed to the VIP, so Weir on B would balance it again. To prevent this, the data path does not
+ * balance frames that come from a server's MAC.
  *
  * <p>The MACs come from the neighbour table, which {@link NextHopWatch} keeps up to date.
  */

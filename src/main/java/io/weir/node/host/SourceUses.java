@@ -53,8 +53,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the NAT source addresses for this target that are currently on an Ethernet interface of this host.
-     * Considers only VIPs and configured source addresses, so the list is empty on a VRRP backup.
+     * Returns the VIPs and configured addresses that this host can now use as the NAT source for this target. An
+     * address counts only while it is assigned to an Ethernet interface here, so a VRRP backup has none.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -118,8 +118,8 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // The NAT source address is the VIP if that is in the target's subnet. Otherwise it is this host's address.
-        // Return both candidates for a wildcard listener, because its VIP is not known in advance.
+        // A VIP in the target's subnet is used as the NAT source address. Without one, this host's address is used. On
+        // a wildcard listener, the choice depends on which address the client connects to, so return both.
         Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

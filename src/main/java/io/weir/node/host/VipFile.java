@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // The VRRP master and backup must write identical files. Only the master has the VIPs on its interfaces, so
-        // ignore all /32 and /128 addresses.
+        // Ignore /32 and /128 networks when looking up each address's interface. They may be VIPs, which only the VRRP
+        // master has, and the master and the backup must write identical files.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -24,7 +24,7 @@ record Commands(Engine engine, Runnable store) {
         return done;
     }
 
-    /** Blocks until the data path has the change. Retries once if old lookup tables must be freed first. */
+    /** Runs the command and waits until it takes effect. Retries once if a full BPF map will soon have room. */
     Snapshot execute(Event.Command command) {
         try {
             try {

@@ -95,7 +95,7 @@ public class EngineOperations implements Operations {
     /**
      * Executes a change of proxies, routes or rate limits. Subclasses override this method to intercept the change.
      *
-     * @param names the DNS results for the command's host names. The engine already has them
+     * @param names the DNS results for the command's host names; only subclasses need them
      */
     protected void submit(Event.NamesResolved names, Event.Command command) {
         commands.execute(command);

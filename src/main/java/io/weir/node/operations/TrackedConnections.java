@@ -212,7 +212,7 @@ public final class TrackedConnections implements Connections {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // The scan can return a flow twice. Use compareTo(), as equals() is slow without the C2 JIT compiler.
+                // Skip duplicates from the scan. compareTo() is faster than equals() when the C2 JIT compiler is off.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -223,8 +223,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // Reading only the flows' keys is faster, but cannot filter out timed-out flows. They could fill a small
-            // buffer and force a second scan, so take this shortcut only if the buffer is large.
+            // Without a filter, reading just the flows' keys is faster. The catch is that expired flows then take up
+            // room in the result buffer. So do this only with a large buffer, or we may have to scan again.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

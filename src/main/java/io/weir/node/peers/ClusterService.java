@@ -189,7 +189,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.ask(membership, settings.bindAddress());
     }
 
-    /** Sets the test for whether this node is unable to take a VIP, as reported to peers. It must not block. */
+    /** Tells peers that this node cannot take a VIP whenever the callback returns true. The callback must not block. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
     }
@@ -304,7 +304,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.awaitOrphans();
         } else {
-            // Resync, because a peer may have just taken over connections and not replicated them yet.
+            // A peer may have just taken over an absent node's connections. Resync, so that we get copies of them.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->

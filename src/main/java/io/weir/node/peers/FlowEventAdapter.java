@@ -26,8 +26,8 @@ public record FlowEventAdapter(FlowListener listener) implements FlowStream.Obse
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
-                // Weir may reset a connection for being idle, or at an operator's request. Send the idle time, so that
-                // peers can tell the two cases apart.
+                // Weir has reset this connection, either for being idle or at an operator's request. Peers need the
+                // idle time to recognize an idle reset, which they ignore if they still see traffic.
                 if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);

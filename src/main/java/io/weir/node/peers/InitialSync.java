@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a starting node wait for its peers' state and connections before it takes a VIP. Peers that join later cause no
- * further wait.
+ * Makes a starting node wait for its peers' state and connections before it takes a VIP. The node waits only once.
  *
- * <p>The wait times out after {@link #STALL_TIMEOUT} without progress. Older peers report no progress, so their
- * transfers may time out. A node that is excluded from the cluster waits without a timeout.
+ * <p>The node stops waiting after {@link #STALL_TIMEOUT} without progress. This can cut short a working transfer from
+ * an older Weir version, which does not report its progress. The timeout does not apply while the node is excluded from
+ * the cluster.
  */
 public final class InitialSync {
 
@@ -22,8 +22,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * How long to wait for the peers to take over an absent node's connections. The peers may wait for {@link
-     * Replication#ABSENCE} twice: before they divide the connections, and before they claim any leftovers.
+     * How long to wait for the peers to take over an absent node's connections. Each peer first takes its own share,
+     * and later any connections that are left. Each of these two rounds can wait for {@link Replication#ABSENCE}.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);

@@ -20,21 +20,20 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The result of rereading this node's allow and deny list files. The cluster stores a copy of each list. That copy
- * stays active if the local file is missing or outdated.
+ * The result of rereading this node's allow and deny list files. If a file is missing, or older than the cluster's copy
+ * of the list, the file is ignored and the cluster's copy stays in use.
  *
  * @param changed the new content of each changed file
- * @param ignored warnings about outdated or missing files. A missing file causes a warning only on the node that
- *     originally loaded it
+ * @param ignored warnings about ignored files. Only the node that supplied a list warns if its file is missing
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An update that changes no list. It is used to save the active lists in the cluster's configuration. */
+    /** An empty update. Applying it saves the current access lists in the cluster's configuration, unchanged. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Rereads the allow and deny list files, and finds the lists that have changed. Skips a file if another node has
-     * loaded a newer version of its list.
+     * Rereads this node's allow and deny list files, and finds the lists that have changed. Skips an outdated file,
+     * meaning that the cluster already uses a newer copy from another node.
      *
      * @param text the cluster's running configuration; it records when and by which node each list was loaded
      * @param directory the only directory from which files may be read

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Delays readiness until the peers have taken over the connections of all absent nodes. Until then, no node replicates
- * those connections, so this node would miss them.
+ * Keeps a starting node from reporting ready while some connections still belong to a node that is gone. Only the owner
+ * of a connection replicates it, so the starting node cannot receive those until a peer takes them over.
  *
  * <p>The peers are polled in the background. Not thread-safe.
  */
@@ -23,7 +23,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query asks the peers if an absent node's flows remain, and if so returns a message. May take seconds */
+    /** @param query polls the peers, and returns the reason why startup must still wait, if any. May take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

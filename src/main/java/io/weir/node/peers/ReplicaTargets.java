@@ -20,11 +20,11 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * Adds unknown targets of replicated TCP connections to the BPF target map. A peer may use a target that this
- * node has not discovered yet, or has removed. This node can take over the connections only if the target is in
- * the map. UDP flows do not need this, because they can move to another target.
+ * Prepares for a failover by adding the targets of the peers' TCP connections to this node's BPF target map.
+ * This node can take over a connection only if its target is in that map. A target may be missing because this
+ * node has removed it, or has not discovered it yet. UDP flows need no help: they can move to another target.
  *
- * <p>The target is not added in these cases, so its connections hang after a failover:
+ * <p>In the following cases a missing target is not added, and its connections hang after a failover:
  * <ul>
  * <li>The connection's proxy is not configured on this node.
  * <li>The proxy has {@code :on-unhealthy :reset}.
@@ -32,18 +32,18 @@ import java.util.function.UnaryOperator;
  * <li>This node already has 15,359 targets.
  * </ul>
  *
- * <p>{@code weir standby} detects these connections before it moves traffic to a peer. The metric
- * {@code lb_unprotected_connections} misses them.
+ * <p>{@code weir standby} checks for such connections before it moves traffic to a peer. They are not counted
+ * in the metric {@code lb_unprotected_connections}.
  *
- * @param replicated returns those of the given targets that have replicated connections
+ * @param replicated filters a set of targets, keeping those that have replicated connections
  */
 record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
 
     /**
-     * Asks the engine to add the targets of these replicated flows to the BPF target map.
+     * Asks the engine to add the targets of these replicated flows to the BPF target map, ready for a failover.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. After a failover, such a proxy would reset the flows of any
-     * target that this node has not discovered yet. It is better to let those flows stall until the discovery.
+     * <p>Skips proxies with {@code :on-unhealthy :reset}. They reset the flows of a target that is in the map but that
+     * service discovery has not yet found. If the target is left out, its flows merely stall until it is found.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();

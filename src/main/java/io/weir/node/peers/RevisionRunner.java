@@ -57,7 +57,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** DNS failures are tolerated for these host names. This lets a configuration rollback work while DNS is down. */
+    /** Host names that need not resolve for the configuration to run. This allows a rollback while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -154,7 +154,7 @@ final class RevisionRunner implements Runner {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if an access list is corrupt. The parser does not check a list that it has already loaded. */
+    /** Throws if an access list is corrupt. The parser could miss that, as it skips lists that are already loaded. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

@@ -34,12 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration that a node starts with if {@code :revisions} is enabled. A revision is a stored, numbered version
- * of the configuration.
+ * The stored version ("revision") of the configuration that a node starts with, if {@code :revisions} is enabled.
  *
- * @param lists the directory for :allow and :deny files, which is that of the configuration file
+ * @param lists the configuration file's directory, where :allow and :deny files are looked up
  * @param revision the revision to start with; empty if none is stored and the configuration file has no proxies
- * @param optionalHosts the host names that need not resolve at startup; during a rollback, all host names
+ * @param optionalHosts the host names that may fail to resolve without preventing startup
  */
 public record StoredRevisions(
         RevisionFiles files,
@@ -123,8 +122,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Throws if the revision that the node last ran is missing or damaged, so that the node never starts with an older
-     * configuration. If the last revision is unknown, any damaged revision newer than {@code start} is an error.
+     * Keeps the node from starting with an outdated configuration: throws if the revision that it last ran is missing
+     * or damaged. If there is no record of what it last ran, assumes that it ran the newest revision file.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

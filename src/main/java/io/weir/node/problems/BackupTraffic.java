@@ -68,8 +68,8 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs whose traffic belongs on another node, keyed by proxy number. On a VRRP master, the result has
-     * only VIPs in local subnets, because routers may send other VIPs to any master on purpose.
+     * Returns the VIPs whose traffic should not reach this node, keyed by proxy number. Routers may legitimately send
+     * traffic for a VIP outside the local subnets to any VRRP master. So a master leaves such VIPs out.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -88,11 +88,11 @@ public final class BackupTraffic {
     }
 
     /**
-     * Detects traffic that this node forwards for another node's VIP. Returns the VIPs that had such traffic since the
-     * last poll.
+     * Returns the VIPs that other nodes hold, but for which this node has forwarded traffic since the last poll.
      *
-     * <p>Packets are counted per target, not per VIP. So a target's count is ignored if the target also serves one of
-     * this node's VIPs. Replies from a target on this host are ignored too, because they always pass through this node.
+     * <p>There are no packet counters per VIP, so this method reads those of each VIP's targets. It skips targets that
+     * also serve this node's own VIPs, because traffic to them is expected. Replies from a target on this host are
+     * expected too, and are not counted.
      *
      * @param foreign the VIPs that other nodes hold, by proxy number
      */

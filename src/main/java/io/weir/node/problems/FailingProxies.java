@@ -28,10 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because they use
- * a different source address. UDP is ignored, as short UDP exchanges never count as successes. Not thread-safe.
+ * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because their
+ * source address differs from that of real traffic. UDP is left out, as a short exchange never counts as a success.
  *
- * <p>The failures are read from the {@link FailureLog}, because the BPF counters lack their protocol and start time.
+ * <p>Reads the {@link FailureLog}, because it needs each connection's protocol and start time. Not thread-safe.
  */
 public final class FailingProxies {
 
@@ -40,13 +40,13 @@ public final class FailingProxies {
     /** How long a successful connection suppresses the proxy's failure alert. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
 
-    /** Failures are ignored for this long after this host loses a VIP, because clients may still send packets here. */
+    /** After a VIP leaves this host, late connection attempts may still arrive and fail. Ignore them this long. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** Alerts ignore connection failures older than this. For timeouts, {@code :syn-timeout-sec} is added. */
+    /** How long a failed connection counts toward an alert. Timed-out ones count {@code :syn-timeout-sec} longer. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** The pause between polls grows with the number of BPF counters, as reads are slow. 16,000 counters give 8 s. */
+    /** Reading BPF counters is slow, so each counter adds this much to the pause between two polls. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -118,8 +118,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Clears a proxy's failures when this host loses the VIP, because no successful connection will arrive to clear
-     * them. Looks at the host's addresses instead of its VRRP role, which may be unknown.
+     * Clears a proxy's failures when its VIP leaves this host. Normally a successful connection clears them, but none
+     * will arrive now. The loss is detected from the host's addresses, because the VRRP role may be unknown.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

@@ -23,14 +23,14 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Reports VIPs that are not assigned to any interface of this host. The kernel does not answer ARP for such a
- * VIP, so on-link clients cannot reach it. A routed VIP works without being assigned.
+ * Reports VIPs that are not assigned to this host. The kernel does not answer ARP for them, so clients in their
+ * subnet cannot reach them. Routed VIPs need no ARP. The report depends on the VRRP role of this host:
  *
  * <ul>
- * <li>A VRRP master or a standalone host reports each unassigned on-link VIP as "missing". If a VIP disappears
- *     while the host has this role, it reports the VIP as "lost" and stops being ready.
- * <li>A host whose VRRP role is unknown reports an on-link VIP only if no other host answers for it.
- * <li>A host in any other role, such as backup, reports nothing, because the VIPs belong on another host.
+ * <li>Master or standalone: a VIP in a local subnet is "missing". A VIP that the host had in this role is
+ *     "lost" instead, which also fails the readiness check.
+ * <li>Unknown: the VIP is reported only if no other host answers ARP for it.
+ * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
  * </ul>
  */
 public final class MissingVips {
@@ -48,9 +48,9 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * Records which interface had a VIP, and for which VRRP instances this host was master at that time.
+     * The situation when a VIP was last seen on this host. Used to tell a lost VIP from a normal failover.
      *
-     * @param masters one string "TIME NAME" per VRRP instance. TIME is when this host became master
+     * @param masters the VRRP instances in which this host was master, each as its "master since" time and its name
      */
     private record Holding(String interfaceName, Set<String> masters) {}
 

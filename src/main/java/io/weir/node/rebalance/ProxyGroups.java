@@ -165,8 +165,8 @@ final class ProxyGroups {
     }
 
     /**
-     * Returns a flow's target group. The lookup order is the same as in the data path: SNI route, longest source
-     * prefix, default group. The SNI route is unknown if the flow was taken over from a peer.
+     * Finds a flow's target group as the data path does: by SNI route, then by longest source prefix, then the default.
+     * A flow taken over from a peer skips the first step, because its SNI route is unknown.
      */
     private Map<Integer, Member> groupOf(Flow flow) {
         if (flow.sniRoute().isPresent()) {

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * The timeout for restoring a proxy's normal weights. If the BPF map is full, the change must wait 2 s until unused
-     * lookup tables are freed.
+     * The timeout for restoring a proxy's normal weights. Restoring them needs space in a BPF map. If the map is full,
+     * freeing space takes 2 s, so the timeout must be longer than that.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -37,7 +37,7 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Retry until the engine accepts the change. From then on, the engine itself handles failed map writes.
+        // Retry until the engine accepts the normal weights. If writing them to BPF then fails, the engine retries.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }

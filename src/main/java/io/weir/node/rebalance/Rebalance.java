@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evens out a proxy's connections over its targets. The constructor limits how many connections each target may lose.
- * Each step recounts the connections, and resets some on the overloaded targets. Temporary weights send the
- * reconnecting clients to the underloaded targets. Most clients would otherwise return to an overloaded target.
+ * Evens out a proxy's connections over its targets, by resetting some connections of overloaded targets in each step.
+ * Most of those clients would normally reconnect to an overloaded target, so temporary weights steer them to the
+ * underloaded ones. The maximum number of resets per target is fixed at the start.
  */
 final class Rebalance implements RunningRebalance {
 

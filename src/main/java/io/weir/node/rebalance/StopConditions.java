@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // temporaryWeight() catches a case that hasSameTargets() misses: if all targets fail, Weir keeps using them.
+        // If all targets fail, they all stay in use, so the set looks unchanged. temporaryWeight() detects that case.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");
@@ -45,8 +45,8 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
      * Returns a reason to stop if the rebalance is moving clients to a failing target. Reads the counters of failed
      * connections, because health checks may be slow or disabled.
      *
-     * <p>An unanswered SYN may be counted only after {@code :syn-timeout-sec}. With direct server return, replies
-     * bypass Weir, so unanswered and refused SYNs go unnoticed.
+     * <p>These counters have two limits. An unanswered SYN can take {@code :syn-timeout-sec} to show up. In direct
+     * server return, failed handshakes do not show up at all, because Weir never sees the target's replies.
      */
     private Optional<String> newFailure() {
         Map<Place, Endpoint> preferred = new HashMap<>();

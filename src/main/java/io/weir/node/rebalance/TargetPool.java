@@ -90,9 +90,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // New weights force a rebuild of the lookup table, so keep the old weights while the same targets are
-        // underloaded. Their ratio stays correct: if two targets lack 100 and 50 connections, they later lack 50 and
-        // 25. With least connections, the weights are constant anyway.
+        // Changing the weights forces a rebuild of the Maglev table, so do it only when the set of underloaded targets
+        // changes. Until then the old weights stay valid, as the targets fill up in proportion to what they lack.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
  */
 public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
 
-    /** The configuration that a reload should apply. If :revisions is on, call {@code installer} to apply it. */
+    /** The configuration for a reload. If {@code installer} is present, the reload must use it to apply the change. */
     public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
         /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */

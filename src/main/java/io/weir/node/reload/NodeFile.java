@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file and its allow and deny lists. A node that has stored configuration revisions does
-     * not use the file's proxies, so it ignores errors in these lists.
+     * Reads the configuration file, and the allow and deny lists of its proxies. Errors in those lists are ignored if
+     * the node will take its proxies from a stored configuration revision instead of this file.
      *
      * @throws ConfigException with all errors in the file
      */
@@ -56,7 +56,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** @param copies finds a node's saved allow and deny lists, given the node's BPF pin path */
+    /** Reads the file at startup. {@code copies} maps a pin path to the backups of the allow and deny lists. */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** If an attempt to reload fails faster than this, it probably collided with another reload and is retried. */
+    /** A reload that is refused within this time is retried. A quick refusal usually means a concurrent reload. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -76,8 +76,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
     }
 
     /**
-     * Whether the file has new proxies or cluster-wide settings. To be new, they must differ from the previous file
-     * ({@code known}), from the running configuration ({@code served}) and from the defaults.
+     * Whether the operator has edited the cluster-wide part of the file. That part counts as unedited if it matches the
+     * file's previous version ({@code known}), the running configuration ({@code served}) or an empty configuration.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))
@@ -88,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // First save the old lists in a revision, so that the operator can roll back to them. Revisions that
-                // were written by older Weir versions do not contain the lists.
+                // Store the current allow and deny lists before replacing them, so that the operator can roll back.
+                // They may not be stored yet, because older Weir versions left them out of revisions.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

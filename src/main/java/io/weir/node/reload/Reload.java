@@ -103,7 +103,7 @@ public final class Reload {
     private synchronized List<Change> run(
             String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
         record.begin();
-        // Closing the executor waits for its tasks. So a refused reload leaves no task behind that holds memory.
+        // Use one executor per reload, so that no background task outlives a failed reload and holds on to memory.
         try (ExecutorService describer = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
             Wanted wanted = reading.get();
@@ -251,7 +251,7 @@ public final class Reload {
             isReloading = now;
         }
 
-        /** Returns how the file differs from the running configuration; empty with {@code :revisions} or no file. */
+        /** Compares the configuration file with the running one. Empty if the node has no file or uses revisions. */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Guesses each target's state after an upgrade from a Weir version that wrote no state file.
  *
- * <p>Targets in the pinned Maglev tables are assumed healthy. Every other target gets one health check. If the check
- * fails, the target is unhealthy. If it passes, Weir assumes that the target was drained, although a health override or
- * an open circuit breaker could also have excluded it.
+ * <p>The old version's Maglev tables show which targets were getting traffic. These are assumed healthy. The tables do
+ * not show why the other targets were excluded, so each gets one health check. A target that fails is marked unhealthy.
+ * A target that passes is treated as drained, even if the real cause was a health override or a circuit breaker.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,8 +82,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Infers health from the existing Maglev tables: a target with slots is healthy. Returns health checks for the
-     * other targets, except those that are known to be excluded by a drain, health override or circuit breaker.
+     * Marks the targets that have slots in the existing Maglev tables as healthy. Returns a health check for each
+     * target that has no slots for an unknown reason. Known reasons are drains, overrides and circuit breakers.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()

@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether to restore the state file that has this header. The file is always restored after a reboot, or if
-         * this process took over a pinned data path. After {@code weir detach}, the file may belong to another load
-         * balancer, so its header must name the current configuration file.
+         * Whether a state file with this header belongs to this load balancer. We assume so after a reboot, or if this
+         * process took over a pinned data path. Otherwise another load balancer may have left the file behind after
+         * {@code weir detach}, so the header must name our configuration file.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
@@ -130,7 +130,7 @@ final class StateFile {
     /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
         if (written.filter(state::equals).isPresent() && exists()) {
-            written = Optional.of(state); // speeds up the next equals(), which is fast for identical objects
+            written = Optional.of(state); // keep this instance: comparing it with itself next time is fast
             return;
         }
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));

@@ -40,7 +40,7 @@ public final class StateStore implements AutoCloseable {
     /** The longest time that an operator's command waits for its change to be saved to the state files. */
     private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(5);
 
-    /** After saving, pause for 10 times as long as the save took, because saving many targets is slow. */
+    /** Saving many targets is slow. To limit the load, each save is followed by a pause this many times as long. */
     private static final int PAUSE_FACTOR = 10;
 
     private final Engine engine;
@@ -113,7 +113,7 @@ public final class StateStore implements AutoCloseable {
         Set<String> checked = State.checkedProxies(desired);
         inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
-        // Forget which targets were healthy, unless the data path has kept running since the last process.
+        // After a cold start, such as a reboot, saved "healthy" results may be stale. Discard them.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
             state.draining().clear();
@@ -122,8 +122,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now, in case this process crashes early. A missing file tells the next process
-            // that the BPF maps come from an old Weir version; see isInherited().
+            // Create the health file now, in case this process crashes. Without the file, the next process would
+            // mistake its start for an upgrade from an old Weir version that wrote none; see isInherited().
             observations.write(state);
         }
     }
@@ -165,8 +165,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write the observations file after the decisions file. Older Weir versions kept drains in the observations
-        // file. If it were overwritten first, a crash between the two writes would lose those drains.
+        // Write this file last. After an upgrade from an older Weir version, it may hold the only copy of the drains.
+        // They must be saved in the decisions file first, or a crash could lose them.
         observations.write(observed);
     }
 

@@ -101,8 +101,8 @@ public final class KeepalivedFile {
     public List<String> withoutRefresh() {
         String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()
-                // Skip VIPs with a virtual MAC, because switches learn that MAC from the VRRP advertisements. The
-                // exception is vmac_xmit_base, which sends the advertisements from the real MAC.
+                // A VIP needs no gratuitous ARP if VRRP advertisements are sent from its virtual MAC, because switches
+                // learn the MAC from them. With vmac_xmit_base, they are sent from the real MAC instead.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

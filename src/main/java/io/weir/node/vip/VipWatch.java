@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * If all VRRP instances had stopped and one now reports a new state, keepalived has restarted. Forgets the other
-     * instances in that case. keepalived will report them again if they are still configured.
+     * Forgets the other VRRP instances after a keepalived restart, because they may no longer be configured. A restart
+     * is assumed when an instance reports a new state after all instances had stopped.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {

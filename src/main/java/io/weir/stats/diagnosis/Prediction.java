@@ -46,7 +46,7 @@ public record Prediction(
     /** A connection's entry in the flow table. {@code owner} is set only if the flow belongs to a peer. */
     public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
-        /** The state of an ended connection. "weir explain" predicts the next connection from that port instead. */
+        /** The value of {@code state} for a connection that has ended. */
         public static final String CLOSED = "closed";
 
         boolean isClosed() {

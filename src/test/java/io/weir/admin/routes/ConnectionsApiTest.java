@@ -47,8 +47,8 @@ class ConnectionsApiTest {
         JsonNode full = Rig.json(rig.get("/api/v1/connections?limit=6"));
         JsonNode compact = Rig.json(rig.get("/api/v1/connections/compact?limit=6"));
 
-        // An abbreviated row is an array that starts with the index of a similar row. Here, two rows refer to index 1,
-        // because they have the same target and SNI route as that row.
+        // The compact list abbreviates a row if an earlier row has the same target and SNI route. The short form is a
+        // JSON array that starts with the earlier row's index. Here, two rows are abbreviated, and both refer to row 1.
         assertThat(compact.path("connections"))
                 .hasSize(6)
                 .filteredOn(JsonNode::isArray)

@@ -26,8 +26,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class ShortConnectionTest {
 
     /**
-     * A {@link ShortConnection} shares this many fields, such as the VIP, with an earlier connection in the list. The
-     * test tries two values for each field.
+     * The number of fields, such as the VIP, that a {@link ShortConnection} omits because an earlier connection in the
+     * list has the same values. The test tries two values for each of these fields.
      */
     private static final int SHARED = 8;
 
@@ -52,8 +52,9 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Each number is a bit mask of one connection's optional fields. The connections with a NAT source or traffic
-        // totals come first. The test then fails if a later connection wrongly inherits those values.
+        // Create one connection for each combination of optional fields, using its number as a bit mask. Count down, so
+        // that connections with a field come before those without it. This exposes any value that leaks from one
+        // connection into a later one.
         List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),

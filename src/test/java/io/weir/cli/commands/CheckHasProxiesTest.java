@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the hidden {@code weir check --has-proxies}, whose output packaging/lifecycle.sh compares with "false". */
+/** Tests the hidden option {@code weir check --has-proxies}. packaging/lifecycle.sh relies on its exact output. */
 class CheckHasProxiesTest {
 
     private final StringWriter out = new StringWriter();

@@ -91,10 +91,10 @@ class ConnectionPrinterTest {
 
     @Test
     void the_connections_command_fails_if_the_node_dies_between_two_pages() throws IOException {
-        // This fake node serves only the first page. The test could not stop a real node in time, because the CLI
-        // prefetches the second page.
+        // Simulate the node's death with a fake node that serves only the first page. A real node could not be stopped
+        // between the pages, because the CLI requests the second page immediately.
         //
-        // The fake node does not support connections/compact. It answers 404, as older Weir versions do.
+        // The fake node answers connections/compact with 404, so that the CLI falls back to the plain list.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
         try (Rig rig = new Rig()) {
             rig.flows.add(1_200);

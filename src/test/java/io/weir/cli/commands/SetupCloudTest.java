@@ -32,8 +32,8 @@ class SetupCloudTest extends SetupFixture {
     }
 
     /**
-     * With --address-hook, the cloud provider routes the NAT source address to this host. So setup accepts 10.7.0.81,
-     * although it is in no local subnet.
+     * The NAT source address 10.7.0.81 is in none of this host's subnets. That is allowed with --address-hook, because
+     * the hook asks the cloud provider to route the address to this host.
      */
     @Test
     void setup_finds_the_interface_for_a_nat_address_outside_all_local_subnets() {

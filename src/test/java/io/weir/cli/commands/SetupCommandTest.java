@@ -79,7 +79,9 @@ class SetupCommandTest {
         assertThat(byAnswers).isEqualTo(services.written);
     }
 
-    /** Semicolons separate the answers. The first answer is empty, which selects the default port. */
+    /**
+     * The first argument of answer() is the user's input, with ";" for Enter. The leading ";" accepts the default port.
+     */
     @Test
     void setup_prompts_only_for_missing_options() {
         assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))

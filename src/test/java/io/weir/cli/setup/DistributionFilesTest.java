@@ -78,7 +78,7 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** Also checks that the undo restarts BIRD, because it restores bird.conf. */
+    /** The undo also restores bird.conf, so it must restart BIRD. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
         // Simulate an earlier setup that replaced bird.conf and created two networkd files.

@@ -126,7 +126,7 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // The cancellation must take effect even if its timestamp is very old.
+        // At the end, the peer cancels the drain with a very old timestamp. The restored drain must still end.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

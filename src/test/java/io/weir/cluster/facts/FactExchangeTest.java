@@ -61,7 +61,7 @@ class FactExchangeTest extends FactExchangeFixture {
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
 
-    /** A node without live peers stops waiting, and becomes ready after three seconds. */
+    /** The second half of the test covers a node whose only peer has died. That node becomes ready after 3 s. */
     @Test
     void a_node_is_ready_once_a_peer_has_sent_its_target_states() {
         FactExchange exchange = exchange(Sync.DEFAULT);

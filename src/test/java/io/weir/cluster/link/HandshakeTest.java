@@ -134,8 +134,9 @@ class HandshakeTest {
     }
 
     /**
-     * The second node has never seen these messages, so its replay detection does not trigger. But its new nonce leads
-     * to different session keys, so the replay fails with WRONG_KEY.
+     * Records a session with node A, and replays it to node B. B has never seen the messages, so it cannot recognize a
+     * replay. But B derives the session keys from a fresh nonce, so it cannot decrypt the messages and reports
+     * WRONG_KEY.
      */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {

@@ -81,8 +81,8 @@ class HistoryTest {
     }
 
     /**
-     * This happens if two Weir versions load the same configuration file. The newer version embeds the access lists in
-     * its revision, and the older version does not.
+     * Newer Weir versions embed the access lists in a configuration revision, and older versions do not. So two nodes
+     * can create different revisions from the same file.
      */
     @Test
     void the_same_initial_configuration_with_and_without_embedded_access_lists_is_no_conflict() {
@@ -106,7 +106,8 @@ class HistoryTest {
 
     @Test
     void a_conflicting_revision_is_reported_even_if_its_parent_is_very_old() {
-        // Revision 1 is the parent of "other". The history has revisions 1 and 11 to 210; the rest were pruned.
+        // The main chain has revisions 1 to 210, of which 2 to 10 have been pruned. "other" branches off at revision 1,
+        // so it conflicts with that chain.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 

@@ -42,7 +42,10 @@ class ForwardingKeysTest {
         return ServiceOptions.of(file.desired().proxies().getFirst(), protocol, Settings.DEFAULT);
     }
 
-    /** A proxy needs translation if, for example, its VIP is IPv6 and all its default targets are IPv4. */
+    /**
+     * In the first four rows, a VIP has no target of its own IP version, so Weir must translate between IPv4 and IPv6.
+     * The other rows request translation with {@code :cross-family true}.
+     */
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
         :address '2001:db8::80'                  | V4 | ``

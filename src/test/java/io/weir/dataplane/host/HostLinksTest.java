@@ -46,7 +46,8 @@ class HostLinksTest {
 
     @Test
     void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
-        // CARD has a VLAN device, and PORT has none. host(_ -> true) simulates NICs that strip VLAN tags.
+        // CARD and PORT are two NICs, and only CARD has a VLAN device. The argument of host() says whether a NIC strips
+        // VLAN tags.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();

@@ -104,7 +104,10 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /** "reject" turns off the fallback that sends traffic to unchecked targets when no target is healthy. */
+    /**
+     * By default, a proxy with no healthy target falls back to its unchecked targets. The test turns this fallback off
+     * with the word "reject" in the proxy's configuration.
+     */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);

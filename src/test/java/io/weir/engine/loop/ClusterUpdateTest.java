@@ -59,7 +59,10 @@ class ClusterUpdateTest {
         assertThat(weight()).isPositive();
     }
 
-    /** The target stays out of service until a newer cluster-wide report says that it is healthy. */
+    /**
+     * An operator has marked the target unhealthy on a peer. This node's own check passes, but the target must stay out
+     * of service until the cluster's shared state also says that it is healthy.
+     */
     @Test
     void a_passing_local_check_does_not_override_an_unhealthy_report_from_an_operator() {
         rig.tell(update(
@@ -180,7 +183,8 @@ class ClusterUpdateTest {
     }
 
     /**
-     * The engine discards the drains only once, so a later drain still takes effect. Health reports are not affected.
+     * Turning sharing off discards only the drains received so far. The test also checks that the engine still accepts
+     * a health report or a drain that arrives afterwards.
      */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {

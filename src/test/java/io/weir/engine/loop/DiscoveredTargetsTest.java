@@ -201,8 +201,8 @@ class DiscoveredTargetsTest {
     }
 
     /**
-     * When an unhealthy target is removed, a peer clears its state by reporting it as healthy. The target has not
-     * really recovered, so subscribers must get no event.
+     * When an unhealthy target is removed, a peer withdraws its "unhealthy" report by sending a "healthy" one. This is
+     * not a real recovery, so subscribers must get no event.
      */
     @Test
     void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {

@@ -56,7 +56,7 @@ class FactMergeTest {
         });
     }
 
-    /** Returns one random event of each mergeable type. These types override {@link Fact#after}. */
+    /** Returns one random event of each type that supports merging with {@link Fact#after}. */
     private static List<Fact> facts(Random random) {
         IntFunction<List<IpAddress>> addresses = n -> List.of(IpAddress.parse("10.0.0." + n));
         return List.of(

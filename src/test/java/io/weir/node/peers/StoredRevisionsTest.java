@@ -123,8 +123,9 @@ class StoredRevisionsTest {
     }
 
     /**
-     * The old revision contains only the path of the access list file, not its entries. The test empties that file and
-     * reloads. A rollback must still bring the entries back.
+     * Older Weir versions stored only an access list's path in a configuration revision, and not the list's entries.
+     * The test starts from such a revision, empties the list file, and reloads. A rollback must still restore the
+     * entries.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
@@ -174,7 +175,7 @@ class StoredRevisionsTest {
         }
     }
 
-    /** By contrast, a restart of only the Weir process succeeds, and keeps the running configuration revision. */
+    /** {@code start(true)} simulates a restart of the Weir process, and {@code start(false)} a reboot of the host. */
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
@@ -191,7 +192,7 @@ class StoredRevisionsTest {
     @Test
     void startup_fails_if_the_stored_revisions_are_gone_but_an_empty_marker_file_remains() throws IOException {
         Revision running = runWithList();
-        // The marker file "running" shows that the node has stored revisions before. An empty file must count too.
+        // The file "running" tells the node to expect stored revisions, even if that file is empty.
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 

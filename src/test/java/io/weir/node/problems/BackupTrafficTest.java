@@ -89,8 +89,8 @@ class BackupTrafficTest {
 
     @Test
     void a_node_that_is_both_vrrp_master_and_backup_warns_only_about_traffic_to_an_on_link_VIP() {
-        // The off-link VIP may be routed through instance "a", of which this node is the master. So only traffic to the
-        // on-link VIP causes a warning.
+        // Traffic arrives for two VIPs that this node does not hold. One VIP is outside the local subnets (off-link).
+        // Routers may send such a VIP's traffic to any VRRP master on purpose, so it must cause no warning.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

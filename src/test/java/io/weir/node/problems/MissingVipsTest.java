@@ -98,7 +98,10 @@ class MissingVipsTest {
         assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
     }
 
-    /** A lost VIP makes the node unready, unless the node's VRRP role also changed during the restart. */
+    /**
+     * Losing a VIP makes the node unready. But if the node's VRRP role changed during the restart, keepalived may have
+     * removed the VIP on purpose. The node then reports the VIP as missing, and stays ready.
+     */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
         poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));

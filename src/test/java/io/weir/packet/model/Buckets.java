@@ -17,8 +17,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. Charges the token bucket only if the limit counts connection attempts.
-     * For a limit on completed handshakes, see {@link #completes}.
+     * Whether the rate limit allows a new flow. A limit counts either connection attempts or completed handshakes. This
+     * method takes the token for an attempt, and {@link #completes} takes the token for a handshake.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {

@@ -67,8 +67,8 @@ final class Frame {
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];
         }
-        // RFC 1624 adds the complement of the old data. Data of odd length ends in a zero pad byte, whose complement is
-        // 0xff.
+        // To remove the old data from a checksum, add the data's complement (RFC 1624). A checksum pads data of odd
+        // length with a zero byte, so that byte's complement (0xff) must be added too.
         int padding = before.length % 2 == 0 ? 0 : 0xff;
         return new Checksum()
                 .add(~checksum & 0xffff)

@@ -85,9 +85,10 @@ final class Histories {
     }
 
     /**
-     * Returns a random flow age in milliseconds. Avoids 1000 ms, the age at which a target's RST stops counting as a
-     * failure. The kernel's clock keeps running while the model's clock stands still, so they could disagree at that
-     * boundary.
+     * Returns a random flow age in milliseconds, but never exactly one second.
+     *
+     * <p>A target's RST counts as a failure only in a flow's first second. The kernel's clock runs slightly ahead of
+     * the model's, so exactly at that limit the kernel and the model could disagree.
      */
     private int age() {
         int seconds = random.nextInt(20);

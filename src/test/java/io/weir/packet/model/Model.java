@@ -46,8 +46,8 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a flow update from a peer. Returns false, and changes nothing, if a replicated flow for another VIP
-     * already has the same client address, client port and target. Replies would match both flows.
+     * Applies a flow update from a peer. Returns false, and changes nothing, if the flow's replies would also match
+     * another replicated flow. That happens if one client address and port reaches the same target through two VIPs.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -233,8 +233,11 @@ final class Model {
     }
 
     /**
-     * Decides whether a SYN that matches an existing flow goes to that flow's target. If not, the caller must choose a
-     * target. The SYN alone never ends an open flow; only a completed handshake does.
+     * Handles a SYN that matches an existing flow. Returns true if the SYN goes to that flow's target, and false if the
+     * caller must choose a target.
+     *
+     * <p>If the existing flow is still open, it is kept in both cases. It is replaced only when the new handshake
+     * completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

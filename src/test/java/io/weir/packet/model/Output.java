@@ -22,8 +22,10 @@ final class Output {
     }
 
     /**
-     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its sender. If that
-     * interface is a VLAN or a similar stacked device, any incoming reply with a VLAN tag passes.
+     * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its sender.
+     *
+     * <p>Exception: if the sender is behind a stacked device such as a VLAN, any incoming reply with a VLAN tag passes.
+     * The data path sees only the physical port, so it cannot tell which device will receive the reply.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
@@ -48,7 +50,6 @@ final class Output {
                 && Way.hasGateway(packet.destination);
     }
 
-    /** Throws a {@link Refusal} if the obstacle causes the packet to be dropped, or passed to the kernel unchanged. */
     static void requireNoRefusal(Reason obstacle) throws Refusal {
         if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
             throw new Refusal(obstacle);
@@ -81,8 +82,9 @@ final class Output {
     /**
      * Returns the reason code for a packet to a link-local address.
      *
-     * <p>Weir normally passes a packet to the kernel if it has a VLAN tag, has IP options or exceeds the MTU. For a
-     * link-local address, the kernel would choose the wrong interface or find no route. So Weir drops the packet.
+     * <p>Weir cannot itself forward a packet that has a VLAN tag, has IP options or exceeds the MTU. Normally the
+     * kernel forwards such packets, but it cannot find the right interface for a link-local address. So Weir drops
+     * them, with LINK_UNREACHABLE.
      */
     private static Reason linkObstacle(Reading packet, Way way) {
         if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
@@ -100,8 +102,8 @@ final class Output {
     }
 
     /**
-     * Whether the TC egress program can still translate a packet that is passed to the kernel for routing. It cannot if
-     * the route leads into a tunnel, or to an interface to which Weir is not attached.
+     * Whether Weir can let the kernel route a packet first, and translate it afterwards at TC egress. This is
+     * impossible if the packet leaves through a tunnel, or through an interface without Weir's programs.
      */
     private static boolean isTranslatedLater(Way way) {
         return switch (way.obstacle()) {

@@ -67,9 +67,11 @@ final class Unconfirmed {
                 && !packet.later
                 && (packet.tcpFlags & (SYN | RST)) == 0
                 && payload(packet) != 0) {
-            // A target answers a SYN with a SYN-ACK or an RST. So this data packet must belong to another connection.
+            // This flow still waits for a SYN-ACK, but the target has sent data. So the packet must belong to another
+            // connection with the same addresses and ports.
             //
-            // The BPF code treats an empty ACK in the same way, but no test sends one here.
+            // The BPF code draws the same conclusion from an empty ACK. This model omits that case, because no test
+            // needs it.
             half.another = true;
             return null;
         }
@@ -279,10 +281,11 @@ final class Unconfirmed {
     }
 
     /**
-     * Marks a flow as established. Returns false if the flow table is full, or if a packet from the target reveals a
-     * collision. Two flows collide if their replies have the same addresses and ports.
+     * Tries to mark a flow as established, and returns whether that worked. It fails if the flow table is full, or if
+     * another flow already uses the same addresses and ports for its replies.
      *
-     * @throws Refusal if a packet from the client reveals a collision
+     * @throws Refusal instead of returning false, if the addresses and ports are in use and the packet is from the
+     *     client
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

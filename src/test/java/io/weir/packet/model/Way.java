@@ -65,8 +65,8 @@ record Way(Reason obstacle, Side side, Mac next) {
     }
 
     /**
-     * Whether packets from this address may have a VLAN tag. They may if the address is routed through a stacked
-     * interface, such as a VLAN device.
+     * Whether packets from this address may have a VLAN tag. True for hosts behind {@link Side#UNLINKED}, the test
+     * interface that stands in for a VLAN device.
      */
     static boolean mayBeTagged(IpAddress address) {
         return side(address).filter(side -> side == Side.UNLINKED).isPresent() && !isOwn(address);
@@ -106,7 +106,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // this host is .254; since Linux 5.14, only .255 is broadcast
+            return host == 254 || host == 255; // .254 is this host, .255 is broadcast (.0 was too, before Linux 5.14)
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
