@@ -2,8 +2,9 @@
 /*
  * Assigns a target to a new flow. Normally this is the target that the balancing algorithm selects.
  *
- * There is one exception, in NAT mode without hairpin NAT. If the client and the selected target have the same IP
- * address, the replies would bypass Weir. So the client gets another target.
+ * The exception is a client that has the same IP address as the selected target. In plain NAT mode, the target would
+ * reply to its own address, so the replies would never pass through Weir. Such a client gets another target, unless
+ * hairpin NAT is enabled.
  */
 #ifndef WEIR_ASSIGN_TARGET_H
 #define WEIR_ASSIGN_TARGET_H
@@ -12,8 +13,8 @@
 #include "unconfirmed.h"
 
 /*
- * If the selected target cannot serve a client, Weir searches this many Maglev slots for another target. Even if only 1
- * % of the slots hold a usable target, the search succeeds about 70 % of the time.
+ * If the selected target cannot serve a client, Weir searches this many Maglev slots for another target. That is enough
+ * to succeed 70% of the time even if only one slot in 100 holds a usable target.
  */
 #define OTHER_SLOTS 128
 /*
@@ -42,8 +43,10 @@ __noinline int nth_other_target(struct choice *choice, __u32 n)
 }
 
 /*
- * Whether the target can serve this client. Without source NAT, a target cannot serve a client on its own host. This is
- * a global BPF function, so the verifier checks it only once instead of once per iteration of the caller's loop.
+ * Whether the target can serve this client. For example, plain NAT fails if both run on the same server, because the
+ * replies would bypass Weir.
+ *
+ * The function is global so that the BPF verifier checks it only once, even though it is called in a loop.
  */
 __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 {
@@ -53,9 +56,9 @@ __noinline bool target_can_answer(struct scratch *scratch, __u32 index)
 }
 
 /*
- * Finds another target if the selected one runs on the client's own host, and so cannot serve the client. The search
- * tries the next Maglev slots first, and then the group's member list. The order is fixed, so all nodes find the same
- * target.
+ * Finds a replacement for a selected target that runs on the client's own host. That target is unusable, because its
+ * replies would bypass Weir. The search order is fixed, so that all nodes find the same replacement: first the
+ * following Maglev slots, then the group's member list.
  */
 __noinline int select_other_than_client(struct scratch *scratch)
 {

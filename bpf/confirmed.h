@@ -31,8 +31,10 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether XDP must leave the packet to TC. A packet may change a flow's state only if it arrived on the expected
- * interface. XDP cannot check this if the NIC may have stripped a VLAN tag, because only TC still sees the tag.
+ * Whether XDP must leave the packet to TC, because XDP cannot tell which VLAN it came from.
+ *
+ * Before a packet may change a flow's state, Weir checks that it arrived on the expected interface, which may be a VLAN
+ * device. Some NICs strip the VLAN tag. TC can still read a stripped tag, but XDP cannot.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -47,19 +49,19 @@ static __always_inline void wake_if_silent(const struct scratch *scratch, const 
 }
 
 /*
- * Handles a packet without SYN, FIN or RST. Updates flow->seen, at most once a second.
+ * Records activity on a flow, for a packet without SYN, FIN or RST. Updates flow->seen at most once a second.
  *
- * Also clears FLOW_RESET if the packet arrives at least a second after an RST. Such a packet shows that the flow is in
- * use: either the RST was forged, or a new connection has begun.
+ * If packets still arrive a second or more after an RST, then either the RST was forged or a new connection has begun.
+ * In both cases the flow is in use, so this function clears FLOW_RESET.
  */
 static __always_inline void track_data(const struct scratch *scratch, struct flow *flow,
 				       const struct settings *settings)
 {
 	if (flow->flags & FLOW_PROMOTED) {
 		/*
-		 * This is the first packet since this node took the flow over from a peer. Update flow->seen before
-		 * clearing FLOW_PROMOTED. Otherwise the expiry timer could see the old timestamp and reset the
-		 * connection as idle.
+		 * This is the first packet since this node took the flow over from a peer. Until now, FLOW_PROMOTED has
+		 * kept the expiry timer from resetting the flow as idle. confirmed_change() clears that flag, so
+		 * refresh the flow's timestamp first.
 		 */
 		flow->seen = jiffies();
 		confirmed_change(scratch, ON_FIRST_PACKET, 0);
@@ -91,8 +93,9 @@ static __always_inline void track_close(hook_context *context, const struct scra
 }
 
 /*
- * Handles a race: this CPU processed a FIN or RST on its copy of a half-open flow, while another CPU established the
- * flow. The FIN or RST must be applied again, or the flow would stay open until its idle timeout.
+ * Applies a FIN or RST that was lost in a race. This CPU recorded it in a private copy of a half-open flow. Meanwhile
+ * another CPU established the flow, so the copy could not be written back. Without this second attempt, the flow would
+ * stay open until its idle timeout.
  */
 __noinline enum step track_close_after_race(hook_context *context, struct scratch *scratch)
 {
@@ -115,8 +118,9 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether to select a new target when a client reconnects from the same port after an RST. This is needed if the
- * listener uses features such as round robin, connection limits or retries. Reusing the old target would bypass them.
+ * Whether a client that reconnects from the same port after an RST must go through target selection again. Weir could
+ * simply reuse the old flow's target, but that would bypass features such as round robin, connection limits and
+ * retries. So this returns true if the listener uses such a feature.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -145,9 +149,9 @@ static __always_inline bool syn_opens_second_flow(struct packet *packet, const s
 /*
  * Handles a SYN that matches a confirmed flow. If the target has closed that flow, a new flow replaces it.
  *
- * If the flow is still open, it must survive, because the SYN may be forged. The SYN is then either forwarded
- * to the flow's target, or starts a second flow. A second flow replaces the old one only after completing its
- * handshake; see yield_to_newer_flow().
+ * A SYN must not end a flow that is still open, because the SYN may be forged. Weir normally just forwards it to the
+ * flow's target. If the SYN needs its own flow, for example to reach a different target, both flows coexist until the
+ * new handshake completes; see yield_to_newer_flow().
  */
 static __always_inline enum step track_syn(struct scratch *scratch, struct flow *flow)
 {
@@ -182,8 +186,9 @@ static __always_inline enum step track_syn(struct scratch *scratch, struct flow 
  * Handles a client that reconnects from the same port while its old flow is still established. Returns true if the
  * packet belongs to the new connection.
  *
- * During the new handshake, both flows are in the table, and the old one is marked FLOW_REOPENING. If the handshake
- * completes, this function ends the old flow. If the handshake was abandoned, it removes the mark.
+ * The client's SYN has already created a second flow, and marked the old flow FLOW_REOPENING. This function decides
+ * which flow survives. If the new handshake completes, the old flow ends. If the client abandons the handshake, the old
+ * flow loses its mark and continues.
  */
 __noinline bool yield_to_newer_flow(hook_context *context, struct scratch *scratch)
 {
@@ -219,13 +224,13 @@ static __always_inline bool end_udp_if_target_gone(struct scratch *scratch, stru
 }
 
 /*
- * Whether a direct server return packet must bypass its flow, and go straight to the server on this host.
+ * In direct server return: whether a peer has already load-balanced this packet to the server on this host.
  *
- * After the VIP has moved to a peer, that peer may forward packets to the server on this host. Such a packet can match
- * a flow left over from when this node had the VIP. Using that flow would load-balance the packet a second time.
+ * Such a packet is still addressed to the VIP. If this node held the VIP earlier, the packet may match a flow left over
+ * from that time. The caller must ignore that flow, or the packet would be load-balanced twice.
  *
- * If the packet is a SYN, this function ends the leftover flow. Otherwise it lets the flow go idle, so that the peer
- * can take it over.
+ * A SYN starts a new connection, so in that case this function also ends the leftover flow. In other cases the flow
+ * becomes idle, which lets the peer take it over.
  */
 static __always_inline bool yields_to_own_server(hook_context *context, struct scratch *scratch)
 {
@@ -297,10 +302,11 @@ static __always_inline bool reply_belongs_to_newer_flow(struct scratch *scratch,
 }
 
 /*
- * Handles a target's SYN-ACK that matches a confirmed flow. There are three cases:
+ * Handles a target's SYN-ACK that matches a flow whose handshake is already over. There are three cases:
  *
- * - The SYN-ACK belongs to a connection that bypasses the VIP (flow/direct.h). Weir ends the flow.
- * - The flow is closing, and the SYN-ACK accepts a new connection. Weir reuses the flow if possible.
+ * - The client has reused its port to connect to the target directly, without the VIP (flow/direct.h). Weir ends
+ *   the old flow, so that the new connection's replies are not translated.
+ * - The flow is closing, and the client has reconnected through the VIP. Weir reuses the flow if possible.
  * - The flow is established. Weir leaves it unchanged, because the SYN-ACK may be a retransmission.
  */
 static __always_inline enum step track_syn_ack(hook_context *context, struct scratch *scratch, const struct flow *flow)
@@ -312,8 +318,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * If the flow is closing, reuse its record for the new connection. There are two exceptions: the target has
-	 * finished closing the old connection, or the mode needs a new record (as full NAT does).
+	 * A SYN-ACK on a closing flow means that the client has reconnected from the same port. Try to reuse the flow's
+	 * record for the new connection. Some forwarding modes, such as full NAT, do not allow this.
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
@@ -321,12 +327,14 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 }
 
 /*
- * Detects from a target's reply that the target has lost a PROXY protocol connection. Weir must then block the client,
- * which could otherwise forge a PROXY header; see mode/proxy_guard.h.
+ * Checks a target's packet on an established flow that uses the PROXY protocol.
  *
- * The sign of a lost connection is a SYN-ACK that arrives after the handshake. This function then marks the flow with
- * FLOW_RESET. The SYN-ACK may just be a late duplicate, so further traffic from the target can clear the mark. After an
- * RST from the target, however, the flow stays closed.
+ * A SYN-ACK at this stage suggests that the target has lost the connection. The client could then open a new one
+ * through the same flow, and send a forged PROXY header (see mode/proxy_guard.h). So this function sets FLOW_RESET,
+ * which blocks the client.
+ *
+ * The SYN-ACK may also be just a late duplicate. Further traffic from the target can therefore lift the block, unless
+ * the target has sent an RST.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -44,10 +44,10 @@ static __always_inline bool is_unrelated_reply(hook_context *context, struct pac
 	if (is_syn(packet) || elapsed(flow->seen, jiffies()) > DELETED_REPLY_SECONDS * settings->hz)
 		return true;
 	/*
-	 * At TC egress, assume that the packet is unrelated to the deleted flow. A target on this host may be answering
-	 * a new connection that came through another node. Besides, Weir cannot send an RST from this hook.
+	 * A reply at TC egress may come from a target on this host, and answer a new connection that came through
+	 * another node. So treat it as unrelated. Weir could not reset the connection from this hook anyway.
 	 *
-	 * One kind of packet is still checked below: a target's RST for a flow without source NAT.
+	 * The exception is an RST on a flow without source NAT, which gets the same check as at ingress.
 	 */
 	if (hook_is_egress(packet) && (mode_translates_source(flow) || !(packet->tcp_flags & TCP_RST)))
 		return true;

@@ -2,15 +2,15 @@
 /*
  * Handles servers and clients that run on a load balancer node.
  *
- * Suppose that a server runs on this host, and that a peer has the VIP and forwards a connection to this server. The
- * peer also sends this host a replica of the flow (a "shadow"). Normally, a packet that matches a replica is a sign of
- * a failover, and this host takes the connection over. But the packets of the local server always pass through this
- * host, so they must not cause a takeover. The same holds for the packets of a local client.
+ * This host keeps replicas ("shadows") of its peers' flows. Normally, it sees packets of such a flow only after a
+ * failover, so it reacts by taking the flow over. But if the flow's server or client runs on this host, the packets
+ * pass through here all the time. They must not cause a takeover while the peer still has the VIP.
  *
- * With NAT, the two nodes may share the work: the peer translates the requests, and this host translates the replies.
+ * Even without a takeover, this host may have to apply NAT to its local server's replies, while the peer translates the
+ * requests.
  *
- * To find out whether this host has the VIP, this code asks the kernel's routing table. A BPF map could be out of date,
- * because the VIP can move while the Weir process is not running.
+ * To find out whether the VIP has moved to this host, this code asks the kernel's routing table. A BPF map could be out
+ * of date, because the VIP can move while the Weir process is not running.
  */
 #ifndef WEIR_ENDPOINT_H
 #define WEIR_ENDPOINT_H
@@ -28,8 +28,8 @@ __noinline bool is_from_own_address(struct packet *packet)
  * Whether an outgoing packet is a full-NAT reply from a server on this host. The caller must have filled in
  * scratch->rewrite.
  *
- * The egress hook must leave such a reply unchanged. The reply is addressed to a NAT source address, and the node with
- * that address translates it on ingress. If this host has the address, the reply reaches ingress over loopback.
+ * The egress hook must leave such a reply unchanged, because an ingress hook will translate it later. The reply travels
+ * to the node that has the flow's NAT source address: either to a peer, or over loopback to this host.
  */
 static __always_inline bool is_own_full_nat_reply(struct scratch *scratch)
 {
@@ -67,13 +67,14 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
 }
 
 /*
- * Whether a reply from a server on this host must leave untranslated, because another node will translate it. "scratch"
- * must hold the reply's flow and rewrite.
+ * Whether to leave a reply from a server on this host untranslated, because it will be translated further along
+ * its path. There are two cases:
  *
- * With a full NAT listener, the reply is translated by the node that has the NAT source address.
+ * - Full NAT: the reply goes to the node that has the NAT source address, and that node translates it.
+ * - Plain NAT: a peer has the VIP and owns the flow, and the reply is routed through a gateway. Servers use the
+ *   node with the VIP as their gateway, so that peer will receive the reply and translate it.
  *
- * With a plain NAT listener, the servers' gateway is the node that has the VIP. So if a peer has the VIP and owns the
- * flow, a reply that is routed through a gateway will reach that peer and be translated there.
+ * "scratch" must hold the reply's flow and rewrite.
  */
 static __always_inline bool is_translated_elsewhere(hook_context *context, struct scratch *scratch)
 {
@@ -89,10 +90,10 @@ static __always_inline bool is_translated_elsewhere(hook_context *context, struc
  * Whether a packet must skip load balancing and go to the backend on this host. This applies only to direct
  * server return, where every backend has the VIP as a local address. There are two cases:
  *
- * 1. The source MAC belongs to another backend host. That host's kernel would never send out a packet addressed
- *    to the VIP. So the packet comes from Weir on that host, and has already been balanced.
- * 2. A client on this host uses the VIP as its source address. A remote backend would address its reply to the
- *    VIP, so the reply would never leave that backend.
+ * 1. Weir on another backend host has already balanced the packet. The source MAC is enough to tell: without
+ *    Weir, that host would have delivered a packet for the VIP to itself instead of sending it out.
+ * 2. The client runs on this host, and uses the VIP as its source address. A remote backend could not answer
+ *    this client: it has the VIP too, so it would deliver the reply to itself.
  */
 static __always_inline bool is_for_own_server_inline(hook_context *context, const struct packet *packet)
 {

@@ -181,8 +181,8 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
 }
 
 /*
- * Whether the flow in scratch->entry has ended. UDP has no FIN, so a UDP flow counts as ended once its target is out of
- * service.
+ * Whether the flow in scratch->entry has ended. A TCP flow ends when its connection closes. A UDP flow ends when its
+ * target goes out of service.
  */
 __noinline bool explain_is_over(struct scratch *scratch)
 {

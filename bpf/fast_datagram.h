@@ -3,9 +3,9 @@
  * The XDP fast path for :per-datagram listeners, which pick a target for each UDP datagram; see open_datagram.h. It
  * handles only the ports in settings.datagram_ports. A rate limit, :hash-seed, :hairpin or :cross-family turns it off.
  *
- * A client may still have an ordinary flow from before :per-datagram was enabled. The fast path ignores such flows,
- * because looking them up would cost cache misses. They normally just time out. Plain NAT is the exception: there, the
- * target's replies would keep the old flow alive, so the slow path ends it explicitly.
+ * When :per-datagram is enabled on a running listener, its clients may still have ordinary UDP flows. The fast path
+ * does not look for these leftover flows, because that would cost cache misses. In most modes they simply time out. In
+ * plain NAT, the target's replies would keep them alive, so the slow path ends them.
  */
 #ifndef WEIR_FAST_DATAGRAM_H
 #define WEIR_FAST_DATAGRAM_H
@@ -13,16 +13,17 @@
 #include "fast_syn.h"
 
 /*
- * How often per second the slow path refreshes an active :per-datagram flow record. There is one such record for each
- * pair of client socket and target, and it serves to translate replies.
+ * With :per-datagram, Weir keeps a flow record for each pair of client socket and target, to translate replies. This
+ * many times per second, a datagram takes the slow path in order to refresh its record.
  *
- * The socket may still have an ordinary flow from before :per-datagram was enabled. A refresh ends that flow.
+ * The slow path also cleans up: if the client socket still has an ordinary flow from before :per-datagram was enabled,
+ * that flow is ended.
  */
 #define RENEWALS_A_SECOND 4
 
 /*
- * Packs several fields of a flow into one word, so that read_datagram_record() can compare them. A separate variable
- * for each field would exceed the BPF stack limit.
+ * Packs a flow's proxy, target, mode and source into one word, so that two flows can be compared in one step. With a
+ * separate variable for each field, read_datagram_record() would exceed the BPF stack limit.
  */
 static __always_inline __u64 record_summary(const struct flow *flow)
 {
@@ -34,10 +35,11 @@ static __always_inline __u64 record_summary(const struct flow *flow)
 }
 
 /*
- * Reads the datagram's record from the flow table into "entry". The caller must first fill "entry" with the values that
- * it expects, such as the target.
+ * Looks up a datagram's flow record, and returns whether the fast path can use it unchanged.
  *
- * Returns true if the record exists, has the expected values, and is not yet due for a refresh.
+ * Before the call, "entry" must hold the record that Weir would create for this datagram. The call overwrites it with
+ * the stored record. The stored record is usable if its target and forwarding details are the same, and its timestamp
+ * is recent.
  */
 static __always_inline bool read_datagram_record(struct flow_entry *entry, const struct settings *settings)
 {

@@ -17,10 +17,11 @@ enum fast_result {
 	FAST_FLOW = -3, /* the packet is not balanced per datagram, so continue with the normal flow lookup */
 	FAST_REWRITE_FAILED = -4, /* the kernel has refused to resize the packet, so drop it */
 	/*
-	 * Drop the packet, because another CPU freed its flow record while the packet was being rewritten.
+	 * Drop the packet, because it may have been rewritten with wrong addresses: another CPU freed its flow record
+	 * during the rewrite.
 	 *
-	 * The fast path detects this only after the rewrite. To check earlier, it would have to copy the record's
-	 * fields first, and BPF has too few registers for that.
+	 * Rewriting from a verified copy of the record would avoid this drop, but BPF has too few registers to hold a
+	 * copy.
 	 */
 	FAST_FLOW_GONE = -5,
 };
@@ -185,14 +186,13 @@ static __always_inline __s64 translate_in_place(struct packet *packet, void *fra
 }
 
 /*
- * Call this after the fast path has read a flow record without a lock. Returns false if the record was reused in the
- * meantime.
+ * Checks that a flow record was not reused for another client while the caller read it without a lock.
  *
- * The CPU must finish the caller's reads before it runs this check. To enforce that, pass a "digest": any value
- * computed from the fields that were read.
+ * "digest" is any value computed from the fields that the caller read. The check depends on this value, which keeps the
+ * CPU from running the check ahead of those reads.
  *
- * The digest may omit the target, mode and tunnel fields. This function reads them again before the check, and a CPU
- * keeps two reads of one address in order.
+ * The caller can leave out the target, mode and tunnel fields, because this function rereads them and adds them to the
+ * digest. That is equally safe: a CPU never reorders two reads of the same address.
  */
 static __always_inline bool found_is_unchanged(const struct found_flow *found, __u64 digest)
 {
@@ -218,11 +218,11 @@ static __always_inline int forward_by_mac(hook_context *context, struct packet *
 }
 
 /*
- * Combines the tunnel header's IP addresses into one number, for use as a read barrier.
+ * Combines the tunnel header's IP addresses into one number, to be passed to flow_is_unchanged().
  *
- * The caller builds the header from a flow record without a lock. Afterwards, it checks that the record was not reused
- * in the meantime. Making that check depend on this number keeps the CPU from running it too early; see
- * flow_is_unchanged().
+ * The caller reads a flow record without a lock to build the header. It then calls flow_is_unchanged() to check that no
+ * other CPU reused the record meanwhile. A CPU that reorders loads could run the check before the reads. This number
+ * prevents that: the check needs the number, and the number needs the reads.
  */
 static __always_inline __u32 outer_address_digest(const void *frame, enum family family)
 {

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. In these functions, "id" identifies the flow
- * record that the caller has found, and "word" is a copy of the record's first 8 bytes.
+ * The XDP fast path for the SYN-ACK and the final ACK of a TCP handshake. It supports the same features as the fast
+ * path for the SYN (see fast_syn.h), and also supports :hairpin.
  *
- * Some features send the SYN through the slow path; fast_syn.h lists them. With those features, the SYN-ACK and the ACK
- * take the slow path too. The exception is :hairpin, where these two packets can use the fast path.
+ * In this file, the parameter "id" identifies the packet's flow record, and "word" is a copy of that record's first 8
+ * bytes.
  */
 #ifndef WEIR_FAST_HANDSHAKE_H
 #define WEIR_FAST_HANDSHAKE_H
@@ -12,8 +12,9 @@
 #include "fast_syn.h"
 
 /*
- * Used to read a flow record without a lock, as with a seqlock. The reader saves the record's first 8 bytes in "word",
- * and the bucket's insert count in "inserts". The read is valid only if both are still the same afterwards.
+ * Detects whether a flow record changed while it was read without a lock, like a seqlock. Before the read, the reader
+ * saves two values: the record's first 8 bytes ("word"), and the number of insertions into its bucket ("inserts"). If
+ * either value differs after the read, the result must be discarded.
  */
 struct unlocked_read {
 	struct flow_bucket *bucket;
@@ -131,8 +132,9 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 	    counters->hop.interface != context->ingress_ifindex)
 		return false;
 	/*
-	 * A client can have several flows from the same port. In that case, let the slow path find the flow that this
-	 * reply belongs to. Full NAT skips this check, because there the reply's destination port identifies the flow.
+	 * Make sure that this reply belongs to the flow that was found. In full NAT that is certain, because the NAT
+	 * port identifies the flow. In other modes, the flow was found by the client's address and port. If several
+	 * flows share those, let the slow path choose.
 	 */
 	if (!mode_translates_source(read.flow) && !is_sole_record(&read, id))
 		return false;

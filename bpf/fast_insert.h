@@ -27,8 +27,8 @@ static __always_inline void prefetch_home_bucket(const struct flow_entry *entry)
 /*
  * Prefetches the flow table bucket that insert_first() will write.
  *
- * In full NAT, the prefetch is left to choose_first_port(). That function loads the bucket and the NAT port table
- * together, so that the two cache misses overlap.
+ * Does nothing in full NAT. In that mode, choose_first_port() prefetches the bucket while it reads the NAT port table,
+ * so that the CPU waits for both cache misses at the same time.
  */
 static __always_inline void prefetch_for_insert(const struct flow_entry *entry, const struct service *service)
 {
@@ -39,8 +39,8 @@ static __always_inline void prefetch_for_insert(const struct flow_entry *entry, 
 /*
  * Picks a NAT source port for the flow, but does not reserve it yet.
  *
- * Ports are reserved in a hash table. Sets *home to this port's position in that table, and returns the bucket that
- * contains the position.
+ * Also finds the port's place in the hash table of reserved ports: returns the bucket, and stores the exact position in
+ * *home.
  */
 static __always_inline struct port_set *choose_first_port(struct flow_entry *entry, __u32 *home,
 							  const struct settings *settings)

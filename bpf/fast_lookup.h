@@ -9,10 +9,10 @@
 #include "hook/xdp.h"
 
 /*
- * Reloads the header fields from the frame. Call this after a map lookup.
+ * Reads the header fields from the frame again. Call this after a map lookup, as an optimization.
  *
- * Only four BPF registers survive a lookup, and reloading a field is cheaper than spilling it to the stack. The
- * compiler removes the loads of unused fields.
+ * Only four BPF registers survive a lookup, so the compiler would otherwise save the fields on the stack. Reading them
+ * again is cheaper, because the compiler loads only the fields that are used afterwards.
  */
 static __always_inline void reread(struct packet *packet, const void *frame)
 {

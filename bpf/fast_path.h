@@ -1,17 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP fast path for TCP handshakes and established flows. The result is the same as in the slow path, balance(). A
- * packet takes three steps:
+ * The XDP fast path for TCP handshakes and established flows. It gives the same result as the slow path,
+ * balance(). A packet takes three steps:
  *
  * 1. fast_lookup.h finds the packet's flow. For a SYN, fast_syn.h creates the flow instead.
  * 2. For the SYN-ACK and the ACK of a handshake, fast_handshake.h updates the flow's state.
  * 3. fast_forward.h rewrites and sends the packet.
  *
- * Each step can leave the packet to the slow path. If an earlier step has already changed the flow, the slow path
- * treats the packet as a retransmission. For :per-datagram listeners, see fast_datagram.h.
+ * Any step can give up, and leave the rest of the work to the slow path. This is safe even if the
+ * fast path has already updated the flow: to the slow path, the packet just looks like a retransmission.
  *
- * Steps 1 and 3 are inlined for each address family and direction, which keeps the variables in registers. It also
- * avoids function calls, which cost about 15 ns each on CPUs that need return thunks against Spectre.
+ * For speed, steps 1 and 3 are inlined for each address family and direction. Inlining keeps the variables in
+ * registers, and saves about 15 ns per call on CPUs that need return thunks against Spectre.
+ *
+ * Listeners with :per-datagram have their own fast path, in fast_datagram.h.
  */
 #ifndef WEIR_FAST_PATH_H
 #define WEIR_FAST_PATH_H

@@ -96,9 +96,10 @@ __noinline int open_flow_for_syn(hook_context *context, __u32 family)
 	entry = &scratch->entry;
 	packet = &scratch->packet;
 	/*
-	 * Prefetch the flow's bucket early, so that it loads during the listener lookup. The exception is a node that
-	 * uses full NAT (port_sets is nonzero). There, the best time to prefetch depends on the listener's mode, so the
-	 * lookup comes first; see prefetch_for_insert().
+	 * Prefetch the flow's bucket now, so that it loads during the listener lookup.
+	 *
+	 * Full NAT flows are faster with a later prefetch; see prefetch_for_insert(). So if this node uses full NAT at
+	 * all (port_sets is nonzero), look up the listener first to learn the flow's mode.
 	 */
 	if (!settings->port_sets)
 		prefetch_home_bucket(entry);

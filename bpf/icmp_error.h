@@ -46,8 +46,8 @@ static __always_inline bool is_too_big(const struct icmp_header *icmp, __u8 fami
 }
 
 /*
- * Whether the packet quoted in an ICMP error may be one of Weir's tunnel packets. Those are IP in IP, or UDP with a
- * zero checksum. All other UDP datagrams from this host have a checksum.
+ * Whether the packet quoted in an ICMP error may be one of Weir's tunnel packets, which use IP in IP or UDP. A UDP
+ * tunnel packet is recognized by its zero checksum, because all other datagrams from this host have a real checksum.
  */
 static __always_inline bool quotes_tunnel(hook_context *context, const struct quote *quote)
 {
@@ -61,8 +61,9 @@ static __always_inline bool quotes_tunnel(hook_context *context, const struct qu
  * Makes the kernel learn a tunnel's path MTU from an ICMP "too big" error. Later route lookups then return the new MTU,
  * and Weir reports it to clients.
  *
- * The kernel would ignore an error about a tunnel packet, because it has no matching socket or device. But it accepts
- * errors about ICMP echo replies. So this function disguises the quoted packet as an echo reply.
+ * The error quotes a tunnel packet that Weir built in BPF. The kernel knows no socket or device for that packet, and
+ * would ignore the error. It does accept errors that quote an ICMP echo reply, so this function rewrites the quoted
+ * packet to look like one.
  */
 __noinline int learn_tunnel_mtu(hook_context *context, struct packet *packet, struct quote *quote)
 {
@@ -134,8 +135,8 @@ static __always_inline bool refuses_opening(hook_context *context, const struct 
 }
 
 /*
- * Reports a connection that has failed with an ICMP "destination unreachable" error. The codes "no route" and "host
- * unreachable" come from a router or from this host. Any other code counts as a refusal by the target.
+ * Reports a connection that has failed with an ICMP "destination unreachable" error. Most ICMP codes count as a refusal
+ * by the target. "No route" and "host unreachable" do not, because they mean that the packet never reached the target.
  */
 static __always_inline void report_unreachable(hook_context *context, struct scratch *scratch)
 {
@@ -151,9 +152,10 @@ static __always_inline void report_unreachable(hook_context *context, struct scr
 }
 
 /*
- * Whether this ICMP error would tell a full-NAT target to use a path MTU below SHARED_MTU_MIN. That is harmful, because
- * the target would apply the MTU to all clients that share the translated source address. In IPv4, the MTU is in the
- * low 16 bits of icmp->rest (RFC 1191 section 4).
+ * Whether this ICMP error would tell a full NAT target to use a path MTU below SHARED_MTU_MIN. Many clients share one
+ * NAT source address, so the target would shrink its packets to all of them.
+ *
+ * The reported MTU is in icmp->rest. IPv4 uses only the low 16 bits of that field (RFC 1191 section 4).
  */
 static __always_inline bool reports_harmful_mtu(hook_context *context, const struct scratch *scratch)
 {

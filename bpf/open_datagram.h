@@ -2,14 +2,15 @@
 /*
  * Implements :per-datagram, which selects a target for each UDP datagram. Called by balance().
  *
- * Direct server return needs no flow records for this. The NAT modes need them to translate replies:
- * - A client socket has one record per target, so the record's hash includes the target.
- * - A record stays in the state FLOW_PER_DATAGRAM, and does not count as a connection.
- * - A record expires after the UDP timeout, but can be evicted at any time.
- * - Records are not replicated to peers, so a failover loses the replies that are in flight.
+ * With direct server return, no state is kept. The NAT modes must translate replies, so they keep one flow
+ * record for each pair of client socket and target. These records (FLOW_PER_DATAGRAM) are special:
+ * - Their hash includes the target.
+ * - They do not count as connections.
+ * - They can be evicted even before the UDP timeout.
+ * - They are not replicated to peers, so a failover loses the replies that are in flight.
  *
- * ICMP errors from the client's side are balanced like datagrams. So an error about one target's reply may
- * reach a different target.
+ * Limitation: if a reply causes an ICMP error on its way to the client, the error may reach the wrong target.
+ * Weir selects a target for the error just as it does for a datagram.
  */
 #ifndef WEIR_OPEN_DATAGRAM_H
 #define WEIR_OPEN_DATAGRAM_H
@@ -18,10 +19,11 @@
 #include "output/obstacle.h"
 
 /*
- * Whether a stored flow record is still valid. A reload or a change of this host's address can make it outdated.
+ * Whether a stored flow record still matches "fresh", the record that Weir would create now. They can differ after a
+ * reload, or after this host's address has changed.
  *
- * NAT source addresses are compared by value, with source_word(). Comparing their indices (flow.source) would not work,
- * because two indices can stand for the same VIP. See is_own_vip().
+ * Do not compare the NAT source addresses by their indices (flow.source). One address can have two indices if it is
+ * also the VIP; see is_own_vip().
  */
 static __always_inline bool is_up_to_date(const struct flow *stored, const struct flow *fresh)
 {
@@ -56,17 +58,18 @@ __noinline bool find_datagram_record(struct scratch *scratch)
 /*
  * Inserts the flow record for a datagram that needs no source NAT.
  *
- * The client socket may already have a flow to the same target through another VIP. The replies of the two flows would
- * look identical, so only one flow can exist. An old :per-datagram flow is replaced. Any other old flow stays, and the
- * client then gets all replies from that flow's VIP.
+ * The client socket may already have an older flow to the same target, through another VIP. Weir cannot
+ * tell the replies of the two flows apart, so one flow gets them all:
+ * - If the older flow is also :per-datagram, the new flow replaces it.
+ * - Otherwise the older flow wins, and all replies reach the client from the older flow's VIP.
  */
 static __always_inline enum step insert_datagram_record(struct flow_entry *entry)
 {
 	int id = flow_find(entry, DIRECTION_REPLY, PER_DATAGRAM);
 
 	/*
-	 * Remove the old record. remove_duplicate() needs that record's flow_word(), which encodes the client and the
-	 * state. Both are the same in the new record, so pass the new record's word.
+	 * If an old record matches the same replies as the new one, remove it. The second argument is the client and
+	 * state that the old record is expected to have. They are the same as in the new record.
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));

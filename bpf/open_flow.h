@@ -94,9 +94,11 @@ static __always_inline enum insert_result half_open_insert(struct flow_entry *en
 }
 
 /*
- * Assigns the flow in scratch->entry to the target with this index. Returns true if there is one of these conflicts:
- * - The target cannot answer this client.
- * - The client already has a flow from the same port to this target, through another VIP.
+ * Tries to assign the flow in scratch->entry to the target with this index. Returns true if the flow cannot
+ * use that target, for one of these reasons:
+ * - The target cannot serve this client in the listener's forwarding mode.
+ * - The same client port is already connected to the target through another VIP. Weir could not tell the
+ *   replies of the two flows apart.
  */
 static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 index)
 {
@@ -115,8 +117,8 @@ static __always_inline bool assignment_conflicts(struct scratch *scratch, __u32 
 }
 
 /*
- * Whether the flow can still move to another target. Returns false after a TCP handshake, and if the packet is an IP
- * fragment other than the first.
+ * Whether this packet may move its flow to another target. A TCP flow cannot move once its handshake is over. In a
+ * fragmented datagram, only the first fragment may move the flow.
  */
 static __always_inline bool may_move(const struct packet *packet, const struct flow *flow)
 {
@@ -127,14 +129,13 @@ static __always_inline bool may_move(const struct packet *packet, const struct f
 /*
  * Handles a repeated SYN or datagram of a half-open flow. "chosen" is the target that a new flow would get.
  *
- * Weir tries to move the flow to another target if the current target:
- * - accepts no more connections,
- * - has refused or ignored the SYN, and a retry is due, or
- * - already has a connection from the same client address and port, which would collide with this flow.
- *
- * If a colliding flow cannot move, the result depends on the other connection:
- * - If it goes through another VIP, Weir refuses the packet.
- * - If it goes directly to the target, it may have ended by now, so Weir still forwards the packet.
+ * Weir tries to move the flow to another target in these cases:
+ * - The current target accepts no more connections.
+ * - The current target has refused or ignored the SYN, and a retry is due.
+ * - The same client address and port already reach this target through another VIP. If the move fails,
+ *   Weir refuses the packet.
+ * - The same client address and port had a direct connection to this target. If the move fails, Weir
+ *   forwards the packet anyway, because the direct connection may have ended by now.
  */
 __noinline enum step handle_repeated_open(struct scratch *scratch, __u32 chosen)
 {
@@ -256,8 +257,9 @@ static __always_inline bool assign_other_target(struct scratch *scratch)
 	retries = retries_of(&scratch->entry.flow);
 	if (retries && scratch->service.flags & SERVICE_STORED) {
 		/*
-		 * Look the client up in the session persistence table again, and try that target first. Another
-		 * connection may have moved the client to a new target since this flow's first SYN.
+		 * This flow needs another target. Since its first SYN, another connection of the same client may have
+		 * found a working target and stored it in the session persistence table. So try the stored target
+		 * first.
 		 */
 		int stored = persistent_target(&scratch->packet, &scratch->service, &scratch->choice);
 
@@ -300,9 +302,10 @@ static __always_inline void count_retry(__u32 proxy, __u32 target, bool was_sile
 }
 
 /*
- * Reopens the flow with another target. If no other target is available, the caller's scratch->reason decides what
- * happens. With REASON_NONE, the flow keeps its current target. With any other value, the packet is refused for that
- * reason.
+ * Reopens the flow with another target.
+ *
+ * In case there is no other target, the caller must set scratch->reason beforehand: REASON_NONE to keep the current
+ * target, or another reason code to refuse the packet.
  */
 __noinline enum step reselect_target(hook_context *context, struct scratch *scratch)
 {

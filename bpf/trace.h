@@ -104,8 +104,8 @@ __noinline bool trace_find_listener(struct scratch *scratch)
 }
 
 /*
- * Fills in the trace's endpoints for the parsed packet. Returns false if the packet belongs to no flow or listener. At
- * egress, it also returns false for packets from clients, because those were already traced at ingress.
+ * Finds the packet's flow or listener, and copies its addresses into the trace record. Returns false if there is no
+ * match. At the egress hook, only replies can match, because client packets were already traced at ingress.
  */
 static __always_inline bool trace_identify(struct scratch *scratch, bool egress)
 {

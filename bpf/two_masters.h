@@ -103,22 +103,22 @@ static __always_inline void note_announcement(const struct packet *packet, const
 		return;
 	}
 	/*
-	 * Ignore an announcement from one of this host's MACs, because a host with two interfaces in one network
-	 * receives its own announcements.
+	 * Record only announcements from other hosts. This host can receive its own announcements if it has two
+	 * interfaces in one network.
 	 *
-	 * If another VRRP master uses the same virtual MAC as this host, its announcements are ignored too. That is
-	 * harmless, because both masters then answer requests with the same MAC.
+	 * If two VRRP masters share a virtual MAC, this check mistakes the other master for this host. Both masters
+	 * then answer ARP requests. That is harmless, because their answers are identical.
 	 */
 	if (!is_local_mac(local_mac_key(ethernet->h_source, ANY_INTERFACE)))
 		bpf_map_update_elem(&announcements, key, &now, BPF_ANY);
 }
 
 /*
- * Whether this ARP or NDP request is the sender's first attempt to resolve key->address since another VRRP master
- * announced that address. Returns false if there was no recent announcement.
+ * If another VRRP master has recently announced key->address, this host leaves each neighbour's first ARP or NDP
+ * request for that master to answer. Returns true if this packet is such a first request.
  *
- * Linux can send two solicitations at once for an IPv6 gateway (see rt6_probe), whereas a real retry comes after about
- * a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1). So requests within half a second count as one attempt.
+ * A repeat within half a second still counts as the first request, because Linux can send two at once for an IPv6
+ * gateway (see rt6_probe). A real retry comes after about a second (RFC 4861 section 10, RFC 1122 section 2.3.2.1).
  */
 static __always_inline bool is_first_attempt(const struct packet *packet, const struct ethhdr *ethernet,
 					     struct announcement_key *key, const struct settings *settings)
@@ -147,13 +147,14 @@ static __always_inline bool is_first_attempt(const struct packet *packet, const 
 }
 
 /*
- * Whether to drop an ARP or NDP request. If two hosts are VRRP master at once, only the host that announced the address
- * last should answer.
+ * Whether to drop an ARP or NDP request, so that another host answers it. This matters when two hosts are VRRP master
+ * at once. Both then have the VIP, and only the host that announced it last should answer.
  *
- * Unicast requests always pass, because their sender already uses this host's MAC. Duplicate address probes, which have
- * no source address, also pass.
+ * Two kinds of request are never dropped: duplicate address probes, and unicast requests, whose sender already uses
+ * this host's MAC.
  *
- * This function also records the announcements of both hosts, so call it for outgoing frames too.
+ * Call this function for both incoming and outgoing frames. It must see the announcements of both hosts to know which
+ * came last.
  */
 __noinline bool is_left_to_other_master(hook_context *context, struct packet *packet)
 {
@@ -168,8 +169,9 @@ __noinline bool is_left_to_other_master(hook_context *context, struct packet *pa
 			     read_arp(context, &key.address) :
 			     read_neighbour_discovery(context, packet, &key.address);
 	/*
-	 * Ignore an incoming frame unless it is about an address in the map own_addresses. Outgoing frames skip this
-	 * check, because this host may announce a new VIP before user space has added the VIP to the map.
+	 * Only frames about this host's own addresses matter. For an incoming frame, check the map own_addresses. Do
+	 * not rely on that map for an outgoing frame: this host may announce a new VIP before user space has added the
+	 * VIP to the map.
 	 */
 	if (resolution == RESOLUTION_NONE || (!packet->egress && !bpf_map_lookup_elem(&own_addresses, &key.address)))
 		return false;

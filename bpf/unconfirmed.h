@@ -34,10 +34,11 @@ static __always_inline struct flow_entry *packet_key(struct scratch *scratch, en
 }
 
 /*
- * Whether a target's packet matches this half-open flow, but really belongs to a direct connection that bypasses the
- * VIP. That can happen if the client uses the same source port for both connections.
+ * Whether a target's packet belongs to a direct connection, which a client opened to the target without using the VIP.
  *
- * If so, this function marks the flow, so that the client's retransmitted SYN goes to another target.
+ * The client may use the same source port to connect to the VIP. If Weir picks the same target for that half-open flow,
+ * the target cannot tell the two connections apart. So this function also marks the flow, which sends the client's
+ * retransmitted SYN to another target.
  */
 static __always_inline bool collides_with_direct(hook_context *context, struct packet *packet, struct flow_entry *entry)
 {
@@ -52,8 +53,8 @@ static __always_inline bool collides_with_direct(hook_context *context, struct p
 }
 
 /*
- * Whether another CPU has just confirmed the entry's flow. The data path looks up a packet's flow twice: first among
- * the confirmed flows, then among the half-open flows. If the flow is confirmed between the two lookups, both miss it.
+ * Repeats the lookup among the confirmed flows, to close a race. The data path searches the confirmed flows first, and
+ * then the half-open flows. If another CPU confirms a flow between the two searches, both miss it.
  */
 static __always_inline bool was_just_confirmed(struct flow_entry *entry)
 {
@@ -249,9 +250,9 @@ __noinline enum step track_unconfirmed_request(hook_context *context, struct scr
 /*
  * Handles a target's reply that arrived on the wrong interface (it failed the reverse path check).
  *
- * The flow stays half open, because the reply may be forged. In case the reply is genuine, the flow's timeout is
- * extended to that of an established flow. This does not help an attacker fill the flow table, because half-open flows
- * can always be evicted.
+ * Weir cannot tell whether such a reply is genuine or forged, so it allows for both. The flow gets the long timeout of
+ * an established flow, so that a genuine connection keeps working. But the flow stays half open and can be evicted, so
+ * that forged replies cannot fill the flow table.
  */
 static __always_inline void note_unproven_reply(const struct packet *packet, struct flow_entry *entry)
 {
@@ -284,8 +285,8 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 	if (packet->tcp_flags & TCP_SYN && mode_is_guarded(&entry->flow))
 		return refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * If a target's reply matches a shadow (a replica of a peer's flow), this node takes the flow over. A SYN-ACK
-	 * causes no takeover, because it answers a SYN that the peer has forwarded.
+	 * The target's reply matches a replica of a peer's flow. The traffic now passes through this node, so take the
+	 * flow over. Exception: a SYN-ACK answers a SYN that the peer has just forwarded, so the peer keeps the flow.
 	 */
 	if (entry->flow.state == FLOW_SHADOWED)
 		return !(packet->tcp_flags & TCP_SYN) && is_from_target(context, packet, entry->flow.target) ?

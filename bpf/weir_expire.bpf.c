@@ -29,8 +29,8 @@
 /*
  * Whether a flow's client address may be forged. Such flows expire first when the table fills up.
  *
- * This is always true for UDP. For TCP with direct server return, it is true until the connection has been active for
- * LASTING_SECONDS.
+ * Weir cannot verify a UDP client, so it never trusts one. It cannot verify a TCP client in direct server return
+ * either, but trusts that client once the connection has been active for LASTING_SECONDS.
  */
 static __always_inline bool may_be_forged(const struct flow *flow, const struct settings *settings)
 {
@@ -39,14 +39,14 @@ static __always_inline bool may_be_forged(const struct flow *flow, const struct 
 }
 
 /*
- * Whether to free this timed-out flow to make room. While there is room, Weir keeps flows past their idle
- * timeout.
+ * Whether the table is so full that this timed-out flow should be freed. While there is room, Weir keeps
+ * timed-out flows in case their traffic resumes.
  *
- * Flows that may be forged go first, as soon as the table is half full. All other flows normally stay until it
- * is three quarters full (the high watermark), so that a flood does not displace real connections.
+ * A flow that may be forged is freed as soon as the table is half full.
  *
- * Exception: if verified flows (TCP in the NAT modes) alone fill half the table, the load is real, and every
- * timed-out flow is freed.
+ * Other flows are kept longer, so that a flood does not displace real connections. They are freed if either:
+ * - the table is three quarters full (the high watermark), or
+ * - half of the table is taken by flows that cannot be part of a flood (verified TCP in the NAT modes).
  */
 static __always_inline bool is_under_pressure(const struct expiry *expiry, const struct flow *flow,
 					      const struct settings *settings)
@@ -58,11 +58,11 @@ static __always_inline bool is_under_pressure(const struct expiry *expiry, const
 }
 
 /*
- * Whether the flow table is at least three quarters full. Weir normally keeps a flow after a client's RST, because the
- * RST may be forged. Above this mark, it removes such flows early to make room.
+ * Whether the flow table is at least three quarters full. If so, Weir makes room by quickly removing flows that their
+ * clients have reset. Normally it keeps these flows, in case the RST was forged.
  *
- * UDP and direct server return flows (expiry->datagrams) do not count toward the mark, because an attacker could easily
- * create them with forged packets.
+ * The count leaves out UDP and direct server return flows (expiry->datagrams). They are easy to forge, so an attacker
+ * could otherwise use them to trigger the quick removal.
  */
 static __always_inline bool is_above_high_watermark(const struct expiry *expiry, const struct settings *settings)
 {
@@ -70,12 +70,12 @@ static __always_inline bool is_above_high_watermark(const struct expiry *expiry,
 }
 
 /*
- * Returns how long an idle flow stays in the table. The main cases are:
+ * Returns how long an idle flow stays in the table. While the table has room, flows get extra time:
  *
- * - An open flow is kept beyond its idle timeout, because the target may still answer. It stays as long as
- *   RFC 5382 (TCP) or RFC 4787 (UDP) asks. If the table is filling up, the flow loses this extra time.
- * - A flow that the client has reset is kept until its idle timeout, because the RST may be forged. If the
- *   table is nearly full, the short closing timeout applies instead.
+ * - An open flow outlives its idle timeout, because the target may still answer. It stays as long as
+ *   RFC 5382 (TCP) or RFC 4787 (UDP) asks.
+ * - A flow that the client has reset gets the full idle timeout instead of the short closing timeout, because
+ *   the RST may be forged.
  */
 static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, const struct settings *settings,
 					  const struct expiry *expiry)
@@ -85,15 +85,15 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	__u32 retention = protocol == IPPROTO_UDP ? settings->udp_retention : settings->tcp_retention;
 
 	if (is_open(flow, word) && resets_when_idle(flow, settings))
-		return ~0u; /* no expiry with :on-idle :reset, because flow_examine() resets the connection */
+		return ~0u; /* never expires; flow_examine() resets the idle connection instead */
 	if (flags_of(word) & FLOW_RESET)
 		return is_above_high_watermark(expiry, settings) ? settings->closing_timeout : timeout;
 	/*
-	 * In direct server return (DSR), Weir sees the client close a connection, but cannot see whether the target is
-	 * still sending. So the flow normally keeps its full idle timeout.
+	 * The client has closed a direct server return (DSR) connection. The target may still be sending, which Weir
+	 * cannot see, so keep the flow for its full idle timeout.
 	 *
-	 * When space is short, use the shorter closing timeout instead. Space counts as short once UDP and DSR flows
-	 * together reach a third of the flow table's high watermark.
+	 * But if UDP and DSR flows (expiry->datagrams) take up too much of the flow table, use the shorter closing
+	 * timeout to make room.
 	 */
 	if (is_closed_unseen(flow, word))
 		return expiry->datagrams >= settings->high_watermark / 3 ? settings->closing_timeout : timeout;
@@ -103,9 +103,10 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 }
 
 /*
- * Returns how long a flow may be idle before it moves to the state FLOW_SILENT (timed out, but still in the table). A
- * client's RST shortens this time. That is safe even if the RST is forged, because a flow in FLOW_SILENT still forwards
- * packets.
+ * Returns how long a flow may go without packets before Weir marks it as idle (FLOW_SILENT).
+ *
+ * The time is shorter if the connection seems to be over, for example after a client's RST. A forged RST does no harm
+ * here, because marking a flow as idle does not stop Weir from forwarding its packets.
  */
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
@@ -118,9 +119,9 @@ static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word,
 /*
  * Whether to report a failed handshake when this half-open flow times out.
  *
- * In the NAT modes, ANSWERED_UNPROVEN means that the target seems to have replied, but on an unexpected interface. The
- * handshake may have succeeded, so it is not reported. In direct server return, every flow has that flag, so the flag
- * is ignored.
+ * A NAT flow is not reported if the target seems to have replied on an unexpected interface (ANSWERED_UNPROVEN),
+ * because its handshake may have succeeded. This exception does not apply to direct server return, where that flag is
+ * always set.
  */
 static __always_inline bool has_failed(const struct flow *flow)
 {
@@ -151,8 +152,9 @@ __noinline bool load_if_failed(__u32 id)
 /*
  * Frees a half-open flow that has timed out.
  *
- * An unfinished TCP handshake also counts as a timeout of the target, unless flow->answered records another explanation
- * (ANSWERED_* in abi/flow.h). For example, with direct server return, this host never sees the target's replies.
+ * If the TCP handshake did not complete, this function normally counts a timeout against the target. It does not if a
+ * flag in flow->answered shows that the target may have answered after all (ANSWERED_* in abi/flow.h). For example,
+ * with direct server return, the answer bypasses this host.
  */
 static __always_inline void half_open_expire(__u32 id, const struct flow *flow, __u64 word, __u32 seen)
 {
@@ -204,11 +206,11 @@ __noinline int flow_examine(__u32 id)
 	word = flow_word(flow);
 	protocol = flow->protocol;
 	/*
-	 * Another CPU may be closing this flow: track_close() updates the timestamp, and then the state. load_after()
-	 * makes us read the two in the opposite order. Otherwise we could see the closed state with the old timestamp,
-	 * and expire the flow too early.
+	 * Read the timestamp after the state ("word"); load_after() enforces this order. Another CPU may be closing the
+	 * flow in track_close(), which writes the timestamp first and the state second. With unordered reads, we could
+	 * apply a closed flow's short timeout to the old timestamp, and expire the flow too early.
 	 *
-	 * "volatile" makes "seen" a single snapshot. record_free() later compares it with the flow's timestamp, and
+	 * Read the timestamp only once ("volatile"). record_free() later compares it with the current timestamp, and
 	 * keeps the flow if a packet has arrived in between.
 	 */
 	seen = *(const volatile __u32 *)load_after(word, &flow->seen);
@@ -216,8 +218,9 @@ __noinline int flow_examine(__u32 id)
 	if (is_in(HALF_OPEN, state_of(word))) {
 		expiry->counting++;
 		/*
-		 * has_timed_out() gives direct server return flows the long idle timeout, because Weir never sees their
-		 * replies. Expire such a flow sooner if its client has sent nothing but a SYN.
+		 * In direct server return, Weir never sees replies, so a half-open flow may be a working connection.
+		 * has_timed_out() therefore gives it the timeout of an established flow. But if the client has sent
+		 * nothing except a SYN, the shorter SYN timeout is enough.
 		 */
 		if (has_timed_out(flow, settings, now) ||
 		    (flow->mode & MODE_DSR && state_of(word) == FLOW_SYN_SENT && idle > settings->syn_timeout))
@@ -251,11 +254,11 @@ __noinline int flow_examine(__u32 id)
 /*
  * Asks user space to send a TCP keepalive probe for this flow, if one is due. Returns whether it asked.
  *
- * A flow can be probed while it is open, or after Weir has aborted it (see deleted.h). Probing stops when the
+ * Probes apply to open flows, and to flows that Weir has aborted (see deleted.h). They are repeated until the
  * endpoints answer or the retries run out.
  *
- * mark:     true for the command ORDER_PROBE_ALL, which starts probing every open flow that is idle.
- * may_send: false to update the flow's probe schedule without asking for a probe.
+ * mark:     if true, first schedules probes for the flow if it is open and idle. Used for ORDER_PROBE_ALL.
+ * may_send: if false, only the schedule is updated, and no probe is requested.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 {
@@ -274,8 +277,9 @@ __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
 }
 
 /*
- * Requests at most one TCP keepalive probe for the flows of a bucket. This limit spreads the probes over several scans.
- * If "mark" is true, the bucket's idle flows are first marked as needing probes.
+ * Asks user space to send a TCP keepalive probe for one flow in this bucket, if any flow is due. Other due flows wait
+ * for later scans, which avoids a burst of probes. If "mark" is true, this function also schedules probes for the
+ * bucket's idle flows.
  */
 __noinline int bucket_probe(__u32 index, bool mark)
 {
@@ -294,9 +298,10 @@ __noinline int bucket_probe(__u32 index, bool mark)
 }
 
 /*
- * Checks each flow in a bucket for a timeout. For speed, an ordinary established flow is skipped if its idle time is
- * within the global timeouts. If any proxy has its own options, no flow is skipped, because those options may set a
- * shorter timeout.
+ * Checks each flow in a bucket for a timeout.
+ *
+ * As a shortcut, established flows with recent traffic are skipped. "Recent" is judged by the global timeouts, so the
+ * shortcut is turned off if any proxy may have its own timeouts.
  */
 __noinline int bucket_examine(__u32 number)
 {
@@ -316,8 +321,9 @@ __noinline int bucket_examine(__u32 number)
 		/*
 		 * Cap the flow's age at MAX_AGE, so that the age cannot wrap around.
 		 *
-		 * If another CPU has just created the flow, its age can be slightly negative. As an unsigned number,
-		 * that would look very old. So add one second (hz) to both sides of the comparison.
+		 * Another CPU may have created the flow after "now" was read. Then now - flow->created would underflow,
+		 * and the flow would look very old. Adding one second (hz) to both sides of the comparison prevents the
+		 * underflow.
 		 */
 		if (now + settings->hz - flow->created > MAX_AGE + settings->hz &&
 		    is_in(CONFIRMED | SHADOWED, flow->state))
@@ -362,9 +368,10 @@ static int expire_slice(void *map, __u32 *key, struct expiry *expiry)
 }
 
 /*
- * Starts the expiry timer, and returns 0 or an errno. User space runs this program after each load, so that the timer
- * calls the newly loaded code. The start can fail if the timer's memory cannot be allocated without blocking, or if the
- * timer is firing on another CPU.
+ * Starts the expiry timer. User space runs this program after each load, so that the timer calls the newly loaded code.
+ *
+ * Returns 0 or an errno. Two failures are temporary: the kernel has no memory for the timer right now, or the timer is
+ * firing on another CPU.
  */
 SEC("tc")
 int weir_expire(struct __sk_buff *context)

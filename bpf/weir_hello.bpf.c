@@ -66,8 +66,8 @@ static __always_inline bool flow_may_appear(struct scratch *scratch)
 /*
  * Rejects a packet that balance() could not forward, by sending an error to the client.
  *
- * SNI routing is a special case. Weir first accepts the client's connection itself, and then generates a SYN for the
- * target. If that SYN cannot be forwarded, this function resets the client's connection.
+ * With SNI routing, the packet may be a SYN that Weir itself has generated for the target. The client has already
+ * completed its handshake with Weir by then, so this function resets the client's connection.
  */
 __noinline int bind_reject(hook_context *context, struct scratch *scratch)
 {

@@ -111,8 +111,8 @@ __noinline bool order_run(__u32 index)
 		return true;
 	}
 	/*
-	 * An optimization: the flow of an ORDER_PUT is usually not in the table yet. One scan of the bucket's hash tags
-	 * can prove that, and saves the later lookups.
+	 * ORDER_PUT stores a peer's flow, which is usually not in the table yet. To save time, check once whether any
+	 * record has this flow's hash tag. If none has, the lookups in order_dispatch() can skip their searches.
 	 */
 	if (order->work == ORDER_PUT)
 		entry_scan_tags(&scratch->entry);

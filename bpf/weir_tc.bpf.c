@@ -72,8 +72,8 @@ static __always_inline enum step hook_parse(hook_context *context, struct scratc
 /*
  * Tail-calls weir_hello, the SYN proxy that reads the TLS ClientHello.
  *
- * The call is skipped on arm64 before Linux 6.0, which cannot combine tail calls with BPF subprograms. The test for the
- * syncookie helper is only a version check: Linux 6.0 added that helper.
+ * On arm64, a program with BPF subprograms can make tail calls only since Linux 6.0. On older arm64 kernels, the packet
+ * is dropped instead. To detect the version, the code tests for an unrelated helper that was added in 6.0.
  */
 static __always_inline int hand_over(hook_context *context)
 {
@@ -180,8 +180,9 @@ static __always_inline int hook_divert(hook_context *context, struct scratch *sc
 	    is_left_to_other_master(context, &scratch->packet))
 		return drop(REASON_OTHER_MASTER);
 	/*
-	 * Do not report a very small MTU to a full NAT target, which would apply it to all clients that share the NAT
-	 * source address. An attacker could otherwise slow those clients down with one forged ICMP error.
+	 * Weir normally answers an oversized packet with an ICMP error that reports the path MTU. But a very small MTU
+	 * may have been forged by an attacker. A full NAT target would apply it to all clients that share the NAT
+	 * source address, and slow them all down. So in that case, drop the packet without an answer.
 	 */
 	if (scratch->reason == REASON_TOO_BIG &&
 	    !mode_may_report_mtu(&scratch->rewrite, scratch->rewrite.direction == DIRECTION_REPLY,

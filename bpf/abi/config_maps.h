@@ -51,9 +51,11 @@ struct {
 } groups SEC(".maps");
 
 /*
- * The Maglev hash tables. Each slot of a table holds a target index. Four slots are packed into one array element,
- * because an element takes at least 8 bytes. User space memory-maps this array. It fills in a table before any target
- * group refers to that table. Read a slot with slot_target().
+ * The Maglev hash tables. Each slot of a table holds a target index. An element of a BPF array takes at least 8 bytes,
+ * so four slots are packed into each element. slot_target() unpacks them.
+ *
+ * User space writes the tables through mmap. It completes a table before any target group refers to it, so the data
+ * path never sees a half-written table.
  */
 #define SLOTS_IN_WORD 4
 struct {
@@ -155,10 +157,12 @@ struct {
 } own_addresses SEC(".maps");
 
 /*
- * The IP addresses of the targets. The firewall in output/guard.h blocks direct access to these addresses.
+ * The next three maps belong to the firewall in output/guard.h, which keeps clients from reaching targets
+ * directly.
  *
- * The firewall also uses the two maps that follow. "client_links" lists the client-facing interfaces. "invitations"
- * holds temporary rules that let replies through to targets, and is written by the data path.
+ * - target_hosts: the IP addresses of the targets.
+ * - client_links: the client-facing interfaces.
+ * - invitations: temporary rules that admit replies to a target's own requests. The data path writes them.
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);

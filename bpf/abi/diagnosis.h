@@ -77,8 +77,9 @@ struct budget {
 WEIR_ASSERT_SIZE(struct budget, 8);
 
 /*
- * An index into the maps "budgets" and "omitted", which rate-limit reports. The first indices are the values of enum
- * failure_kind. Each kind of report has its own limit, so that a flood of one kind cannot suppress the others.
+ * The kinds of report that the data path sends to user space: one for each value of enum failure_kind, followed by
+ * packet traces. Each kind has its own rate limit, so that a flood of one kind cannot suppress the others. These
+ * numbers are the keys of the maps "budgets" and "omitted".
  */
 enum budget_number {
 	BUDGET_TRACE = FAILURE_KINDS,

@@ -32,13 +32,11 @@ enum flow_state {
 	FLOW_SILENT = 11,
 	/*
 	 * A valid connection that could not become FLOW_ESTABLISHED, because the flow table was full. Weir forwards its
-	 * packets, but treats it as half open, so it can be evicted. Ordinary half-open flows are evicted first.
+	 * packets normally, but may evict its record to make room for a new flow. Eviction takes half-open flows first,
+	 * and flows in this state after them.
 	 */
 	FLOW_GUEST = 12,
-	/*
-	 * A flow in the state FLOW_GUEST enters this state when its target sends a FIN. In both states, the flow can be
-	 * evicted to make room for a new one.
-	 */
+	/* The same as FLOW_GUEST above, except that the target has sent a FIN. The flow can still be evicted. */
 	FLOW_GUEST_CLOSING = 13,
 	/*
 	 * A UDP flow of a listener that balances each datagram separately (:per-datagram). The record is only used to
@@ -57,8 +55,8 @@ enum flow_flag {
 	/*
 	 * This node has taken the flow over from a peer. The flag has two uses:
 	 * - In an EVENT_OPENED event, it tells user space that the connection is not new.
-	 * - In a flow record, it prevents an idle reset, because the peer may still be forwarding the packets.
-	 *   The first packet that arrives here clears the flag. See resets_when_idle() in flow/state.h.
+	 * - In a flow record, it means that this node has not seen a packet of the flow yet. The packets may still
+	 *   go through the peer, so Weir must not reset the flow as idle. See resets_when_idle() in flow/state.h.
 	 */
 	FLOW_PROMOTED = 32,
 	/*
@@ -228,13 +226,15 @@ WEIR_ASSERT_SIZE(struct flow, 64);
  */
 #define ANSWERED_UNPROVEN 1
 /*
- * Set if this flow collides with a direct connection from the same client port to the same target. A direct connection
- * bypasses the VIP; see flow/direct.h. Weir sends the retransmitted SYN to another target.
+ * Set if the client is already connected to this target directly (not through a VIP), from the same port. The target
+ * could not tell the two connections apart. So when the client retransmits its SYN, Weir chooses another target. See
+ * flow/direct.h.
  */
 #define ANSWERED_DIRECT 2
 /*
- * Full NAT: the client has already sent an RST during the handshake. A half-open flow survives the first RST, so that a
- * retransmitted SYN can use the same NAT port. See full_nat_outlives_reset() in mode/full_nat.h.
+ * Full NAT: the client has sent an RST during the handshake. Weir keeps the flow after the first RST, because the
+ * client may only be rejecting a stale ACK from the target, and will then retransmit its SYN. See
+ * full_nat_outlives_reset() in mode/full_nat.h.
  */
 #define ANSWERED_RESET 4
 #define ANSWERED_HEADER 8   /* the handshake is complete, and the PROXY header was sent */
@@ -310,8 +310,8 @@ struct check {
 	__be32 vip[4];
 	__be32 target[4];
 	/*
-	 * The source address that a health check's packets get when they are converted between IPv4 and IPv6. It is an
-	 * address of this host, in the VIP's family. Unused if the VIP and the target have the same family.
+	 * Used only if one of the VIP and the target is IPv4 and the other is IPv6. Weir then translates the health
+	 * check's packets to the VIP's family, and gives them this source address, which belongs to this host.
 	 */
 	__be32 client[4];
 	struct tunnel tunnel;
@@ -320,7 +320,7 @@ struct check {
 	__be32 source[4]; /* the source address of the check's socket */
 	__be32 sequence;  /* the sequence number of the check's SYN */
 	__u16 has_begun;  /* the SYN has been sent */
-	__u16 has_ended;  /* the health check is over: another connection now uses its local port */
+	__u16 has_ended;  /* another connection has reused the check's port, so this entry is stale */
 };
 WEIR_ASSERT_SIZE(struct check, 80);
 

@@ -23,10 +23,9 @@ WEIR_ASSERT_SIZE(struct sni_key, 264);
 /*
  * The result of parsing a connection's first bytes as a TLS ClientHello.
  *
- * If no SNI route matches, Weir chooses the target group by the client's address, or uses the default group.
- *
- * A listener with SERVICE_REJECT_UNNAMED resets the connection if the ClientHello cannot be read. This applies to
- * HELLO_UNREADABLE, HELLO_NOT_TLS, HELLO_SILENT and HELLO_INCOMPLETE.
+ * A connection that matches no SNI route normally falls back to the source routes, and then to the default target
+ * group. With SERVICE_REJECT_UNNAMED, four outcomes reset the connection instead: HELLO_UNREADABLE, HELLO_NOT_TLS,
+ * HELLO_SILENT and HELLO_INCOMPLETE.
  */
 enum hello_outcome {
 	HELLO_ROUTED = 0,	/* a route matches the server name */
@@ -80,7 +79,7 @@ struct segment {
 	__u32 sequence;
 	__u32 acknowledgment;
 	__u32 length; /* the payload length */
-	__u32 from;   /* the payload's offset in a received packet; for sending, its offset in hello.bytes */
+	__u32 from;   /* the payload's offset: in the packet when receiving, in hello.bytes when sending */
 	__u16 window;
 	__u8 flags;
 	__u8 sack;    /* the SACK-permitted option; sack, mss and scale are valid only for a SYN */
@@ -156,8 +155,8 @@ struct hello {
 	__u8 outcome;
 	__u8 tries;    /* the number of transmissions to the target in the current stage */
 	/*
-	 * The number of attempts to run this connection's timeout handler. Weir tries once per second until the handler
-	 * runs; see sni/tick.h.
+	 * The number of wakeup packets injected so far. When this connection's timer expires, Weir injects a packet to
+	 * trigger the timeout handler, and retries every second until the handler runs. See sni/tick.h.
 	 */
 	__u8 wakeups;
 	__u8 closed;   /* the FINs seen so far: FLOW_FIN_CLIENT, FLOW_FIN_TARGET, or both */

@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The maps of counters, caches, commands and events. This header also provides the maps of flow_maps.h and
- * config_maps.h. The ABI hash depends on the order in which the maps are declared.
+ * Declares the BPF maps for counters, caches, commands and events. Including this header also gives you the
+ * maps of flow_maps.h and config_maps.h.
  *
- * The data path (the BPF programs) writes the maps in this file. If a map has another writer, its comment says so.
- * During an upgrade, user space also copies the contents of the old maps into the new ones.
- *
- * The sizes here are defaults: user space sets max_entries from :max-connections before it loads the programs. All maps
- * are pinned by name, so that all BPF objects share them and a restarted process finds them.
+ * - Writers: the BPF programs write the maps in this file, and user space fills them during an upgrade. If a
+ *   map has any other writer, its comment says so.
+ * - Sizes: the values here are defaults. User space sets max_entries from :max-connections before it loads
+ *   the programs.
+ * - Pinning: all maps are pinned by name, so that all BPF objects share them and a restarted process finds
+ *   them.
+ * - Order: reordering the declarations changes the hash that identifies the ABI version (see abi.h).
  */
 #ifndef WEIR_ABI_MAPS_H
 #define WEIR_ABI_MAPS_H
@@ -166,12 +168,15 @@ struct {
 } target_limits SEC(".maps");
 
 /*
- * If two hosts are VRRP master for one IP address, only the host that announced it last should answer ARP and
- * NDP requests; see two_masters.h. For that purpose, the data path records these times, in jiffies:
+ * In a VRRP split brain, two hosts have the same IP address. If the other host announced the address last,
+ * this host drops ARP and NDP requests for it, so that neighbours get only one answer. If a neighbour has to
+ * ask again, this host assumes that the other host has failed, and answers. See two_masters.h.
  *
- *   key                value
- *   IP address         when the other host last announced the address
- *   IP address + MAC   when this host dropped a request for the address from that MAC
+ * This map holds the times that these rules need, in jiffies:
+ *
+ *   key                             value
+ *   IP address                      when the other host last announced the address
+ *   IP address + neighbour's MAC    when this host dropped that neighbour's request
  */
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);

@@ -41,19 +41,19 @@ WEIR_ASSERT_SIZE(struct link, 8);
 struct retiring_link {
 	__u32 interface;
 	/*
-	 * The ID of a proxy that used to listen on the interface. User space needs these IDs after a restart.
-	 *
-	 * The data path needs only the interface. So each interface has one extra map entry, in which this
-	 * field is 0.
+	 * The map "retiring_links" has two kinds of keys for each interface:
+	 * - One key with 0 in this field. The data path looks up only this key.
+	 * - One key with the ID of each proxy that used to listen there. User space reads these after a restart.
 	 */
 	__u32 proxy;
 };
 WEIR_ASSERT_SIZE(struct retiring_link, 8);
 
 /*
- * A wildcard interface index for the map "local_macs", which lists this host's MACs (including VRRP virtual MACs).
+ * A wildcard interface index, for testing whether a MAC belongs to any interface of this host.
  *
- * Each MAC has two keys in that map: (MAC, low 16 bits of the interface index) and (MAC, ANY_INTERFACE).
+ * The map "local_macs" lists this host's MACs, including VRRP virtual MACs. Its key is a MAC plus the low 16 bits of an
+ * interface index. Each MAC is stored twice: with its real index, and with this wildcard.
  */
 #define ANY_INTERFACE 0
 #define LOCAL_MAC_MASK 0xffffffffffffULL
@@ -67,11 +67,12 @@ struct own_address {
 WEIR_ASSERT_SIZE(struct own_address, 20);
 
 /*
- * A key of the map "announcements". If two hosts are VRRP master for one address, that map decides which host
- * answers ARP and NDP requests; see two_masters.h.
+ * A key of the map "announcements". If two hosts are VRRP master for one address, only the host that announced
+ * the address last should answer ARP and NDP requests (see two_masters.h). The map holds two kinds of timestamps:
  *
- * - If "mac" is zero, the entry holds the time when the other host last announced the address.
- * - Otherwise, the entry holds the time when this host dropped a request from that MAC.
+ * - If "mac" is zero: when the other master last announced the address.
+ * - Otherwise: when this host ignored a request from the neighbour with that MAC. If the neighbour has to ask
+ *   again, this host concludes that the other master has failed.
  */
 struct announcement_key {
 	struct own_address address;
@@ -134,8 +135,8 @@ struct settings {
 	 */
 	__u32 max_flows;
 	/*
-	 * Three quarters of max_flows. The thresholds at which Weir starts to save space in the flow table are derived
-	 * from this value. See is_full_for_forgeable() for limits on new flows, and weir_expire.bpf.c for early expiry.
+	 * The flow count at which the table is considered nearly full: three quarters of max_flows. Weir uses it to
+	 * decide when to limit new flows (is_full_for_forgeable()) and when to free idle flows (weir_expire.bpf.c).
 	 */
 	__u32 high_watermark;
 	__u32 trace_until;   /* packets are traced until this time, see trace.h; 0: tracing is off */
@@ -145,10 +146,10 @@ struct settings {
 	 */
 	__u32 replicates;
 	/*
-	 * A 128-bit Bloom filter of all current and former VIPs and NAT source addresses, written by user space. The
-	 * hash function XORs the bytes of an address.
+	 * A 128-bit filter that lets the data path quickly skip traffic that is not for Weir. An address selects one
+	 * bit, by the XOR of its bytes. If that bit is set, the address is certainly not a VIP or a NAT source address.
 	 *
-	 * The bits are inverted: 0 means "may be one of these addresses", and 1 means "certainly not".
+	 * User space clears the bit of each address that Weir uses. The bit stays clear after the address is removed.
 	 */
 	__u32 no_vips[4];
 	__u32 source_rate; /* the limit on new connections per client and second, if SETTINGS_LIMIT_SOURCES is set */
@@ -183,9 +184,9 @@ struct settings {
 	/* A cache of the map "local_macs", with one MAC per interface. It is indexed by interface index % 16. */
 	__u64 local_macs[LOCAL_MAC_SLOTS];
 	/*
-	 * A bitmap of the ports that may have a :per-datagram listener. The fast path uses it as a hint. The data path
-	 * sets bit (port % 64) when such a listener receives a datagram. A stale bit only costs one extra listener
-	 * lookup.
+	 * Tells the fast path which UDP ports may have a :per-datagram listener, so that it can skip the listener
+	 * lookup for other ports. Bit (port % 64) is set when such a listener receives a datagram. A bit that stays set
+	 * after the listener is gone is harmless: it only causes a needless lookup.
 	 */
 	__u64 datagram_ports;
 	/*
@@ -207,10 +208,10 @@ WEIR_ASSERT_SIZE(struct settings, 320);
 struct waiting_line {
 	__u32 interface; /* the veth interface that fragments are sent to; 0: there is no queue */
 	/*
-	 * The number of packets in the queue. User space resets it when it creates the queue.
+	 * The number of packets in the queue. User space sets it to 0 when it creates the queue.
 	 *
-	 * Despite its name, the field also counts TCP segments. They wait in the same queue until the target
-	 * acknowledges the PROXY header.
+	 * Not all of these packets are IP fragments. With the PROXY protocol, a client's TCP segments also wait here
+	 * until the target has acknowledged the PROXY header.
 	 */
 	__u32 fragments;
 	__u32 seen;	 /* when a fragment was last queued */
@@ -275,8 +276,8 @@ struct expiry {
 	__u32 cursor;	 /* the next bucket to scan */
 	__u32 jiffies;	 /* when the timer last ran; user space uses it as a clock, because it cannot read jiffies */
 	/*
-	 * The command ORDER_PROBE_ALL makes the timer scan the whole flow table and schedule keepalive probes. This
-	 * field is the number of buckets left in that scan.
+	 * The number of flow table buckets that the timer must still scan to schedule keepalive probes. User space
+	 * starts such a scan with the command ORDER_PROBE_ALL.
 	 */
 	__s64 unmarked;
 };

@@ -91,7 +91,7 @@ struct flow_order {
 	__u32 index;   /* the target's index */
 	union {
 		__u32 acknowledgment;  /* the value of flow.acknowledgment */
-		__u32 sequence_offset; /* a copy of flow.sequence_offset (SNI routing); valid for every command */
+		__u32 sequence_offset; /* a copy of flow.sequence_offset; not limited to ORDER_ADOPT */
 	};
 	/* For a half-open flow, the sequence number of the client's first byte. See mode/proxy_protocol.h. */
 	__u32 first_sequence;

@@ -46,7 +46,7 @@ WEIR_ASSERT_SIZE(struct flow_home, 8);
  */
 struct flow_entry {
 	struct flow flow;
-	/* The flow's addresses, 16 bytes each. Unlike in the flow table, they are also filled in for IPv4 flows. */
+	/* The flow's addresses, 16 bytes each. Always set here, whereas the flow table omits this struct for IPv4. */
 	struct flow_addresses addresses;
 	struct flow_home home;
 	__s32 id;	 /* a cached position in the flow table, which lookups try first */
@@ -124,8 +124,8 @@ struct scratch {
 	__s32 id;
 	union {
 		/*
-		 * Why the packet is refused (enum reason). In STEP_RESELECT, the refusal takes effect only if Weir
-		 * finds no other target.
+		 * The reason to report if the packet is refused (enum reason). STEP_RESELECT first looks for another
+		 * target, and uses this reason only if there is none.
 		 */
 		__u16 reason;
 		/* Why the packet cannot be redirected straight to its next hop (enum reason). Valid in STEP_SEND. */

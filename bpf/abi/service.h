@@ -73,7 +73,7 @@ struct service {
 	__u32 access_list[2];	/* a hash that identifies the :allow or :deny list; valid if SERVICE_ACCESS is set */
 	struct proxy_options options;
 	__u32 hello_timeout_ms; /* with SERVICE_SNI: how long to wait for the ClientHello; 0: use the default */
-	__u16 source_counts[2]; /* the number of NAT or tunnel source addresses (IPv4, IPv6); 0: Weir chooses */
+	__u16 source_counts[2]; /* the number of IPv4 and IPv6 entries in "sources"; 0: Weir picks an address */
 	__u32 gue_port;		/* with SERVICE_TUNNEL: the UDP port for GUE; 0: use IP in IP */
 	/* the :source-addresses (IPv4 half, then IPv6 half), as indices in the map "sources" */
 	__u8 sources[2 * FAMILY_SOURCES];
@@ -127,11 +127,11 @@ struct answer {
 WEIR_ASSERT_SIZE(struct answer, 2176);
 
 /*
- * The bits of the port filter, a bitmap of the ports that Weir uses. Weir handles a packet only if it goes to a
- * listener's port or comes from a target's port. Other packets need no further map lookups.
+ * The four flags that the port filter stores for each port. The filter is a bitmap that lets Weir skip unrelated
+ * packets cheaply: a packet matters only if it goes to a listener's port or comes from a target's port.
  *
- * Each port has four bits, so a 64-bit word holds 16 ports. A port's bits are in word (port / 16), and start at bit
- * 4 * (port % 16). A target that is configured without a port uses the bits of port 0.
+ * Each 64-bit word of the bitmap holds the flags of 16 consecutive ports, starting at the low bits. Targets that have
+ * no configured port are recorded under port 0.
  */
 enum port_bit {
 	PORT_LISTENER_TCP = 1,

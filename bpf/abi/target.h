@@ -96,8 +96,8 @@ struct target_counters {
 	/* The current number of established flows. Unlike load.active, this count includes flows that are closing. */
 	__s64 active;
 	/*
-	 * The current number of half-open flows. If the flow table is full, a flow can stay in this count even after
-	 * its handshake is complete.
+	 * The current number of half-open flows. This includes flows that completed their handshake when the table had
+	 * no room for more established flows (FLOW_GUEST).
 	 */
 	__s64 half_open;
 	__u64 syns;		  /* new TCP connections sent to the target, not counting retransmissions */

@@ -59,9 +59,9 @@ struct conflicts {
 	 */
 	__u32 unevictable;
 	/*
-	 * If the result is CONFIRM_AFTER_CLEANUP, the caller must remove an old flow record. These fields hold that
-	 * record's first 8 bytes and its id. The bytes reveal whether another client has reused the record in the
-	 * meantime.
+	 * These two fields identify the old flow record that the caller must remove if the result is
+	 * CONFIRM_AFTER_CLEANUP. "obsolete" is the record's id, and "obsolete_word" is a copy of its first 8 bytes. The
+	 * copy lets the caller check that the record has not been reused for another client.
 	 */
 	__u64 obsolete_word;
 	__u64 obsolete;
@@ -128,9 +128,11 @@ __noinline bool check_bucket_conflicts(struct flow_entry *entry, __u32 index, st
 }
 
 /*
- * The maximum number of confirmed UDP or DSR flows for one client address and port. A client can send from one port to
- * every port of a listener's range. The flow table hashes all these flows to the same few buckets. Without a limit, a
- * few hundred forged UDP flows would fill those buckets and lock out other clients.
+ * The maximum number of confirmed UDP or DSR flows that may have the same client address and port.
+ *
+ * Such flows are easy to forge, and they all hash to the same few buckets of the flow table. If a listener has a port
+ * range, an attacker could create one flow per destination port. Without this limit, a few hundred flows would fill the
+ * buckets, and lock out other clients that hash there.
  */
 #define UDP_FLOWS_OF_PORT 16
 
@@ -183,8 +185,8 @@ static __always_inline enum confirm_result prepare_confirm(struct flow_entry *en
 					  is_full_for_forgeable(expiry, settings)))
 		return CONFIRM_TABLE_FULL;
 	/*
-	 * A conflict requires another flow with the same client address and port. entry_scan_tags() has already looked
-	 * for such flows. The value HALF_OPEN means that it found none.
+	 * Skip the search for conflicts if this half-open flow is the only flow from its client address and port.
+	 * entry_scan_tags() signals that case by setting entry->states to HALF_OPEN.
 	 */
 	if (entry->states == HALF_OPEN)
 		return CONFIRM_DONE;
@@ -202,11 +204,12 @@ static __always_inline void flow_reset_for_confirm(struct flow *flow, __u32 now)
 		flow->target_checked = flow->seen;
 	flow->probes = 0;
 	/*
-	 * If the flow is being taken over from a peer, schedule keepalive probes for it.
+	 * A flow that is taken over from a peer may have closed unnoticed, so schedule keepalive probes for it.
 	 *
-	 * Otherwise the flow is new. For TCP, set its creation time to now, the end of the handshake. For UDP, keep the
-	 * original time: session persistence follows a client's newest flow, and a later time could make it follow the
-	 * wrong one.
+	 * A new TCP flow counts as created now, at the end of its handshake.
+	 *
+	 * A new UDP flow keeps its original creation time. Session persistence uses the target of a client's newest
+	 * flow, so this flow must not look newer than flows that began after it.
 	 */
 	if (flow->state == FLOW_SHADOWED)
 		probe_inherited(flow);
@@ -290,8 +293,8 @@ __noinline enum confirm_result confirm_by_packet(struct flow_entry *entry, __u64
 	if (state == FLOW_SHADOWED)
 		count_reason(REASON_PROMOTED);
 	/*
-	 * Call totals_flush() only to allocate the flow's traffic counters. If memory is short, REASON_NO_MEMORY is
-	 * then reported right at the start of the flow.
+	 * Allocate the flow's traffic counters now, so that a lack of memory is reported when the flow starts.
+	 * totals_flush() allocates them as a side effect.
 	 */
 	if (settings->flags & SETTINGS_TOTALS)
 		totals_flush(entry->id, DIRECTION_FORWARD, 0);

@@ -104,9 +104,11 @@ __noinline int count_traffic_without_slot(__u32 proxy, __u32 target, enum direct
 }
 
 /*
- * Counts a packet for its target and its proxy. Per-proxy counters normally need a hash map lookup. But most targets
- * serve only one or two proxies, so struct target_counters has two inline slots for per-proxy counters. A proxy keeps
- * its slot until the target's index is reused for another target.
+ * Counts a packet for its target and its proxy.
+ *
+ * Most targets serve only one or two proxies. So the counters of a target's first two proxies are stored directly in
+ * struct target_counters, which saves a hash map lookup. These two slots are not freed until the struct is reused for
+ * another target.
  */
 static __always_inline void count_traffic(struct target_counters *counters, __u32 proxy, __u32 target,
 					  enum direction direction, __u32 bytes)

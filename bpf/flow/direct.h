@@ -46,8 +46,9 @@ static __always_inline bool is_to_target(const struct packet *packet)
 /*
  * Ends a leftover flow when a client connects directly to a target, bypassing the VIP.
  *
- * The client may have used the same source port earlier, to reach this target through the VIP. That old flow would
- * wrongly match the new connection's replies. It is ended only if the target has already closed it.
+ * Suppose that a client reaches a target through the VIP, and later connects to it directly from the same source port.
+ * Replies on the direct connection would match the old flow, and be translated by mistake. So this function ends the
+ * old flow, provided that the target has closed the old connection.
  */
 static __always_inline void end_closed_flow(struct flow_entry *entry, const struct packet *packet,
 					    const struct settings *settings)
@@ -161,11 +162,11 @@ __noinline bool is_direct_reply(hook_context *context, struct packet *packet)
 }
 
 /*
- * Called when a target's packet matches a deleted flow. Returns true if the packet really belongs to a direct
- * connection, which bypasses the VIP.
+ * Called when a target's packet matches a deleted flow. Returns true if the packet really belongs to a connection that
+ * the client made directly to the target, bypassing the VIP.
  *
- * Unlike is_direct_reply(), this function does not take a payload as proof of a direct connection. The target may still
- * be sending data on the deleted flow.
+ * is_direct_reply() cannot be used here, because it assumes that a packet with data is from a direct connection. That
+ * is wrong for a deleted flow, on which the target may still be sending data.
  */
 __noinline bool is_direct_reply_after_deletion(hook_context *context, struct packet *packet)
 {

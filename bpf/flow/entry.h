@@ -54,10 +54,10 @@ __noinline int entry_locate_by_target(struct flow_entry *entry)
 }
 
 /*
- * Speeds up later lookups for this packet, by scanning the bucket's hash tags once. The result is cached in
- * entry->states and entry->id. It saves a search in two common cases:
- * - A SYN: the client has no flow record yet.
- * - The rest of the handshake: the client has a single, half-open record.
+ * Takes a quick look at the client's hash bucket, so that later flow lookups for this packet can often skip
+ * their search. It detects two common cases, and notes them in the entry:
+ * - The client has no flow record, which is typical for a SYN.
+ * - The client has just one record, which is typical for the rest of the handshake.
  */
 static __always_inline void entry_scan_tags(struct flow_entry *entry)
 {

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Finds room for a new record in a bucket of the flow table. A position in a bucket is called a "way".
- * 1. Use a free position if there is one.
- * 2. Otherwise, evict the least recently used half-open flow.
- * 3. As a last resort, evict a FLOW_GUEST flow: a working connection that was admitted only provisionally,
- *    because the table was full.
+ * Finds a position (a "way") for a new record in a bucket of the flow table. In order of preference:
+ * 1. Use a free position.
+ * 2. Evict the least recently used half-open flow.
+ * 3. Evict a FLOW_GUEST flow: a working connection that exceeded the limit on established flows.
  *
- * Fully admitted ("confirmed") flows and replicas of peers' flows are never evicted. The search runs without the
- * bucket's lock, so its result is checked again under the lock.
+ * Established ("confirmed") flows and replicas of peers' flows are never evicted.
+ *
+ * The search takes no lock, so another CPU may choose the same position. The result is therefore checked again
+ * under the bucket's lock.
  */
 #ifndef WEIR_FLOW_EVICTION_H
 #define WEIR_FLOW_EVICTION_H
@@ -20,8 +21,8 @@
  */
 #define LRU_MAX 0x7ffe
 /*
- * Added to the LRU stamp of a "guest" flow, so that other half-open flows are evicted first. A guest is a valid
- * connection that has to stay half-open because the limit on established flows has been reached.
+ * A "guest" is a working connection that exceeded the limit on established flows. Like a half-open flow, it can be
+ * evicted. Adding this value to its LRU stamp makes it look more recently used, so that guests are evicted last.
  */
 #define LRU_GUEST 0x8000
 #define LRU_NEVER 0xffff
@@ -136,7 +137,8 @@ __noinline bool bucket_find_vacancy(struct flow_entry *entry, __u32 index, struc
 	if (!entry || !bucket || !vacancy)
 		return false;
 	/*
-	 * Read the insertion counter first. record_put() uses it to detect that another CPU has inserted a flow since.
+	 * Read the insertion counter before choosing a position. If another CPU then inserts a flow, the position may
+	 * be taken. record_put() detects this race by checking whether the counter has changed.
 	 */
 	inserts = READ_ONCE(bucket->inserts);
 	way = bucket_choose_way(load_after(inserts, bucket), entry);
@@ -175,11 +177,12 @@ static __always_inline void bucket_free(struct flow_bucket *bucket, __u64 way)
 /*
  * Stores a record at a free position. The caller must hold the bucket's lock.
  *
- * Other CPUs read the bucket without the lock. A record's first 8 bytes make it visible to them, so those bytes are
- * written after the rest of the record.
+ * Other CPUs read the bucket without the lock, so the order of the writes matters:
  *
- * Another CPU may have chosen the same free position. It detects the conflict by checking whether bucket->inserts has
- * changed since it chose. So increment that counter last, when the position no longer looks free.
+ * 1. Write all of the record except its first 8 bytes.
+ * 2. Write the first 8 bytes, which mark the position as used. Readers thus never see a partial record.
+ * 3. Increment bucket->inserts. This warns any CPU that saw the position as free before step 2, and is now
+ *    waiting for the lock to store its own record there.
  */
 static __always_inline void bucket_put(struct flow_bucket *bucket, __u64 way, const struct flow_entry *entry)
 {

@@ -3,11 +3,11 @@
  * Counts failed connections, and reports them to user space. The counters are in a pinned map, so they survive a
  * restart of the process.
  *
- * Each kind of failure has its own limit on reports per second. Beyond the limit, a failure costs only two map lookups,
- * so floods stay cheap.
+ * A connection has failed if it is refused, or if its handshake times out. A timeout is detected when the half-open
+ * record expires. So it goes unnoticed if the record is evicted earlier, or reused for a new connection.
  *
- * A connection counts as failed when it is refused, or when its half-open record expires. An unfinished handshake is
- * not counted if its record is evicted first, or if the client reuses the port first.
+ * To keep floods cheap, the reports for each kind of failure are rate-limited. A failure that is not reported costs
+ * only two map lookups.
  */
 #ifndef WEIR_FLOW_FAILURE_H
 #define WEIR_FLOW_FAILURE_H
@@ -101,8 +101,10 @@ static __always_inline void count_failure(struct failure_key key)
 }
 
 /*
- * Counts and reports a failed connection once. "attempt" distinguishes successive connections from the same client
- * port. Pass the same value for all packets of one connection.
+ * Counts a failed connection and reports it to user space. Repeated calls for the same connection are ignored.
+ *
+ * A client may reuse its port, so "attempt" is needed to identify the connection. Pass a value that is the same for all
+ * packets of one connection, but differs for the next connection.
  */
 __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failure_kind kind, enum reason reason,
 			      __u32 attempt)

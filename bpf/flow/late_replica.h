@@ -24,10 +24,11 @@
 #define MARKS_PER_CONNECTION 4 /* the number of hash table slots that first_packet_mark() searches */
 
 /*
- * Finds or creates the entry that holds the time of a connection's first packet. Returns NULL if no slot is free.
+ * Returns the entry that records when this node first saw a connection, and creates it if necessary. Returns NULL if
+ * there is no room.
  *
- * This code borrows slots from the map "failure_marks". It tries four slots, chosen by the connection's hash. A slot is
- * free once its entry is a second old.
+ * These entries have no map of their own, and are stored in the hash table "failure_marks". An entry may be overwritten
+ * once it is a second old.
  */
 static __always_inline const struct failure_mark *first_packet_mark(__u64 hash, __u32 now, __u32 hz)
 {

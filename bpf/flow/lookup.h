@@ -118,8 +118,8 @@ __noinline int flow_search(struct flow_entry *entry, enum direction direction, _
 			break;
 	}
 	/*
-	 * Make the next lookup search the bucket again. The result that entry_scan_tags() cached may be stale, because
-	 * another CPU can change the bucket.
+	 * entry->states caches the states in which this client may have flows, so that flow_find() can skip a search.
+	 * Another CPU may have changed the bucket since the cache was filled, so invalidate it.
 	 */
 	entry->states = ANY_STATE;
 	return NO_FLOW;
@@ -163,8 +163,8 @@ struct found_flow {
 /*
  * Whether this flow record matches the key. Stores the record's pointer and its first 8 bytes in *found.
  *
- * Those 8 bytes hold the state, which the CPU must read before the other fields. load_after() enforces this order with
- * a data dependency.
+ * Another CPU may be writing the record. The state in the first 8 bytes tells whether the other fields are valid, so it
+ * must be read first. load_after() keeps the CPU from reordering these reads.
  */
 static __always_inline bool match_short_key(struct found_flow *found, struct flow *flow, const struct short_key *key,
 					    enum direction direction)
@@ -208,8 +208,10 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 	if (likely(match_short_key(found, &bucket->flows[way], key, direction)))
 		return true;
 	/*
-	 * The flow is not at its preferred position in the bucket, so try its second choice. If that fails too,
-	 * flow_find_by_tag() must search the bucket. This happens more often for IPv6, so prefetch the bucket for IPv6.
+	 * A flow has two preferred positions in its bucket. The first did not match, so try the second.
+	 *
+	 * If the second fails too, the caller must search the whole bucket with flow_find_by_tag(). IPv6 flows need
+	 * that search more often, so start loading the bucket for them now.
 	 */
 	way = second_way(found->id, expected);
 	found->id = flow_id(found->id >> WAY_BITS, way);
@@ -219,11 +221,12 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
 }
 
 /*
- * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. Call this if flow_find_quickly() has failed.
- * "client" and "end" are the two fields of struct short_key.
+ * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. "client" and "end" are the two fields of struct
+ * short_key.
  *
- * For speed, it checks only the first two records whose tag (a 16-bit hash) matches. So it can miss the flow, or return
- * an old flow of the same client. The caller must check the flow's state, and fall back to flow_find().
+ * This is the second of three lookups, after flow_find_quickly() and before the complete flow_find(). For speed, it
+ * checks at most two records with the right tag (a 16-bit hash), so it can miss the flow. It can also return an old
+ * flow of the same client, so the caller must check the flow's state.
  */
 __noinline int flow_find_by_tag(__u32 index, __u32 tag, __u64 client, __u64 end, enum direction direction)
 {

@@ -3,8 +3,8 @@
  * Writes the session persistence table, which binds each client to a server (see select/persistence.h). Half-open flows
  * create no entries. If a client has several flows, the newest one determines the server.
  *
- * An entry must not expire while its client has a flow. So the periodic scan of the flow table renews each flow's
- * entry, or recreates it if it is missing. No reference count is needed.
+ * An entry must not expire while its client has a flow. Instead of counting each client's flows, Weir scans the flow
+ * table periodically, and renews or recreates the entry for every flow that it finds.
  */
 #ifndef WEIR_FLOW_PERSISTENCE_H
 #define WEIR_FLOW_PERSISTENCE_H
@@ -19,10 +19,10 @@
  */
 #define LEASE_SECONDS 6
 /*
- * The assumed minimum speed of the periodic flow table scan, in buckets per second.
+ * A periodic scan of the flow table renews the session persistence entries of open flows. An entry must not expire
+ * before the scan returns to it, so each entry's lifetime is extended by the duration of one scan.
  *
- * That scan renews the session persistence entries of clients that still have flows. An entry must not expire between
- * two scans. So its lifetime is extended by the time that one scan takes at this speed.
+ * To estimate that duration, Weir assumes that the scan covers at least this many buckets per second.
  */
 #define LEASE_BUCKETS 50000
 
@@ -73,12 +73,12 @@ __noinline int persistence_note(__u32 id)
 		     is_later = (__s32)(latest.since - stored->since) > 0;
 
 		/*
-		 * The client already has a persistence entry. Extend its lifetime, without changing its server, if:
+		 * The client already has a persistence entry. In two cases, just extend its lifetime:
 		 *
-		 * - The entry points to this flow's server and port.
-		 * - The entry points to another port of this server, and is at least as new as the flow.
-		 * - An operator cleared the entry (family 0) after the flow began. If the cleared entry expired
-		 *   before the flow, the flow would bind the client to the old server again.
+		 * - The entry points to this flow's server. (If the flow is newer than the entry, the port
+		 *   must match too.)
+		 * - An operator cleared the entry while this flow was open, which left a tombstone
+		 *   (family 0). The tombstone must outlive the flow, or the flow would recreate the entry.
 		 */
 		if ((is_same && (stored->port == latest.port || !is_later)) || (!stored->family && !is_later)) {
 			if ((__s32)(latest.expires - stored->expires) > 0)

@@ -273,10 +273,10 @@ static __always_inline int port_vacancy(struct port_set *set, __u32 home)
 }
 
 /*
- * Reserves a slot for a port by compare-and-swap, and returns the slot's position.
+ * Reserves a slot for a port, without taking a lock. Returns the slot's position, or NO_SLOT if another CPU interfered.
  *
- * "before" and "reservations" are the caller's snapshots of the slot and of set->reservations. Returns NO_SLOT if
- * another CPU has changed either one.
+ * To detect interference, the caller passes two values that it read while choosing the slot: the slot's content
+ * ("before") and the counter set->reservations. Both must still be unchanged.
  */
 static __always_inline int slot_reserve(struct port_set *set, __u32 position, union slot_word before, __be16 port,
 					__u32 reservations)
@@ -296,8 +296,11 @@ static __always_inline int slot_reserve(struct port_set *set, __u32 position, un
 }
 
 /*
- * Reserves a slot in the port index for the flow with this id, and returns its position. The caller must then call
- * port_publish(). Returns NO_SLOT if another flow has the key, the set is full, or another CPU won the race.
+ * Reserves a slot in the port index for the flow with this id, and returns the slot's position. The caller must then
+ * call port_publish().
+ *
+ * Returns NO_SLOT if another flow already uses the key, if the key's hash bucket is full, or if another CPU reserves a
+ * slot in that bucket at the same time.
  */
 __noinline int port_reserve(struct port_key *key, __u32 id)
 {
@@ -326,10 +329,11 @@ __noinline int port_reserve(struct port_key *key, __u32 id)
 }
 
 /*
- * A fast path for reserving a NAT source port. Returns the position of the reserved slot in the port table.
+ * A fast path for reserving a NAT source port. Returns the position of the reserved slot in the port table, or NO_SLOT
+ * if the caller must fall back to port_reserve().
  *
- * It compares only port numbers, not addresses. So it gives up if the hash bucket has this port number in an occupied
- * slot, or in several slots. On any failure it returns NO_SLOT, and the caller must fall back to port_reserve().
+ * It handles only the two cases that need no address comparison: the port number is not in the hash bucket at all, or
+ * it appears exactly once, in a vacant slot.
  */
 static __always_inline int port_reserve_vacant(struct port_set *set, __u32 home, __be16 port)
 {

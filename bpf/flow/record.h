@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts, reads, writes and frees flow records under their bucket's lock.
+ * Inserts, reads, writes and frees flow records under their bucket's lock. To keep the locked section short, these
+ * functions search for a record before taking the lock. Once they hold the lock, they check that the record still
+ * matches.
  *
- * A half-open flow, or a replica of a peer's flow, is changed only under the lock. The caller copies the record into a
- * struct flow_entry, changes the copy, and writes it back under the lock. To hold the lock only briefly, these
- * functions first find the record without the lock, and then take the lock and check that the record still matches.
+ * Half-open flows and replicas of peers' flows must be changed under this lock. To change one, copy its record into a
+ * struct flow_entry, edit the copy, and write it back with these functions.
  */
 #ifndef WEIR_FLOW_RECORD_H
 #define WEIR_FLOW_RECORD_H
@@ -132,9 +133,8 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 	target = bucket->flows[way].target;
 	owner = bucket->flows[way].owner;
 	/*
-	 * Check that the record is still the same flow. The first has_key() compares the client and the VIP. The second
-	 * compares the target, which another CPU may have changed. The target does not matter if the record is being
-	 * freed (FLOW_NONE).
+	 * Another CPU may have changed the record since the caller copied it. To be freed (FLOW_NONE), the record must
+	 * still have the same client and VIP. To be overwritten, it must also have the same target.
 	 */
 	same = has_key(bucket, way, entry, DIRECTION_FORWARD, states) &&
 	       (entry->flow.state == FLOW_NONE || has_key(bucket, way, entry, DIRECTION_REPLY, states));
@@ -155,13 +155,13 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") back to the table. Fails if another CPU has meanwhile given the flow a
- * different target.
+ * Writes the caller's copy of a flow ("entry") back to the table. If the copy's state is FLOW_NONE, frees the
+ * flow's record instead.
  *
- * If the copy's state is FLOW_NONE, frees the flow's record instead, whatever its target.
- *
- * In both cases, the record must still exist, and its state must be in the bit mask "states". On failure, returns false
- * and leaves the table unchanged.
+ * Another CPU may have changed the record since it was copied. Returns false, and changes nothing, if:
+ * - the record no longer exists;
+ * - its state is not in the bit mask "states"; or
+ * - it now has a different target. This last check is skipped when freeing.
  */
 static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 {
@@ -171,7 +171,7 @@ static __always_inline bool record_write(struct flow_entry *entry, __u32 states)
 		return true;
 	id = flow_search(entry, DIRECTION_FORWARD, states);
 	if (id < 0)
-		return false; /* leave entry->id intact, because track_close_after_race() still needs it */
+		return false; /* do not overwrite entry->id: track_close_after_race() reads it later */
 	entry->id = id;
 	return record_store(entry, states);
 }
@@ -184,8 +184,8 @@ static __always_inline void half_open_change(struct flow_entry *entry, enum flow
 }
 
 /*
- * Frees the unconfirmed flow that has the same client and VIP as "entry". "states" is a bit mask of the flow states to
- * search. Returns false if no flow matches.
+ * Frees the flow that has the same client and VIP as "entry", if its state is in the bit mask "states". Returns false
+ * if there is no such flow. Do not use this function for confirmed flows.
  */
 static __always_inline bool record_remove(struct flow_entry *entry, __u32 states)
 {
@@ -362,12 +362,13 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 }
 
 /*
- * Before a new flow is inserted, the table is searched for a duplicate. Returns the flow states to search.
+ * Returns the states in which an existing flow counts as a duplicate of this new flow.
  *
- * TCP: only half-open flows. A confirmed flow may be an older connection whose ports the client is reusing.
+ * For TCP, only a half-open flow is a duplicate. A confirmed flow may be an older connection whose port the client is
+ * reusing.
  *
- * UDP: confirmed flows too, because another CPU may have just created and confirmed this very flow. Inserting it again
- * could give it a second target or source port.
+ * For UDP, a confirmed flow is a duplicate too, because another CPU may have just created and confirmed it. A second
+ * copy could get a different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

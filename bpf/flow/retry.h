@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Implements :retries. Weir sends a client's SYN to another target in two cases:
+ * Implements :retries. Until a target has accepted a connection, Weir can send the client's SYN to another
+ * target. It does so in two cases:
  *
- * 1. The target refuses the connection. Weir hides the refusal from the client, unless no retry is left. If
- *    Weir has cached the SYN, it retries at once (see output/retry.h). Otherwise it retries when the client
- *    retransmits the SYN.
- * 2. The target does not answer in time (see is_retry_due()). Weir retries when the client retransmits the SYN.
+ * 1. The target does not answer in time (see is_retry_due()). The client's next retransmission of the SYN
+ *    then goes to another target.
+ * 2. The target refuses with an RST or an ICMP error. If a retry is left, Weir hides the refusal from the
+ *    client, and at once sends a cached copy of the SYN to another target (see output/retry.h). If there is
+ *    no copy, Weir waits for the client's retransmission.
  *
- * On a listener with SNI routes, an ICMP error is handled as case 2. Weir never retries a connection that a
- * target has accepted.
+ * Exception: a listener with SNI routes treats an ICMP error as if the target had not answered.
  *
  * In state FLOW_SYN_SENT, flow.retries holds the number of retries left (top 4 bits) and the last two targets
  * tried (14 bits each).
@@ -65,9 +66,9 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_persistent = scratch->service.flags & SERVICE_STORED || scratch->choice.is_by_client;
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
-	 * A client typically retransmits its SYN 1 s and 3 s after the first one, and Weir can switch targets only at
-	 * those moments. Session persistence skips the chance at 1 s, to give the client's usual target more time. That
-	 * is safe only if the half-open flow still exists at 3 s.
+	 * Clients typically retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s makes the first
+	 * retransmission go to a new target. With session persistence, the timeout is 1.5 s, so the switch happens at
+	 * the second retransmission. has_time checks that the half-open flow will not have expired by then.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);
@@ -93,8 +94,8 @@ static __always_inline struct saved_syn *saved_syn_of(const struct flow_entry *e
 }
 
 /*
- * Returns a flow-specific initial value for the checksum of a saved SYN. The checksum detects that another flow has
- * overwritten the saved SYN, or that two CPUs wrote it at once.
+ * Returns the seed for the checksum of a saved SYN. The seed depends on the flow, so the checksum fails if another flow
+ * has overwritten the SYN with its own. The checksum also fails if two CPUs wrote the SYN at once.
  */
 static __always_inline __u32 saved_syn_seed(const struct flow_entry *entry)
 {

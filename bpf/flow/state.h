@@ -276,8 +276,8 @@ __noinline int flow_exchange(__u32 id, __u64 word, enum flow_event event, __u32 
  * Applies an event to the state machine of a confirmed flow. Returns the old state, or FLOW_NONE if nothing changed. If
  * several CPUs end a flow at once, only one updates the counters.
  *
- * The event is ignored if another client has reused the flow's record since the caller read it. To allow this check,
- * the caller passes the record's first 8 bytes, as it read them, in "word".
+ * "word" is the caller's copy of the record's first 8 bytes, which identify the client. If the record has since been
+ * reused for another client, the event is ignored.
  */
 __noinline enum flow_state flow_change(__u32 id, __u64 word, enum flow_event event, __u32 added)
 {
@@ -345,9 +345,9 @@ __noinline int flow_timeout(__u32 proxy, __u32 state, __u32 protocol)
 /*
  * Whether Weir resets this flow when it is idle. This applies to TCP connections of a proxy with :on-idle :reset.
  *
- * Flows that were just taken over from a dead peer (FLOW_PROMOTED) are exempt. If only the peer's Java process died,
- * its BPF programs may still be forwarding the flow, so a busy flow would look idle here. The exemption ends when this
- * node sees a packet of the flow, such as the answer to a keepalive probe (flow/probe.h).
+ * A flow that was just taken over from a peer (FLOW_PROMOTED) is exempt, because it may only look idle. When a peer's
+ * Java process dies, its BPF programs can keep forwarding the flow, and this node sees none of that traffic. The
+ * exemption ends when this node sees a packet of the flow, such as the answer to a keepalive probe (flow/probe.h).
  */
 static __always_inline bool resets_when_idle(const struct flow *flow, const struct settings *settings)
 {
@@ -357,8 +357,10 @@ static __always_inline bool resets_when_idle(const struct flow *flow, const stru
 }
 
 /*
- * Whether a flow has been idle long enough to be reset (:on-idle :reset). "idle" is the age of the flow's timestamp in
- * jiffies. Packets update that timestamp only once a second, so the check adds one second to the timeout.
+ * Whether a flow has been idle long enough to be reset (:on-idle :reset).
+ *
+ * "idle" is the flow's idle time in jiffies. It can be up to a second too high, because packets update the flow's
+ * timestamp only once a second. The check adds that second to the timeout, so that no flow is reset early.
  */
 static __always_inline bool is_due_for_idle_reset(const struct flow *flow, __u32 idle, const struct settings *settings)
 {

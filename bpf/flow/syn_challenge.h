@@ -16,7 +16,7 @@
 
 #include "flow/port_index.h"
 
-#define PROOF_SECONDS 64 /* a client address stays verified for one to two periods of this length */
+#define PROOF_SECONDS 64 /* a client address stays verified for at least this long, and at most twice as long */
 
 /* Returns the secret ACK number that Weir sends to challenge this client's SYN. */
 __noinline int challenge_number(struct flow_key *key)
@@ -34,11 +34,11 @@ __noinline int challenge_number(struct flow_key *key)
 }
 
 /*
- * Returns a client address's slot in the cache of verified addresses. Sets *present to the value that marks the address
- * as verified when it is stored in that slot.
+ * Weir caches the client addresses that have passed a SYN challenge. This function returns the cache slot for
+ * "address", and computes a token in *present. To mark the address as verified, store the token in the slot.
  *
- * The value is the sum of a hash of the address and a clock that ticks every PROOF_SECONDS. The hash tells apart
- * addresses that share a slot. The clock makes old values expire; see is_proven().
+ * The token is hash(address) + the current time in units of PROOF_SECONDS. The hash tells apart addresses that share a
+ * slot, and the time lets is_proven() reject old tokens.
  */
 static __always_inline __u32 *proof_find(const __be32 *address, __u32 *present, const struct settings *settings)
 {

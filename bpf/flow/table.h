@@ -37,10 +37,13 @@
 #define TAG_V6_ADDRESSES 1
 
 /*
- * Hashes a client's address and port to locate its flow: the bucket, the preferred position ("way") in the bucket, and
- * the tag. "salt" is 0 unless the listener has :per-datagram.
+ * Hashes a client's address and port to locate its flow. The result is a bucket, a preferred position ("way") in that
+ * bucket, and a short hash ("tag") for quick comparisons.
  *
- * Keep this hash in sync with the Java class FlowBuckets.
+ * "salt" is normally 0. For a :per-datagram listener it is a hash of the target, so that one client's flows to
+ * different targets land in different buckets.
+ *
+ * Keep this function in sync with the Java class FlowBuckets.
  */
 static __always_inline struct flow_home flow_home(const struct settings *settings, __u64 salt, __u8 family,
 						  const __be32 *client, __be16 port, __u8 protocol)
@@ -83,10 +86,10 @@ static __always_inline __u64 way_of(__u32 id)
 }
 
 /*
- * Returns the index at which an IPv6 flow starts in its bucket. An IPv6 flow fills two array elements (0 and 1, 2 and
- * 3, and so on), so this rounds "way" down to an even index.
+ * Returns the index at which an IPv6 flow starts in its bucket. This index is always even, because an IPv6 flow fills
+ * two array elements. The result is clamped to satisfy the verifier.
  *
- * "way" may also be a whole flow id, whose low bits are the index. at_most() is there for the BPF verifier.
+ * The argument is either an index in the bucket or a flow id.
  */
 static __always_inline __u64 pair_of(__u32 way)
 {
@@ -94,8 +97,8 @@ static __always_inline __u64 pair_of(__u32 way)
 }
 
 /*
- * Returns a flow's second-choice position in its bucket, which is next to the first choice ("home"). An IPv6 flow
- * occupies two positions.
+ * Returns a flow's second-choice position in its bucket. It is the neighbour of the first choice, "home". For IPv6, the
+ * neighbour is two positions away, because an IPv6 flow occupies two positions.
  */
 static __always_inline __u64 second_way(__u32 home, __u8 family)
 {
@@ -180,11 +183,12 @@ static __always_inline void bucket_prefetch(const struct flow_bucket *bucket, __
 }
 
 /*
- * Searches a bucket for a 16-bit hash tag, and returns a mask with one bit for each match. The caller must verify each
- * match, because the position after a match can be a false positive.
+ * Finds the records in a bucket that may have this 16-bit hash tag. Returns a mask with one bit for each candidate;
+ * decode it with first_way().
  *
- * The bits are not in the order of the bucket's positions, because the loop compares four tags at a time. Position p
- * has bit 16 * (p % 4) + p / 4. Use first_way() to decode the mask.
+ * For speed, the loop compares four tags at once in a 64-bit word. This has two side effects. First, the record after a
+ * true match can be reported by mistake, so the caller must verify each candidate. Second, the bits are interleaved:
+ * record p has bit 16 * (p % 4) + p / 4.
  */
 static __always_inline __u64 tagged_ways(const struct flow_bucket *bucket, __u16 tag)
 {

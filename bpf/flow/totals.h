@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in the 64-bit field
- * flow.recent_totals. This is cheap, because forwarding loads that cache line anyway. The field holds four counters:
+ * Counts the packets and bytes of each flow, if SETTINGS_TOTALS is set. A packet is counted in the 64-bit
+ * field flow.recent_totals. This is cheap, because forwarding loads that cache line anyway. The field holds
+ * four small counters:
  *
  * - bits 0-21: bytes from the client
  * - bits 22-31: packets from the client
  * - bits 32-53: bytes from the target
  * - bits 54-63: packets from the target
  *
- * As soon as one counter is half full, all four are moved to the hash map "totals". So a flow's total is the sum of the
- * field and the flow's map element.
+ * Before a counter can overflow, all four are flushed to the hash map "totals". So a flow's total is the sum
+ * of the field and the flow's map element.
  *
- * Other CPUs may keep counting until the move is done. A half-full byte counter still has room for 2 MiB, which is
- * enough for 32 CPUs to add one 64 KiB packet each.
+ * The flush starts when a counter is only half full, because other CPUs keep counting until it is done. That
+ * leaves a byte counter 2 MiB of headroom: one 64 KiB packet for each of 32 CPUs.
  */
 #ifndef WEIR_FLOW_TOTALS_H
 #define WEIR_FLOW_TOTALS_H

@@ -64,19 +64,22 @@ static __always_inline bool same_client(__u64 word, __u64 other)
 	__u64 difference = (word ^ other) << 16;
 
 	/*
-	 * Without this barrier, the compiler turns "<< 16" into an AND with a 64-bit constant, which costs a register.
+	 * This barrier saves a register. Without it, the compiler replaces the shift above with an AND, and needs a
+	 * register for the 64-bit mask.
 	 */
 	barrier_var(difference);
 	return !difference;
 }
 
 /*
- * Checks that a flow record still belongs to the same client after the caller has read it without a lock.
+ * Validates a lock-free read of a flow record. Returns false if another CPU has reused the record for a
+ * different client in the meantime. The caller must:
  *
- * "word" is the record's first 8 bytes, which identify the client. Read it before the other fields.
+ * 1. Read the record's first 8 bytes, which identify the client, into "word".
+ * 2. Read the other fields that it needs, and combine them in any way into "digest".
+ * 3. Call this function, which reads the first 8 bytes again.
  *
- * "digest" is any value computed from all those other fields. An arm64 CPU can reorder loads, so it could run this
- * check before it has read the fields. Making the check depend on "digest" prevents that.
+ * "digest" only creates a data dependency, so that an arm64 CPU cannot run step 3 before step 2.
  */
 static __always_inline bool flow_is_unchanged(const struct flow *flow, __u64 word, __u64 digest)
 {

@@ -21,11 +21,11 @@ enum step {
 	STEP_TRACK_DELETED,
 	STEP_TRACK_HEADER, /* the target has not acknowledged the PROXY header yet */
 	/*
-	 * Replaces the client's packet with a probe (an empty SYN-ACK), to test whether the target's socket is still
-	 * open. Used only with the PROXY protocol; see mode/proxy_guard.h.
+	 * Sends the target a probe (an empty SYN-ACK) instead of the client's packet, to test whether the target's
+	 * socket is still open. Used only with the PROXY protocol; see mode/proxy_guard.h.
 	 *
-	 * A target that has closed the socket could mistake the client's packet for the last ACK of a SYN cookie
-	 * handshake. It would then open a new connection without Weir's PROXY header.
+	 * Forwarding the client's packet would be unsafe. If the socket is closed, the target could mistake the packet
+	 * for the last ACK of a SYN cookie handshake, and open a connection without Weir's PROXY header.
 	 */
 	STEP_GUARD_PROBE,
 	STEP_CONFIRM,

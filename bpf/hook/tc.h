@@ -110,8 +110,11 @@ static __always_inline bool hook_replace_ip_header(hook_context *context, const 
 	if (options && bpf_skb_adjust_room(context, -options, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
 	/*
-	 * The old IP header is about to be replaced, so subtract it from skb->csum by overwriting it with zeros. A
-	 * valid IPv4 header already sums to zero, so IPv4 needs this step only if options were removed above.
+	 * skb->csum is a running checksum that includes the old IP header. Before replacing that header, take it out of
+	 * the checksum by overwriting it with zeros.
+	 *
+	 * An unmodified IPv4 header can be skipped, because it sums to zero. That is no longer true if its options were
+	 * removed above.
 	 */
 	if (packet->family == FAMILY_V6 ?
 		    bpf_skb_store_bytes(context, ETH_HLEN, &zeros, sizeof(struct ipv6hdr), BPF_F_RECOMPUTE_CSUM) :

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The XDP hook. It forwards unfragmented TCP and UDP packets whose next hop is known, without a socket buffer. It
- * passes everything else unchanged to weir_ingress, which is attached to the same interface. That includes fragments,
- * ICMP and packets with other headers. It also includes packets whose outgoing interface accepts no XDP frames, or
- * whose next hop's MAC is unknown.
+ * The XDP hook. It forwards ordinary TCP and UDP packets before the kernel allocates a socket buffer.
+ *
+ * All other packets continue unchanged to weir_ingress, the TC program on the same interface. Examples:
+ * - fragments, ICMP, and packets with extra headers
+ * - packets whose outgoing interface accepts no XDP frames
+ * - packets whose next hop has no known MAC
  */
 #ifndef WEIR_HOOK_XDP_H
 #define WEIR_HOOK_XDP_H

@@ -48,11 +48,11 @@ static __always_inline void dsr_begin(struct flow *flow, const struct service *s
 			.source = nth_source(service, target->family, tunnel_entropy(flow->client, flow->client_port)),
 		};
 	/*
-	 * Give the flow a dummy NAT source (the VIP, port 0), to avoid a needless conflict with other flows.
+	 * A client may connect from one port through two VIPs to the same target. Weir normally refuses the second
+	 * flow, because it could not tell the replies of the two flows apart. In DSR, replies bypass Weir, so both
+	 * flows should be allowed.
 	 *
-	 * Weir refuses a new flow if its replies would look like another flow's. That happens when a client connects
-	 * from one port through two VIPs to the same target. In DSR such flows are harmless, because their replies
-	 * bypass Weir.
+	 * To make them look different to that check, give each flow its VIP as a dummy NAT source, with port 0.
 	 */
 	flow->source = SOURCE_VIP;
 	flow->answered = ANSWERED_UNPROVEN; /* Weir sees no replies in DSR, so a timeout is not a target failure */

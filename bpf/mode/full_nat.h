@@ -155,8 +155,8 @@ __noinline bool full_nat_reply_key(struct flow_entry *entry, __u32 family, struc
 		entry_set_client(entry, FAMILY_V4, key->protocol, (__be32[4]){ flow->client }, flow->client_port);
 	entry_set_target(entry, key->source, key->source_port);
 	/*
-	 * A reply is addressed to the flow's NAT source address. Store that address as the VIP. This is correct for
-	 * flows that use the VIP as their NAT source (SOURCE_VIP), and other flows ignore the value.
+	 * The entry needs a VIP only if the flow uses the VIP as its NAT source address (SOURCE_VIP). In that case the
+	 * reply is addressed to the VIP, so copy the reply's destination.
 	 */
 	entry_set_vip(entry, key->destination, 0);
 	entry->flow.source = flow->source;
@@ -201,11 +201,13 @@ static __always_inline void full_nat_icmp_rewrite(struct rewrite *rewrite, const
 }
 
 /*
- * Lets a half-open flow survive the first RST from its client. Returns whether the flow was kept.
+ * Keeps a half-open flow when its client sends the first RST, because the client may still be trying to connect.
+ * Returns whether the flow was kept.
  *
- * The target may still have an old connection on the flow's NAT source port, for example after a SYN flood. The target
- * then answers the SYN with a plain ACK. The client replies with an RST, which ends the old connection at the target.
- * The flow keeps the port, so that the client's retransmitted SYN can use it.
+ * Suppose that the target still has an old connection on the flow's NAT source port, for example after a SYN flood. The
+ * target answers the client's SYN with a plain ACK. The client rejects that ACK with an RST, which ends the old
+ * connection at the target. The client then retransmits its SYN. Keeping the flow lets that SYN use the same port,
+ * which is now free at the target.
  */
 static __always_inline bool full_nat_outlives_reset(const struct packet *packet, struct flow_entry *entry)
 {
@@ -218,12 +220,11 @@ static __always_inline bool full_nat_outlives_reset(const struct packet *packet,
 }
 
 /*
- * Whether the target could mistake this client packet for part of an older connection.
+ * Whether the target could mistake this client packet for part of an older connection. For the matching check on the
+ * target's packets, see is_direct_reply().
  *
- * Weir reuses NAT source ports, so the target may still have an older connection from the same port. Only the target's
- * SYN-ACK rules that out. Until then, only a SYN or an RST is safe to forward.
- *
- * is_direct_reply() handles the same problem for packets from the target.
+ * Weir reuses NAT source ports, so the target may still have an older connection from this flow's port. A SYN-ACK from
+ * the target proves that it has none. Until the SYN-ACK arrives, only SYNs and RSTs are safe to forward.
  */
 static __always_inline bool full_nat_may_reach_earlier(const struct packet *packet, const struct flow *flow)
 {
@@ -232,8 +233,9 @@ static __always_inline bool full_nat_may_reach_earlier(const struct packet *pack
 }
 
 /*
- * Marks the flow's NAT source port as being in TIME-WAIT if the target closes the connection first. While the target's
- * socket is in that state, it may reject a new SYN from this port.
+ * Handles a FIN in full NAT. If the target closes the connection first, its socket enters TIME-WAIT, and it may reject
+ * a new SYN from the same NAT source port. So this function marks the port, which tells the port allocator about that
+ * risk.
  *
  * acknowledges_fin is true if the packet comes from the target and acknowledges the client's FIN.
  */

@@ -193,8 +193,11 @@ static __always_inline bool mode_header_is_pending(const struct flow *flow)
 }
 
 /*
- * Whether the flow has delivered its PROXY header. From then on, mode/proxy_guard.h checks the client's packets. The
- * checks stop the client from reusing the flow for a second connection with a forged PROXY header.
+ * Whether the client's packets must pass the checks in mode/proxy_guard.h. This is the case once the flow's PROXY
+ * header has been delivered.
+ *
+ * Weir sends only one header per flow. Without the checks, a client could open a second connection through the same
+ * flow, and supply a forged header of its own.
  */
 static __always_inline bool mode_is_guarded(const struct flow *flow)
 {
@@ -216,11 +219,11 @@ static __always_inline bool mode_confirmed_needs_probe(hook_context *context, st
 }
 
 /*
- * Whether Weir must probe the target instead of forwarding the client's packet. Call this only for half-open or
- * replicated flows.
+ * Whether to send the target a probe in place of the client's packet. Call this only for half-open or replicated flows.
  *
- * The probe checks that the target's socket is still open. If the socket is closed, the client's packet could open a
- * new connection without a PROXY header; see mode/proxy_guard.h.
+ * A probe is needed if the flow uses the PROXY protocol and the target may have closed its socket. The client's packet
+ * could then open a new connection there, with a forged PROXY header. The probe safely tests whether the socket still
+ * exists; see mode/proxy_guard.h.
  */
 static __always_inline bool mode_unconfirmed_needs_probe(hook_context *context, struct scratch *scratch)
 {

@@ -53,8 +53,8 @@ static __always_inline bool mode_proxies_handshake(const struct flow *flow)
 }
 
 /*
- * Whether Weir itself answers the TCP handshakes of this listener, which it does for SNI routing. Such a listener
- * cannot adopt a connection mid-stream.
+ * Whether Weir itself answers the TCP handshakes of this listener, which it does for SNI routing. If so, Weir must see
+ * each connection from its start, and cannot create a flow from a packet in mid-stream.
  */
 static __always_inline bool mode_proxies_listener(const struct service *service)
 {
@@ -62,8 +62,8 @@ static __always_inline bool mode_proxies_listener(const struct service *service)
 }
 
 /*
- * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). Do not call this for packets of
- * a connection whose handshake is complete.
+ * Whether a packet for this listener must go to the SYN proxy (the program weir_hello). The SYN proxy only sets up
+ * connections, so the caller must first rule out that the packet belongs to an established one.
  */
 static __always_inline bool mode_hands_over_listener(const struct service *service)
 {

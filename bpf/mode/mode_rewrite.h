@@ -179,11 +179,11 @@ static __always_inline void mode_rewrite_quoted(struct scratch *scratch, enum di
 }
 
 /*
- * Whether Weir may send an ICMP error that reports this path MTU. A client may be sent any MTU. A full NAT target is
- * never sent an MTU below SHARED_MTU_MIN, because it would apply that MTU to all clients that share the NAT source
- * address.
+ * Whether Weir may send an ICMP error that reports this path MTU.
  *
- * Flows that are translated between IPv4 and IPv6 need no such limit, because IPv6 has its own minimum MTU.
+ * In full NAT, a target sees many clients under one source address. A small MTU reported for one client would affect
+ * them all. So Weir reports no MTU below SHARED_MTU_MIN to such a target. Flows that are translated between IPv4 and
+ * IPv6 skip this check, because IPv6 already has a minimum MTU.
  */
 static __always_inline bool mode_may_report_mtu(const struct rewrite *rewrite, bool to_target, __u32 mtu)
 {

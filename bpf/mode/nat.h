@@ -63,10 +63,10 @@ static __always_inline void nat_icmp_rewrite(struct rewrite *rewrite, const stru
 }
 
 /*
- * Records a client's FIN that arrives before its flow is established. Returns whether the packet is such a FIN.
+ * Remembers a client's FIN that arrives before its flow is established. Returns whether the packet is such a FIN.
  *
- * This applies to a connection whose SYN Weir never saw (PICKED_UP). A later packet will establish the flow, and Weir
- * must then still know that the client has closed.
+ * When Weir first sees a connection mid-stream, the flow starts out half open (PICKED_UP). The client may close during
+ * that time. Without a record of the FIN, the flow would later be established as if the client had never closed.
  */
 static __always_inline bool nat_note_early_fin(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry)
@@ -81,13 +81,13 @@ static __always_inline bool nat_note_early_fin(hook_context *context, const stru
 /*
  * Handles a client's packet on a half-open flow. Returns true if the flow may now become established:
  *
- * - TCP: the packet acknowledges the target's SYN-ACK.
- * - UDP: the client sends again after the target has replied, or after at least a second. So one-off queries
- *   and floods from random addresses establish no flows.
- * - A flow in state FLOW_GUEST has already passed this test, and is only waiting for room in the table.
+ * - A TCP flow qualifies when the client acknowledges the target's SYN-ACK.
+ * - A UDP flow qualifies if the target has replied, or if the flow is at least a second old. Either way it takes
+ *   a second packet from the client, so one-off queries and floods from random addresses never qualify.
+ * - A flow in state FLOW_GUEST qualified earlier, but the table was full at the time.
  *
- * An RST could be forged, so it removes the flow only during the handshake. At that stage, the real client
- * can recreate the flow by retransmitting its SYN.
+ * If the packet is an RST during the handshake, this function removes the flow. That is safe even if the RST is
+ * forged, because the real client recreates the flow by retransmitting its SYN.
  */
 static __always_inline bool nat_request_confirms(hook_context *context, const struct packet *packet,
 						 struct flow_entry *entry, const struct settings *settings)
@@ -147,7 +147,8 @@ static __always_inline void note_syn_ack(hook_context *context, const struct pac
 /*
  * Updates a half-open flow when the target replies. Returns whether the flow can now become established.
  *
- * If this node missed a TCP connection's handshake, any reply except a SYN-ACK or an RST establishes the flow.
+ * For TCP, a data segment or a plain ACK is enough. Such a reply shows that the target has the connection, even if this
+ * node missed the handshake.
  */
 static __always_inline bool nat_reply_confirms(hook_context *context, const struct packet *packet,
 					       struct flow_entry *entry, const struct settings *settings)

@@ -4,18 +4,18 @@
  *
  * UDP ports are random, because DNS needs unpredictable ports (RFC 5452).
  *
- * TCP ports come from a counter that cycles through all ports. This is faster than random choice: on a busy target, a
- * random port is often in use, and each retry costs two cache misses.
+ * For TCP, a counter cycles through all ports. This is faster than random choice: on a busy target, a random port is
+ * often in use, and each retry costs two cache misses.
  *
- * Each target has only a few counters, so several NAT source addresses may have to share one. VIPs that serve as source
- * addresses always share one. A shared counter cycles faster, so ports are reused sooner.
- *
- * Each node goes through the ports in its own secret order, so that they are hard to guess. This also helps after a
- * failover: if both nodes used the same order, the new node could hit a long run of ports that the old node left in
+ * Each node shuffles the cycle into its own secret order, so that the ports are hard to guess. Different orders also
+ * help after a failover. With equal orders, the new node could hit a long run of ports that the old node left in
  * TIME-WAIT.
  *
- * Limitation: a node repeats its order in every cycle, so an eavesdropper can learn it. The connections are then
- * protected only by their sequence numbers.
+ * The order is the same in every cycle, so an eavesdropper can learn it and predict ports. Only TCP sequence numbers
+ * then protect the connections against forged packets.
+ *
+ * Ideally, a target would have one counter for each NAT source address. It has only a few, so addresses may have to
+ * share a counter, and then reuse their ports sooner. All VIPs that serve as source addresses share one counter.
  */
 #ifndef WEIR_MODE_PORT_ROTATION_H
 #define WEIR_MODE_PORT_ROTATION_H
@@ -26,8 +26,8 @@
 /*
  * Returns the NAT source port at this offset in the port range, in host byte order; 0 if it is out of range.
  *
- * Cluster nodes may split the ports: with two nodes, one uses the even ports and the other the odd ports. The result is
- * then rounded to one of this node's ports.
+ * Cluster nodes may divide the ports among themselves, for example into even and odd ports. If the port at this offset
+ * belongs to another node, a nearby port of this node is returned instead.
  */
 static __always_inline __u32 source_port_at(__u32 offset, const struct settings *settings)
 {
@@ -56,9 +56,9 @@ static __always_inline __u32 covering_mask(__u32 number)
  * Maps "number" to its place in a pseudorandom permutation of the range 0 to "last". No two inputs give the same
  * result.
  *
- * Each round scrambles the number with a reversible hash. This hash works only on a range whose size is a power of two,
- * so it skips the numbers above "mask". Each round therefore also mirrors the whole range, which moves the skipped
- * numbers to the low end for the next round.
+ * A reversible hash does the shuffling, but it needs a range whose size is a power of two. So each round hashes only
+ * the lower part of the range, 0 to "mask". The round then reverses the whole range, so that the next round hashes the
+ * numbers that were left out.
  */
 static __always_inline __u32 shuffle(__u32 number, __u32 last, __u32 secret)
 {

@@ -43,8 +43,8 @@
 #define FIN_WAIT_SECONDS 55 /* a target keeps its socket at least this long after its FIN (Linux's default is 60 s) */
 
 /*
- * After taking over a flow, a node probes the target to check that the connection still exists. The answer may be
- * routed to another node and never arrive here. So the node waits at most 1/10 of a second.
+ * After taking over a flow, a node probes the target to check that the connection still exists. The node waits at most
+ * 1 / GUARD_TIMEOUT_DIVISOR seconds for the answer, which may be routed to another node and never arrive here.
  */
 #define GUARD_TIMEOUT_DIVISOR 10
 
@@ -68,18 +68,18 @@ static __always_inline __u32 age_seconds(const struct flow *flow, const struct s
 static __always_inline bool may_be_closed(const struct flow *flow, bool has_data, bool has_fin, __u32 age)
 {
 	/*
-	 * A target may close its socket FIN_WAIT_SECONDS after it sends a FIN. Weir does not record the time of the FIN
-	 * for a "guest" flow, which is a flow opened while the table was full. So assume the worst case: the FIN was
-	 * sent at the very start of the flow.
+	 * A target may close its socket FIN_WAIT_SECONDS after it sends a FIN. In the state FLOW_GUEST_CLOSING, the
+	 * target has sent a FIN, but Weir has not recorded when. To be safe, count those seconds from the start of the
+	 * flow.
 	 */
 	if (flow->state == FLOW_GUEST_CLOSING)
 		return has_data && (flow->flags & FLOW_FIN_CLIENT || age >= FIN_WAIT_SECONDS);
 	if (!(flow->flags & FLOW_FIN_TARGET))
 		return false;
 	/*
-	 * Once both ends have sent a FIN, any of these signs means that the target's socket may be gone:
+	 * If both ends have sent a FIN, the target's socket may be gone in three cases:
 	 * - The target has acknowledged the client's FIN (FLOW_CLOSED_BY_TARGET).
-	 * - Weir cannot tell whether the target has done so (GUARD_FIN_TRUSTED is not set).
+	 * - Weir is unable to recognize that ACK, and so may have missed it (no GUARD_FIN_TRUSTED).
 	 * - The client has sent a new SYN, which ends the target's TIME-WAIT (FLOW_REOPENING).
 	 */
 	if (has_data && flow->flags & FLOW_FIN_CLIENT &&
@@ -90,8 +90,9 @@ static __always_inline bool may_be_closed(const struct flow *flow, bool has_data
 }
 
 /*
- * Whether a client's packet could open a new connection at the target. This function has no side effects, so the XDP
- * program may call it even for a packet that the TC program will process again.
+ * Whether a client's packet could open a new connection at the target.
+ *
+ * Keep this function free of side effects, because it can run twice for one packet: first in XDP, then in TC.
  */
 __noinline bool may_open_connection(hook_context *context, struct packet *packet, struct flow *flow)
 {
@@ -108,10 +109,10 @@ __noinline bool may_open_connection(hook_context *context, struct packet *packet
 }
 
 /*
- * Handles a client's FIN: records in GUARD_FIN_TRUSTED whether Weir will be able to recognize the target's ACK of this
- * FIN.
+ * Handles a client's FIN. Weir will later watch for the target's ACK of this FIN, but cannot always tell which ACK
+ * number to expect. The flag GUARD_FIN_TRUSTED records whether it can.
  *
- * Call this function before setting FLOW_FIN_CLIENT, because it uses that flag to tell the first FIN from a repeat.
+ * Set FLOW_FIN_CLIENT only after this call, or the first FIN will be mistaken for a retransmission.
  */
 static __always_inline void guard_note_client_fin(hook_context *context, const struct packet *packet, struct flow *flow)
 {
@@ -120,8 +121,9 @@ static __always_inline void guard_note_client_fin(hook_context *context, const s
 
 	if (!(flow->flags & FLOW_FIN_CLIENT)) {
 		/*
-		 * This is the client's first FIN. Set the flag if Weir knows the FIN's sequence number, and so can
-		 * recognize the target's ACK. If the target closed first, set the flag even without that number.
+		 * This is the client's first FIN. If the target closed first, it keeps its socket in TIME-WAIT, which
+		 * is safe. Otherwise Weir must watch for the target's ACK of this FIN, and needs the FIN's sequence
+		 * number to recognize it.
 		 */
 		if (is_known || flow->flags & FLOW_FIN_TARGET)
 			flow->answered |= GUARD_FIN_TRUSTED;
@@ -155,9 +157,11 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
 /*
  * Whether this node is still waiting for the target to answer a TCP probe. The first call starts the timeout.
  *
- * When this node takes over a PROXY protocol flow from a peer, the target may already have closed the connection. While
- * the target's SYN cookie is valid, a client's ACK could then open a new connection without Weir's PROXY header. So
- * before forwarding, this node probes whether the old connection still exists.
+ * Before this node takes over a PROXY protocol flow from a peer, it probes whether the target still has the connection.
+ * A target that has closed it could mistake the client's next ACK for the end of a SYN cookie handshake. That would
+ * open a new connection without Weir's PROXY header.
+ *
+ * Old flows need no probe, because their SYN cookie has expired.
  */
 static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
 {
@@ -168,9 +172,9 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 	if (flow->answered)
 		return elapsed(flow->seen, jiffies()) <= settings->hz / GUARD_TIMEOUT_DIVISOR;
 	/*
-	 * Mark the probe as sent, by making flow->answered nonzero. The field also holds the time of the target's FIN
-	 * (see GUARD_FIN_AGE), which is unknown here. The value 1 is the safe choice: it makes may_be_closed() assume
-	 * that the target closed as early as possible.
+	 * Record that the probe was sent. Any nonzero value would do for that, but may_be_closed() later reads this
+	 * field as the time of the target's FIN (GUARD_FIN_AGE). This node does not know that time. To be safe, store
+	 * 1, which means the earliest possible time.
 	 */
 	flow->answered = 1;
 	flow->seen = jiffies();
@@ -179,14 +183,14 @@ static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const
 }
 
 /*
- * Whether to block a client's packet because it could open a new connection at the target. That connection would
- * lack Weir's PROXY header, so the client could send a forged header.
+ * Whether to block a client's packet because it could open a new connection at the target. That connection would lack
+ * Weir's PROXY header, so the client could send a forged header.
  *
- * The packet's flow (scratch->entry) is in one of two states:
- * - FLOW_SHADOWED: a replica of a peer's flow.
- * - FLOW_GUEST: a connection that stays half open because the table was full.
+ * This function handles two kinds of flow in scratch->entry: replicas of a peer's flows, and guests. A guest is a
+ * working connection that keeps its half-open record because the flow table was full.
  *
- * For FLOW_GUEST, this function also records the client's FIN or RST, because no other code does.
+ * The decision depends on whether the client has sent a FIN or RST. No other code records that for a guest, so this
+ * function does.
  */
 __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch)
 {

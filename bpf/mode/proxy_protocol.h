@@ -57,8 +57,10 @@ static __always_inline bool acknowledges_header(const struct flow *flow, __u32 a
 }
 
 /*
- * Adjusts a handshake packet for the PROXY header that will follow it. Lowers a client's sequence number by the
- * header's length, or raises a target's acknowledgment number by that length. Returns the checksum delta.
+ * Makes room for the PROXY header in the TCP sequence space, during the handshake. Returns the checksum delta.
+ *
+ * Towards the target, the client's sequence number is lowered by the header's length. In replies, the acknowledgment
+ * number is raised by the same amount, so that the client notices nothing.
  */
 static __always_inline __u32 header_shift_packet(hook_context *context, const struct packet *packet,
 						 const struct rewrite *rewrite)

@@ -25,9 +25,9 @@
 /*
  * The maximum number of source ports to try for a new flow.
  *
- * The limit is high because a busy target may have most ports in TIME-WAIT. Such a port is usable only if the new SYN's
- * sequence number is above the old connection's. Sequence numbers are random, so at least half of these ports are
- * unusable.
+ * Many tries may be needed, because a busy target can have most ports in TIME-WAIT. On such a port, the target accepts
+ * a SYN only if its sequence number is above the old connection's. A client's random sequence number passes that test
+ * at most half the time.
  */
 #define PORT_TRIES 64
 #define FRESH_TRIES 8 /* after this many tries without an unused port, a recently used port is accepted */
@@ -35,8 +35,8 @@
 #define ADDRESS_TRIES (PORT_TRIES / FAMILY_SOURCES) /* the ports to try per NAT source address */
 #define RESERVE_TRIES 4
 /*
- * Once a half-open flow has been idle this long, any new client may take its NAT source port. To take the port sooner,
- * a client must prove that its address is not forged (flow/syn_challenge.h).
+ * How long an idle half-open flow's NAT source port is protected. During this time, a new client can take the port only
+ * by proving that its own address is not forged (flow/syn_challenge.h). Afterwards, any new client can.
  */
 #define HANDSHAKE_SECONDS 2
 
@@ -58,7 +58,7 @@ enum port_cost {
 	/* The target's TIME-WAIT socket may reject the SYN, so the client may have to retransmit it. */
 	PORT_MAY_COLLIDE,
 	PORT_SILENT, /* the port belongs to a connection that has timed out or was reset by its client */
-	PORT_HALF_OPEN, /* taking the port evicts a half-open flow, which may stem from a forged SYN */
+	PORT_HALF_OPEN, /* a half-open flow holds the port; it may be evicted, as its SYN could be forged */
 	PORT_BUSY,
 };
 
@@ -85,11 +85,11 @@ __noinline int port_note_time_wait(struct flow *flow, __u32 sequence)
 }
 
 /*
- * Returns the cost of reusing a source port. If the port's previous connection is still in TIME-WAIT on the target, the
- * new SYN needs a higher sequence number than that connection reached.
+ * Returns the cost of reusing a source port. The port's previous connection may still be in TIME-WAIT on the target.
+ * The new SYN then needs a higher sequence number than that connection reached.
  *
- * The slot stores the top 5 bits of the previous connection's sequence number. The SYN's top 5 bits must be ahead by at
- * least 2. This leaves a margin for data that was sent after the slot was written.
+ * "slot" records only the top 5 bits of the old sequence number, so the comparison is in steps of 128 MiB. One step
+ * ahead is not enough, because the old connection may have sent more data after its number was recorded.
  */
 static __always_inline enum port_cost time_wait_cost(struct port_slot slot, __u32 sequence,
 						     const struct settings *settings)
@@ -127,12 +127,11 @@ static __always_inline enum port_cost holder_cost(__u64 word, __u32 idle, const 
 }
 
 /*
- * Called when a candidate NAT source port is also a listener's port. Returns true if NAT must skip the port,
- * because replies to it could be mistaken for client packets.
+ * Whether NAT must avoid a candidate source port that a listener also uses. Replies to such a port could be mistaken
+ * for client packets.
  *
- * - A port in or near a listener's port range is skipped only if the NAT source address is that listener's
- *   VIP. Skipping whole ranges on every address could leave too few ports.
- * - Any other listener port is always skipped.
+ * Normally the port is avoided on every NAT source address. But for listeners with a port range, that rule could leave
+ * too few ports. So if the port may be part of a range, it is avoided only on the listener's own VIP.
  */
 __noinline bool collides_with_listener(struct flow_entry *entry)
 {
@@ -208,14 +207,14 @@ __noinline bool port_try(struct scratch *scratch, __u32 try)
 }
 
 /*
- * Picks a NAT source port from the two candidates that a search has found:
- * - choice->cheapest is the port whose reuse does the least harm, as ranked by enum port_cost.
- * - choice->oldest is the port of the half-open flow that has been idle the longest.
+ * Picks a NAT source port from the results of a search.
  *
- * Weir takes "cheapest" if that harms no connection. Otherwise it prefers "oldest" in three cases:
- * - There is a SYN flood, so the half-open flow is probably forged.
- * - The half-open flow has stalled for more than HANDSHAKE_SECONDS.
- * - Both candidates belong to half-open flows.
+ * The default is choice->cheapest, the port whose reuse does the least harm (see enum port_cost). If even that
+ * port could harm a connection, the alternative is choice->oldest, the port of the half-open flow that has been
+ * idle the longest. Weir sacrifices this half-open flow in three cases:
+ * - There is a SYN flood, so the flow is probably forged.
+ * - The flow has been idle for more than HANDSHAKE_SECONDS, so it is probably dead.
+ * - The default port would evict a half-open flow anyway.
  */
 static __always_inline const struct port_offer *best_offer(const struct port_choice *choice,
 							   const struct settings *settings)
@@ -229,11 +228,14 @@ static __always_inline const struct port_offer *best_offer(const struct port_cho
 }
 
 /*
- * Tries to free a NAT source port by evicting the flow that holds it. The eviction happens if holder_cost() does not
- * exceed the parameter "most".
+ * Tries to free a NAT source port by evicting the flow that holds it.
  *
- * A flow that is imported from a peer or during an upgrade needs this exact port. So it may also evict any holder that
- * is not established, whatever the cost. Pass the imported flow in "id", or NO_FLOW for a new connection.
+ * most: the highest eviction cost to accept; see holder_cost().
+ * id:   NO_FLOW if the port is for a new connection. Otherwise, the id of a flow that is being imported from a
+ *       peer or during an upgrade.
+ *
+ * An imported flow cannot choose another port. So for an import, the cost limit protects only established flows,
+ * and any other holder is evicted.
  */
 static __always_inline void port_evict(struct port_key *key, enum port_cost most, int id,
 				       const struct settings *settings)
@@ -250,10 +252,11 @@ static __always_inline void port_evict(struct port_key *key, enum port_cost most
 }
 
 /*
- * Whether the flow's NAT source address equals its VIP. If so, the caller must set flow.source to SOURCE_VIP.
+ * Whether the flow's NAT source address equals its VIP.
  *
- * flow.source could encode the VIP in two ways: as SOURCE_VIP, or as an index into the map "sources". Lookups treat the
- * two as different addresses, so this node must use the same encoding as its peers.
+ * flow.source can represent such an address in two ways: as SOURCE_VIP, or as an index into the map "sources". Lookups
+ * do not know that both mean the same address, so all nodes must use the same form. The caller must therefore set
+ * flow.source to SOURCE_VIP if this function returns true.
  */
 static __always_inline bool is_own_vip(const struct flow_entry *entry)
 {
@@ -276,8 +279,10 @@ static __always_inline bool lacks_proof(struct scratch *scratch)
 }
 
 /*
- * Returns a marker that means "this flow's target is under a SYN flood in the current jiffy". port_choose() caches the
- * marker, so that it can challenge further unverified clients without searching for a free port each time.
+ * Packs the flow's target and the current jiffy into one number.
+ *
+ * port_choose() stores this number when it finds that a SYN flood has used up the target's NAT source ports. For the
+ * rest of that jiffy, unverified clients get a SYN challenge at once, without another search for a free port.
  */
 static __always_inline __u32 flood_mark(const struct flow *flow)
 {
@@ -329,8 +334,8 @@ __noinline int port_choose(struct scratch *scratch)
 }
 
 /*
- * Checks whether source NAT has a free port for the flow in scratch->entry, without reserving the port. As a side
- * effect, it stores the matching source address in the flow.
+ * Whether a NAT source port is available for the flow in scratch->entry. Reserves nothing, but overwrites the flow's
+ * NAT source address and port with the last ones that it tried.
  */
 __noinline bool port_is_available(struct scratch *scratch)
 {

@@ -70,9 +70,9 @@ __noinline bool is_adopted(struct flow_order *order, struct flow_entry *entry)
 		return true;
 	if (!has_same_translation(flow, &entry->flow)) {
 		/*
-		 * The old and the new flow table hold different connections from the same client port. Keep the younger
-		 * connection. If their ages are equal, prefer the new table's, unless the old table's is established.
-		 * The variable "order" describes the old table's connection.
+		 * The two flow tables hold different connections from the same client port, so keep the younger one.
+		 * "age" is the age in the new table, and order->age is the age in the old table. In a tie, the old
+		 * table wins only if its connection is established.
 		 */
 		if (age < order->age || (age == order->age && order->state != FLOW_ESTABLISHED))
 			return true;
@@ -117,9 +117,10 @@ static __always_inline enum order_result order_adopt(struct flow_order *order, s
 	entry->flow.owner = 0;
 	entry->flow.target = index;
 	/*
-	 * For UDP, the field "acknowledgment" holds the time when Weir last checked that the target is usable. The flow
-	 * may come from an older Weir version that did not record this time. So use the current time instead, or 0 for
-	 * a half-open flow.
+	 * "acknowledgment" is part of a union, which UDP flows use for other values. An older Weir version may not
+	 * have set those values, so initialize them instead of copying:
+	 * - A half-open UDP flow gets udp_timeout = 0, which selects the global timeout.
+	 * - Any other UDP flow gets target_checked = now.
 	 */
 	entry->flow.acknowledgment = order->protocol != IPPROTO_UDP ? order->acknowledgment :
 				     is_in(HALF_OPEN, order->state) ? 0 :

@@ -50,8 +50,9 @@ static __always_inline bool is_idle_only_on_peer(const struct flow_order *order,
 /*
  * Marks a TCP connection as deleted on this node, after a peer has deleted it.
  *
- * To abort the connection, the peer sends keepalive probes to the client and the target. If this node holds the VIP,
- * their replies arrive here. The mark makes this node answer those replies with RSTs.
+ * The client and the target must now get RSTs, which need valid sequence numbers. To obtain these numbers, the peer
+ * sends keepalive probes to both ends. If this node holds the VIP, the replies arrive here instead of at the peer. The
+ * mark makes this node answer them with RSTs.
  */
 __noinline enum order_result order_delete(struct flow_order *order, struct scratch *scratch)
 {

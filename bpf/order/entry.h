@@ -57,11 +57,10 @@ static __always_inline bool is_same_connection(__u32 id, const struct flow_entry
 }
 
 /*
- * Whether Weir has given the flow one of these random values:
- * - a NAT source port
- * - a TCP sequence offset, which SYN-proxied flows have (they are recognized by a nonzero flow->scales)
+ * Whether Weir has given the flow a random NAT source port or a random TCP sequence offset. These values help
+ * is_same_connection() to tell apart successive connections from one client port.
  *
- * Such a value helps to tell apart successive connections from one client port; see is_same_connection().
+ * Only SYN-proxied flows have a sequence offset. The code recognizes them by a nonzero flow->scales.
  */
 static __always_inline bool has_random_translation(const struct flow *flow)
 {
@@ -69,25 +68,29 @@ static __always_inline bool has_random_translation(const struct flow *flow)
 }
 
 /*
- * The longest time that a peer's report about a flow is expected to take to arrive, if the peer is overloaded. The
- * report gives the flow's age at the time of sending, so a delay makes the flow look younger than it is.
+ * The longest expected delay of a flow report from a peer. The value allows for an overloaded peer.
+ *
+ * A report contains the flow's age, which is out of date when the report arrives. Comparisons of flow ages therefore
+ * use this delay as their tolerance.
  */
 #define MAX_REPORT_DELAY_SECONDS 5
 
 /*
- * Whether a FIN or RST that a peer reports belongs to this flow, and not to an earlier connection from the same
- * client port. The report is rejected if its connection is older than this flow by more than a margin.
+ * A peer has reported a FIN or RST. Returns whether the report is about this flow. It could also be about an
+ * earlier connection from the same client port, so we compare the ages: the reported connection must not be
+ * older than this flow, apart from a margin for replication delays.
  *
- * The margin allows for replication delays. It is normally small, because rejecting a valid report does little
- * harm: keepalive probes will find out that the connection has closed.
+ * The margin is normally small, so a valid report is sometimes rejected. That does little harm, because Weir's
+ * keepalive probes later detect that the connection has closed.
  *
- * Two kinds of flow cannot rely on probes, so they get a larger margin:
+ * Two kinds of flow cannot rely on those probes, so they get a large margin:
  *
- * 1. Direct server return flows taken over from a peer. Weir cannot probe their target. Accepting a wrong report
- *    is harmless, because Weir forwards their packets even after marking them as closed.
- * 2. Flows with a random NAT source port or sequence offset. In full NAT with BGP, the target's answer to a
- *    probe is routed to the peer, not to this node. A wrong report is unlikely to match, because the earlier
- *    connection would need the same random value.
+ * 1. Direct server return flows taken over from a peer.
+ *    Why probes fail: Weir cannot send them to the target.
+ *    Why the margin is safe: Weir keeps forwarding such a flow even if it is wrongly marked as closed.
+ * 2. Flows with a random NAT source port or sequence offset.
+ *    Why probes fail: in full NAT with BGP, the target's answer is routed to the peer.
+ *    Why the margin is safe: a report must match the random value, which an earlier connection's rarely does.
  */
 static __always_inline bool is_peer_current(const struct flow_order *order, const struct flow *flow, __u32 now,
 					    const struct settings *settings)

@@ -24,8 +24,8 @@ static __always_inline void merge_close_flags(__u32 id, const struct flow *flow,
 }
 
 /*
- * Compares this node's flow with a peer's report of that flow ("order"). Returns false if this node's flow is clearly
- * older. A difference of up to MAX_REPORT_DELAY_SECONDS is ignored, because the report takes time to arrive.
+ * Whether this node's flow is no older than the flow that a peer reports in "order". The reported age is out of date
+ * when it arrives, so the comparison has a tolerance of MAX_REPORT_DELAY_SECONDS.
  */
 static __always_inline bool may_be_same_age(const struct flow_order *order, const struct flow *flow,
 					    const struct flow_entry *entry, const struct settings *settings)
@@ -34,12 +34,11 @@ static __always_inline bool may_be_same_age(const struct flow_order *order, cons
 }
 
 /*
- * Whether a peer has missed the client's FIN or RST on a direct server return connection. This happens if this node
- * sees the close, but the peer takes the connection over before the close is replicated. This node must then keep its
- * flow until it has told the peer.
+ * Whether a peer has taken over a direct server return connection without knowing that the client has closed it. If so,
+ * this node must keep its flow until it has told the peer about the client's FIN or RST.
  *
- * In plain NAT, the peer finds out by itself, because it sends the target a keepalive probe. For full NAT, where probes
- * are unreliable, see is_peer_current() and is_closing_here().
+ * The other modes do not need this check. In plain NAT, the peer discovers the close by sending the target a keepalive
+ * probe. Probes are unreliable in full NAT, so that mode has its own checks: is_peer_current() and is_closing_here().
  */
 static __always_inline bool peer_missed_close(const struct flow_order *order, const struct flow *flow,
 					      const struct flow_entry *entry, const struct settings *settings)
@@ -49,10 +48,11 @@ static __always_inline bool peer_missed_close(const struct flow_order *order, co
 }
 
 /*
- * Whether a peer reports a full NAT connection as open, although this node has seen it close.
+ * Whether a peer's replica is outdated: it shows a full NAT connection as open, but this node has seen the connection
+ * close.
  *
- * If so, the caller must not store the peer's replica. The replica has the same NAT port, so it would evict the local
- * flow. This node needs that flow until the peer has learned of the close.
+ * This node must keep its own record of the connection until the peer learns of the close. So the caller must discard
+ * the replica. Storing it would evict this node's record, because both use the same NAT port.
  */
 static __always_inline bool is_closing_here(const struct flow_order *order, struct flow_entry *entry,
 					    const struct settings *settings)
@@ -68,20 +68,18 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
 }
 
 /*
- * Decides who owns a connection if both this node and a peer have a flow with the same addresses and ports. Returns
- * ORDER_KEPT if this node wins. The first rule that applies decides:
+ * Decides who owns a connection if both this node and a peer have a flow with the same addresses and ports.
+ * Returns ORDER_KEPT if this node wins.
  *
- * 1. If the local flow is closing, the peer wins, and the local flow is left to expire. But in full NAT, this node wins
- *    until the peer has learned of the close; see is_closing_here().
- * 2. If the two flows are different connections, the node with the newer connection wins.
- * 3. In direct server return, this node wins if it has seen the client close and the peer has not; see
- *    peer_missed_close().
- * 4. This node wins if it saw a packet in the last two seconds. Within that time, the timestamps are too coarse to tell
- *    which node saw the latest packet.
- * 5. The node that saw the latest packet wins.
+ * Normally, the node that saw the latest packet wins. The timestamps are coarse, so this node also wins if it
+ * saw a packet in the last two seconds.
  *
- * If give_up is true and the peer wins by rule 2 or 5, this function also ends the local flow. User space gets no close
- * event for it, because the connection continues on the peer.
+ * If the client has reused its port, the two flows are different connections. The newer connection then wins.
+ *
+ * Connections that are closing have their own rules; see is_closing_here() and peer_missed_close().
+ *
+ * If give_up is true and the peer wins, this function also ends the local flow, unless it is already closing.
+ * User space gets no close event, because the connection continues on the peer.
  */
 __noinline enum order_result resolve_ownership(struct flow_order *order, struct flow_entry *entry, bool give_up)
 {
@@ -109,11 +107,11 @@ __noinline enum order_result resolve_ownership(struct flow_order *order, struct 
 }
 
 /*
- * Whether a peer is reporting a connection that has already ended. A peer can miss the end during a network partition
- * or a takeover.
+ * Whether the connection that a peer reports (*order) has already ended. A peer can miss the end during a network
+ * partition or a takeover.
  *
- * Example: peer A reports an old connection (*order). Peer B has reported a newer connection (*shadow) from the same
- * client address and port. The client has reused its port, so the old connection must be over.
+ * The evidence is a newer connection (*shadow) that another peer has reported from the same client address and port.
+ * The client could reuse its port only after the older connection was over.
  */
 static __always_inline bool is_outdated(const struct flow_order *order, const struct flow *shadow, __u32 now)
 {
@@ -223,11 +221,11 @@ __noinline enum order_result order_claim(struct flow_order *order, struct scratc
 }
 
 /*
- * Called when the replica of a peer's flow arrives. If the connection's packets reached this node first, this node is
- * already forwarding them (state PICKED_UP). In that case, it takes over the flow now.
+ * Called when the replica of a peer's flow arrives. Takes the flow over at once if this node is already forwarding the
+ * connection (state PICKED_UP), because the packets got here before the replica did.
  *
- * Normally the next packet would trigger the takeover. But if the connection has already closed, no packet follows, and
- * the peer would count the connection as open until it times out.
+ * The takeover cannot wait for the next packet as usual, because the connection may have closed already. No packet
+ * would come, and the peer would count the connection as open until it times out.
  */
 static __always_inline void claim_if_picked_up(struct flow_order *order, struct scratch *scratch)
 {

@@ -26,11 +26,11 @@ static __always_inline struct check *check_find(__be16 own_port, __be16 port)
 }
 
 /*
- * Whether a packet belongs to this health check.
+ * Whether a packet belongs to this health check, and not to a later connection from the same source port.
  *
- * A check's map entry outlives its socket, so that the last packets are still translated. Another connection may
- * therefore reuse the check's source port. If this function sees a SYN with a different sequence number, it marks the
- * check as ended.
+ * After a check closes its socket, its map entry stays for a while, to translate the last packets. Meanwhile the kernel
+ * may give the port to another connection. This function recognizes that connection by the different sequence number in
+ * its SYN, and returns false from then on.
  */
 static __always_inline bool check_owns(hook_context *context, const struct packet *packet, struct check *check)
 {

@@ -191,8 +191,9 @@ __noinline int icmp_build(hook_context *context, struct scratch *scratch, struct
 		1;
 
 	/*
-	 * Build the inner IP header of the ICMP error, and place it after the ICMP header. The inner addresses are the
-	 * outer addresses reversed; answer_ip_header() does the swap.
+	 * Build the IP header of the packet that the ICMP error quotes, and place it after the ICMP header. That packet
+	 * travelled in the opposite direction to the error. So pass the error's own addresses to answer_ip_header(),
+	 * which swaps source and destination.
 	 */
 	__builtin_memcpy(quoted.key.source, scratch->rewrite.source.address, sizeof(quoted.key.source));
 	__builtin_memcpy(quoted.key.destination, scratch->rewrite.destination.address, sizeof(quoted.key.destination));

@@ -2,14 +2,16 @@
 /*
  * Delays two kinds of packets that arrive too early:
  *
- * - An IP fragment waits for its datagram's first fragment, which contains the ports.
+ * - An IP fragment waits for its datagram's first fragment, which contains the ports. If the wait times out,
+ *   the fragment is released anyway.
  * - A client's TCP segment waits until the target has acknowledged the PROXY header (see proxy/handshake.h).
+ *   If the wait times out, the segment is dropped.
  *
  * BPF cannot store packets, so a waiting packet loops through a rate-limited veth pair. The Java class
  * PacketDelayLoop creates that pair.
  *
- * The packet carries its arrival time and original interface in skb->cb. When the wait ends, the packet is
- * re-injected at that interface. After a timeout, a fragment is still re-injected, but a TCP segment is dropped.
+ * A waiting packet carries its arrival time and original interface in skb->cb. To release the packet, Weir
+ * re-injects it at that interface.
  */
 #ifndef WEIR_OUTPUT_FRAGMENT_QUEUE_H
 #define WEIR_OUTPUT_FRAGMENT_QUEUE_H
@@ -21,8 +23,8 @@
 
 #define QUEUE_MAX_FRAGMENTS 512 /* fragments beyond this limit are passed to the kernel */
 /*
- * TCP segments and IP fragments share one queue. A segment is accepted only while the queue holds fewer packets than
- * this. The limit leaves room for fragments, and lets a segment pass through the queue within 13 ms.
+ * No more TCP segments are queued once the queue holds this many packets. The remaining room is reserved for IP
+ * fragments. The limit also bounds a segment's delay: the queue needs 13 ms to send this many packets.
  */
 #define QUEUE_MAX_SEGMENTS 256
 #define FRAGMENT_TIMEOUT_DIVISOR 20 /* a fragment waits for at most 1/20 of a second */
@@ -55,8 +57,9 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 	if (!queue || !queue->interface)
 		return false;
 	/*
-	 * Waiting packets loop through a veth pair, and update queue->seen on every round. If there was no update for a
-	 * second, they were lost, for example because the pair went down. So reset the count.
+	 * Reset the count of queued packets if they have been lost. Queued packets loop through a veth pair, and vanish
+	 * if, for example, the pair goes down. Each round updates queue->seen, so a second without an update means that
+	 * no packets are left.
 	 */
 	if (queue->fragments && elapsed(queue->seen, now) > settings->hz)
 		queue->fragments = 0;

@@ -66,9 +66,11 @@ static __always_inline bool mark_for_split(hook_context *context, const struct p
 	context->cb[SPLIT_DONE] = 0;
 	context->cb[SPLIT_ORIGINAL] = ip->frag_off;
 	/*
-	 * This packet will be re-injected at ingress, so that our TC program can split it. In generic XDP mode, our XDP
-	 * program sees the packet first. XDP cannot read the mark in skb->cb, and would treat the packet as new. But
-	 * XDP leaves fragments to TC, so make the packet look like a fragment.
+	 * Disguise the packet as a fragment, because our XDP program passes fragments on to TC.
+	 *
+	 * The packet is about to be re-injected at ingress, with a mark in skb->cb that tells our TC program to split
+	 * it. In generic XDP mode, it reaches our XDP program first. XDP cannot read the mark, so without the disguise
+	 * it would process the packet as a new one.
 	 */
 	if (!is_fragment(packet)) {
 		ip->frag_off |= IPV4_MORE_FRAGMENTS;

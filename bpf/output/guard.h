@@ -154,8 +154,8 @@ __noinline bool guard_refuses(hook_context *context, struct packet *packet)
 		return false;
 	}
 	/*
-	 * Filter only the packets that go from a non-target host to a target host. If the destination is this host,
-	 * leave the filtering to its firewall.
+	 * This filter protects the targets from outside hosts, so it allows traffic between targets. It also skips
+	 * targets that run on this host, because the host's firewall protects them.
 	 */
 	if (!is_target_host(packet->family, packet->key.destination) ||
 	    is_own_address(packet->family, packet->key.destination) || is_from_target_host(context, packet))

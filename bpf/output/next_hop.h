@@ -138,8 +138,9 @@ static __always_inline long fib_lookup(hook_context *context, struct bpf_fib_loo
 /*
  * Whether the packet's source address after NAT belongs to this host.
  *
- * The map own_addresses is not updated while the daemon is stopped. So if the address is not in the map, this function
- * also asks the routing table. Limitation: an address that has no route is mistaken for a local one.
+ * The map own_addresses is checked first. It lacks any address that was added while the daemon was stopped, so a route
+ * lookup serves as a fallback. That lookup gives the same result for a local address as for an unroutable one, so this
+ * function wrongly returns true for an unroutable address.
  */
 __noinline bool is_local_source(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {
@@ -239,8 +240,9 @@ __noinline int hop_change_family(hook_context *context, struct scratch *scratch)
 }
 
 /*
- * A tunnel or a change of address family changes a packet's size. This function adjusts the hop's MTU by that
- * difference, so that the MTU can be compared with the packet's original size.
+ * Adjusts the next hop's MTU for a packet whose size will be changed by a tunnel or by IPv4/IPv6 translation. For
+ * example, if a tunnel will add 20 bytes, an MTU of 1500 becomes 1480. The caller can then check the unmodified packet
+ * against the MTU.
  */
 static __always_inline void hop_leave_room(hook_context *context, struct scratch *scratch)
 {

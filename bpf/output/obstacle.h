@@ -18,11 +18,12 @@ static __always_inline bool has_inner_vlan_tag(const struct packet *packet)
 }
 
 /*
- * Checks whether a packet can be redirected to its link-local target. REASON_LINK_LOCAL means that it can.
+ * Decides what happens to a packet for a link-local target. Returns REASON_LINK_LOCAL if Weir can redirect the packet
+ * itself, or else the reason why it cannot.
  *
- * Weir normally leaves difficult packets, such as those above the MTU, to the kernel. But the kernel would look for a
- * link-local target on the incoming interface, and not find it. So such packets are dropped, with
- * REASON_LINK_UNREACHABLE.
+ * For other targets, Weir lets the kernel forward difficult packets, such as those above the MTU. That fails for a
+ * link-local target, because the kernel would look for it on the incoming interface. So here, difficult packets are
+ * dropped with REASON_LINK_UNREACHABLE.
  */
 static __always_inline enum reason link_local_obstacle(const struct packet *packet, const struct hop *hop)
 {
@@ -85,15 +86,14 @@ static __always_inline enum reason obstacle_without_stack(const struct packet *p
 }
 
 /*
- * Called when Weir must pass a target's reply to the kernel. Returns true if the reply must be passed without
- * NAT, which would change its source address to the VIP. There are three such cases:
+ * Before Weir passes a target's reply to the kernel, it normally changes the source address to the VIP.
+ * Returns true if the reply must keep the target's address instead. There are three cases:
  *
- * - The kernel cannot forward the reply, and will send an ICMP error to its source address. That error must
- *   reach the target.
- * - The reply will leave through an interface where the program weir_egress does the NAT. This does not apply
- *   to routes through a tunnel.
- * - The VIP is assigned to this host. The kernel drops incoming packets whose source is one of its own
- *   addresses.
+ * - The kernel cannot forward the reply. It will send an ICMP error to the source address, and that error
+ *   must reach the target.
+ * - The reply will leave, untunneled, through an interface that runs the program weir_egress. That program
+ *   will change the address.
+ * - The VIP is assigned to this host. The kernel would drop an incoming packet from one of its own addresses.
  */
 static __always_inline bool is_translated_at_egress(const struct packet *packet, const struct rewrite *rewrite,
 						    const struct hop *hop)

@@ -133,8 +133,10 @@ __noinline int answer_checksum(struct packet *packet, __u32 protocol, __u32 leng
 }
 
 /*
- * Builds the RST that answers a packet (RFC 9293 section 3.10.7.1). With REASON_SYN_CHALLENGED, builds an ACK instead,
- * which tests whether a SYN's source address is real. Returns the answer's length, or 0 on failure.
+ * Builds the RST that answers a packet (RFC 9293 section 3.10.7.1). Returns the answer's length, or 0 on failure.
+ *
+ * With REASON_SYN_CHALLENGED, the answer is an ACK instead. The client must respond to that ACK to prove that its
+ * address is not spoofed; see flow/syn_challenge.h.
  */
 __noinline int answer_tcp(hook_context *context, struct packet *packet, enum reason reason)
 {
@@ -224,10 +226,11 @@ struct answer_tag {
 };
 
 /*
- * Removes VLAN tags from the packet's data, because the BPF helpers cannot resize a packet that has a tag there.
+ * Pops the outer VLAN tag if necessary, and saves it in *popped for the caller to restore. The BPF helpers cannot
+ * resize a packet whose data contains a VLAN tag.
  *
- * This pops only the outer tag, and saves it in *popped for the caller to restore. If there is a second tag, the kernel
- * moves that one out of the data and into the skb's metadata.
+ * One pop is enough even for a packet with two tags, because the kernel then moves the inner tag from the data to the
+ * skb's metadata.
  */
 static __always_inline bool answer_untag(hook_context *context, struct answer_tag *popped)
 {
@@ -242,11 +245,11 @@ static __always_inline bool answer_untag(hook_context *context, struct answer_ta
 }
 
 /*
- * Resizes the packet so that "length" bytes follow the Ethernet header.
+ * Resizes a received packet so that it can be overwritten with an answer of "length" bytes after the Ethernet header.
  *
- * The old packet may still have a checksum offload pending, which would corrupt the new contents. Removing the old IP
- * and transport headers makes the kernel cancel that offload. So this function leaves HEADERS_MAX extra bytes at the
- * end, and then removes as many from the start of the IP packet.
+ * The packet may have a checksum offload pending, which would corrupt the answer. The kernel cancels the offload when
+ * the packet's IP and transport headers are removed. So resize in two steps: first make the packet HEADERS_MAX bytes
+ * too long, and then cut the excess from the front, where those headers are.
  */
 static __always_inline bool answer_resize(hook_context *context, __u32 length)
 {
@@ -294,10 +297,10 @@ __noinline int answer_send(hook_context *context, __u32 length)
 }
 
 /*
- * Resets the receiver of a TCP segment whose flow was deleted, for example by an operator. (The caller resets the
- * sender.)
+ * When a TCP segment arrives for a deleted flow, both ends must get an RST. The caller resets the segment's sender, and
+ * this function resets its receiver.
  *
- * The segment already has valid sequence numbers, so this function just turns it into an RST. It then injects a copy at
+ * The segment already has valid sequence numbers, so this function just sets its RST flag. It then injects a copy at
  * ingress, where Weir translates and forwards it; see track_deleted().
  */
 __noinline int reset_other_endpoint(hook_context *context, struct packet *packet)
@@ -320,9 +323,9 @@ __noinline int reset_other_endpoint(hook_context *context, struct packet *packet
  * Returns the MTU to report in a "packet too big" error. This is normally the next hop's MTU. In two cases, an
  * IPv6 client is told the IPv6 minimum of 1280 instead:
  *
- * - The next hop's MTU is below that minimum, which is possible if the target uses IPv4.
- * - The client runs on this host. Linux then ignores any MTU that is not below the MTU of the VIP's interface,
- *   and keeps sending packets of up to 64 kB. So the lowest value is the safest.
+ * - The next hop's MTU is below 1280, which is possible if the target uses IPv4.
+ * - The client runs on this host, so it sends packets of up to 64 kB over loopback. Linux shrinks them only if
+ *   the reported MTU is below the MTU of the VIP's interface. The next hop's MTU may be too high for that.
  */
 static __always_inline __u32 reported_mtu(const struct packet *packet, const struct hop *hop)
 {

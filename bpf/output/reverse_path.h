@@ -40,11 +40,11 @@ static __always_inline __u32 route_to_source(hook_context *context, const struct
 }
 
 /*
- * Whether to exempt a VLAN-tagged packet from the reverse path check.
+ * Whether to skip the reverse path check for a VLAN-tagged packet.
  *
- * That check requires the packet to arrive on the interface given in "expected". But the data path sees only the
- * physical port. If the required interface is a VLAN device, bridge or bond, the data path cannot tell whether a tagged
- * packet will end up there.
+ * The check verifies that a packet arrived on the expected interface. That is impossible for a tagged packet if the
+ * expected interface is a VLAN device, bridge or bond. The data path runs on the physical port, before the kernel has
+ * decided which of these devices gets the packet.
  */
 static __always_inline bool may_be_tagged(const struct packet *packet, __u32 expected)
 {

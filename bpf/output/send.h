@@ -7,9 +7,9 @@
 #include "output/obstacle.h"
 
 /*
- * A marker in skb->cb[0] and cb[1] that means "already translated". The egress program skips the flow lookup for a
- * marked packet. The marker survives a redirect between TC hooks, but the IP stack and queueing disciplines overwrite
- * it.
+ * A marker in skb->cb[0] and cb[1] that means "already translated", so that the egress program can skip its flow
+ * lookup. This works only for packets that are redirected straight from one TC hook to another, because the IP stack
+ * and queueing disciplines overwrite skb->cb.
  */
 #define SENT_MARK_0 0x77656972
 #define SENT_MARK_1 0xffffffff /* cannot occur by accident: the IP stack stores only small numbers in cb[1] */
@@ -54,12 +54,11 @@ __noinline int send_link_local(struct rewrite *rewrite)
 }
 
 /*
- * Sends a packet to a neighbour whose MAC address the kernel must resolve. The next hop is passed to the kernel
- * explicitly. Without it, the kernel would route the packet as if it were locally generated, and might apply different
- * routing rules.
+ * Sends a packet to a next hop whose MAC address is not known yet, as happens with on-link clients just after a
+ * failover. The kernel resolves the address. Meanwhile it queues up to unres_qlen_bytes of packets, and drops the rest.
  *
- * After a failover, the first replies to on-link clients take this path. The kernel queues up to unres_qlen_bytes of
- * them while it resolves the address. It drops the rest, and TCP retransmits them.
+ * This function looks up the next hop itself. The kernel's own lookup would treat the packet as locally generated, and
+ * so might apply the wrong routing rules.
  */
 __noinline int send_to_neighbour(hook_context *context, struct packet *packet, struct rewrite *rewrite)
 {

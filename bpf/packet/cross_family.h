@@ -2,11 +2,11 @@
 /*
  * Translates a TCP or UDP packet between IPv4 and IPv6 (RFC 7915). output/cross_family_icmp.h translates ICMP errors.
  *
- * XDP translates ordinary packets on its fast path. Packets with IP options, fragments and UDP datagrams without a
- * checksum are left to TC.
+ * XDP translates most packets. It leaves three kinds to TC: fragments, packets with IP options, and UDP datagrams that
+ * have no checksum.
  *
- * The MSS option needs no change. Each endpoint announces an MSS that allows for its own IP header size. Both endpoints
- * then use the smaller of the two MSS values.
+ * Translation changes the size of the IP header, but the TCP MSS option needs no adjustment. Each endpoint announces an
+ * MSS that suits its own IP version. TCP uses the smaller of the two values, so segments fit on both sides.
  */
 #ifndef WEIR_PACKET_CROSS_FAMILY_H
 #define WEIR_PACKET_CROSS_FAMILY_H
@@ -19,8 +19,8 @@
 /*
  * Returns the largest packet size that still fits "mtu" after translation between IPv4 and IPv6.
  *
- * For an IPv4 packet without the DF flag, "mtu" is capped at the minimum IPv6 MTU (RFC 7915 section 4). The sender
- * expects routers to fragment such a packet, but IPv6 routers never do.
+ * The sender of an IPv4 packet without the DF flag relies on routers to fragment it, but IPv6 routers never do. So
+ * after translation, such a packet must also fit the minimum IPv6 MTU (RFC 7915 section 4).
  */
 static __always_inline __u16 mtu_before_translation(const struct packet *packet, __u32 mtu)
 {

@@ -2,8 +2,8 @@
 /*
  * Only the first fragment of a datagram contains the ports, so this code stores them for the later fragments.
  *
- * The ports are stored for every datagram, even if it is not load balanced. Missing ports therefore mean that this host
- * has not seen the first fragment: that fragment is late, or has taken another path.
+ * It does so even for datagrams that are not load balanced. So if no ports are stored for a later fragment, we know
+ * that the first fragment has not arrived here: it is late, or has taken another path.
  */
 #ifndef WEIR_PACKET_FRAGMENT_H
 #define WEIR_PACKET_FRAGMENT_H

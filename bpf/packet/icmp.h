@@ -162,10 +162,10 @@ static __always_inline bool icmp_fix_checksum(hook_context *context, const struc
 }
 
 /*
- * Applies NAT to the packet inside an ICMP error. That packet travelled in the opposite direction, so the source and
- * destination of "rewrite" are swapped.
+ * Applies NAT to the packet that an ICMP error quotes. "rewrite" describes the NAT of the error itself. The quoted
+ * packet travelled the opposite way, so it gets the same NAT with source and destination swapped.
  *
- * "mode_delta" is the checksum delta of any changes that the caller has already made to the inner transport header.
+ * "mode_delta" is the checksum delta of any changes that the caller has already made to the quoted transport header.
  *
  * Returns the delta for the ICMP checksum, or -1 on failure.
  */
@@ -175,8 +175,8 @@ static __always_inline int quote_rewrite(hook_context *context, const struct pac
 	__u32 header_delta = rewrite_port_delta(rewrite) + mode_delta;
 	__u32 transport_delta = rewrite_address_delta(rewrite) + header_delta;
 	/*
-	 * The ICMP checksum covers the quoted packet, so add up the changes to that packet. For IPv4, leave out the
-	 * address change: the quoted IP header's checksum is updated too, and the two changes cancel out.
+	 * The ICMP checksum covers the quoted packet, so "delta" sums up the changes to that packet. IPv4 addresses are
+	 * left out: an IPv4 header has its own checksum, which keeps the header's sum constant.
 	 */
 	__u32 delta = packet->family == FAMILY_V6 ? transport_delta : header_delta;
 

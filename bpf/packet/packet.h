@@ -125,10 +125,11 @@ static __always_inline bool is_fragment(const struct packet *packet)
 }
 
 /*
- * Whether this host may fragment the packet. Normally the DF flag forbids that.
+ * Whether this host may fragment the packet. Normally it may not if the DF flag is set. The sender then gets an ICMP
+ * error, and learns the path MTU from it.
  *
- * DF is ignored for IPv4 UDP from a client on this host. An ICMP "fragmentation needed" would not help such a client,
- * because Linux learns no path MTU for the loopback interface.
+ * A client on this host sends through the loopback interface, for which Linux learns no path MTU. So as an exception,
+ * such a client's IPv4 UDP packets are fragmented despite DF.
  */
 static __always_inline bool allows_fragmentation(const struct packet *packet)
 {

@@ -248,8 +248,8 @@ static __always_inline bool is_plain_ipv4(const struct iphdr *ip)
 }
 
 /*
- * Whether this is an IPv6 packet that is neither from nor to the loopback address ::1. For speed, only the first 32
- * bits of each address are tested. In practice, no other address starts with 32 zero bits.
+ * Whether this is an IPv6 packet that does not use the loopback address ::1. For speed, any address that starts with 32
+ * zero bits is treated as ::1. Other addresses with that prefix do not occur in practice.
  */
 static __always_inline bool is_plain_ipv6(const struct ipv6hdr *ip)
 {

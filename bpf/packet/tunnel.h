@@ -56,8 +56,9 @@ static __always_inline void tunnel_inherit(struct ip_fields *outer, const struct
 	outer->payload_length = packet->bytes;
 	outer->label = tunnel_entropy(address_word(packet->key.source), packet->key.source_port);
 	/*
-	 * Add the flow's hash (outer->label) to the inner IP ID to get the outer ID. All clients share the tunnel's
-	 * outer addresses. Without the hash, the target could mix up fragments from two clients that use the same ID.
+	 * The target reassembles fragmented tunnel packets by their outer addresses and IP ID. All clients share those
+	 * addresses, and two clients may pick the same ID. So add the flow's hash (outer->label) to the ID, to keep
+	 * their fragments apart.
 	 */
 	outer->identification = outer->label + inner->id + inner->frag_off;
 }

@@ -25,8 +25,9 @@
 #include "proxy/segment.h"
 
 /*
- * The maximum number of times per second that a flow's PROXY header is sent. This limit does not delay recovery from
- * packet loss, because a client waits at least 200 ms before it retransmits anyway.
+ * Until the target acknowledges a flow's PROXY header, packets from the client make Weir resend the header. This
+ * constant limits how often per second the header is sent in a packet of its own. A client's retransmissions are at
+ * least 200 ms apart, so the limit does not slow down recovery from packet loss.
  */
 #define HEADERS_A_SECOND 10
 
@@ -71,14 +72,13 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
 }
 
 /*
- * Sends the PROXY header to the target in place of a client's packet. has_data is true if that packet has data or a
- * FIN.
+ * Handles a client's packet while the target has not yet acknowledged the PROXY header. has_data is true if the packet
+ * has data or a FIN.
  *
  * If the header and the client's data fit into one packet, they are sent together. Otherwise the header is sent alone,
- * and the data waits in a queue, so that the client need not retransmit it.
+ * at most HEADERS_A_SECOND times per second. The data then waits in a queue, so that the client need not retransmit it.
  *
- * Further client packets make Weir resend the header, in case it was lost. HEADERS_A_SECOND limits how often the header
- * is sent alone.
+ * If the header is lost, a later client packet makes this function send it again.
  */
 static __always_inline enum step send_header_or_wait(hook_context *context, struct scratch *scratch, bool has_data,
 						     const struct settings *settings)
@@ -94,17 +94,17 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 		if (reason)
 			return refuse(scratch, reason);
 		/*
-		 * Send the PROXY header only if record_write() succeeds. It fails if another CPU has just seen the
-		 * target acknowledge the header.
+		 * Another CPU may have just seen the target acknowledge the PROXY header. In that case record_write()
+		 * fails, and the header is not sent again.
 		 */
 		should_send = record_write(entry, IN_HANDSHAKE);
 	}
 	if (!should_send)
 		return has_data ? STEP_HOLD_SEGMENT : refuse(scratch, REASON_HEADER_PENDING);
 	/*
-	 * We are about to overwrite the client's packet with the PROXY header. If that would discard the client's data,
-	 * first re-inject a copy of the packet at ingress. The copy then waits in a queue until the target has
-	 * acknowledged the header.
+	 * Weir sends the PROXY header by overwriting the client's packet. If the packet has data that is not sent along
+	 * with the header, that data would be lost. So first re-inject a copy of the packet at ingress. Weir holds the
+	 * copy back until the target has acknowledged the header.
 	 */
 	if (has_data && !bytes && bpf_clone_redirect(context, context->ifindex, BPF_F_INGRESS))
 		count_reason(REASON_REWRITE_FAILED);

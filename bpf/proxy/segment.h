@@ -36,7 +36,8 @@ static __always_inline void answer_turn_around(struct answer *answer, const stru
 /*
  * Returns the client's payload length if the payload can share a segment with the PROXY header. Otherwise returns 0.
  *
- * A packet with a FIN is never combined, because Weir tracks FINs only after the target has acknowledged the header.
+ * A FIN must not share that segment. Weir starts to track FINs once the target has acknowledged the header, so it would
+ * miss a FIN that was sent along with the header.
  */
 __noinline int combinable_bytes(hook_context *context, struct scratch *scratch)
 {

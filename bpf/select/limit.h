@@ -39,16 +39,16 @@ static __always_inline bool limit_take(__u64 *full_at, __u64 rate, __u64 cost, _
 {
 	for (int i = 0; i < LIMIT_TRIES; i++) {
 		/*
-		 * Read the token bucket before the clock. In the opposite order, another CPU could update the bucket
-		 * between the two reads. Compared with our stale clock value, the bucket's timestamp could look
-		 * invalid, and the code below would reset the bucket to full.
+		 * Read *full_at before the clock. If we read the clock first, another CPU could then set *full_at based
+		 * on a later time. That value could seem too far in the future, so the code below would discard it and
+		 * wrongly refill the token bucket.
 		 */
 		__u64 before = *(volatile __u64 *)full_at;
 		__u64 now = bpf_jiffies64() * rate;
 		/*
-		 * Use the stored time at which the bucket will be full. In two cases, treat it as full now:
-		 * - The stored time has passed.
-		 * - The stored time is further away than a complete refill takes, so it is from an old rate setting.
+		 * "before" is the time at which the token bucket will be full. If that time has passed, the bucket is
+		 * full now. If it is impossibly far in the future, it was computed with an old rate setting, so start
+		 * again with a full bucket.
 		 */
 		__u64 from = before > now && before - now <= capacity ? before : now;
 
@@ -92,7 +92,10 @@ static __always_inline bool limit_source(const struct flow_entry *entry, const s
 			return true;
 		full_at = bpf_map_lookup_elem(&source_limits, &key);
 	}
-	/* Allow the connection if the client still has no token bucket: the insert failed, or the map evicted it. */
+	/*
+	 * full_at is NULL if the client's token bucket could not be created, or was evicted at once. In that case,
+	 * allow the connection.
+	 */
 	return !full_at || limit_take(full_at, rate, cost, capacity, action);
 }
 
@@ -117,9 +120,11 @@ static __always_inline bool limit_applies(bool source, const struct flow_entry *
 }
 
 /*
- * Whether a rate limit allows a new flow. "source" selects the limit: true for the client's, false for the target's.
+ * Whether a rate limit allows a new flow. "source" is true for the per-client limit, and false for the per-target
+ * limit.
  *
- * A limit can be set to count only completed handshakes. Then a SYN takes no token, and UDP is always allowed.
+ * With SETTINGS_PROVEN_*, a limit counts only completed TCP handshakes. A SYN is then checked against the limit, but is
+ * not counted yet. UDP has no handshake, so such a limit does not apply to it.
  */
 static __always_inline bool limit_allows_new(bool source, const struct flow_entry *entry,
 					     const struct settings *settings)

@@ -54,8 +54,8 @@ static __always_inline bool may_be_request(const struct settings *settings, cons
 }
 
 /*
- * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. Despite its name,
- * cannot_be_vip() checks for NAT source addresses as well as VIPs.
+ * Whether a packet may be a full NAT reply, sent to one of Weir's NAT source addresses. The address filter behind
+ * cannot_be_vip() works for this test, because it contains the NAT source addresses as well as the VIPs.
  */
 static __always_inline bool may_be_for_source(const struct settings *settings, const struct flow_key *key)
 {
@@ -119,12 +119,12 @@ __noinline bool is_for_own_address(struct packet *packet, __u32 service_flags)
 	if (!packet)
 		return false;
 	/*
-	 * With :local-clients, assume that a packet on lo is addressed to this host. This lets local clients use a new
-	 * VIP before it appears in the map own_addresses. Exclude loopback addresses such as 127.0.0.1, because a
-	 * target may listen there.
+	 * With :local-clients, treat a packet on lo as addressed to this host. Local clients can then use a new VIP at
+	 * once, before user space has added it to the map own_addresses. This shortcut skips addresses such as
+	 * 127.0.0.1, so that the listener does not capture traffic for a target that listens there.
 	 *
-	 * The assumption is wrong if a non-local address is routed to lo: the listener then captures that traffic too.
-	 * On such a host, list "lo" in :interfaces instead of setting :local-clients, and use :xdp-mode :auto or :tc.
+	 * Limitation: if another host's address is routed to lo, the listener captures its traffic too. The workaround
+	 * is to remove :local-clients, list "lo" in :interfaces, and use :xdp-mode :auto or :tc.
 	 */
 	if (service_flags & SERVICE_LOCAL_CLIENTS && packet->interface == LOOPBACK_INTERFACE &&
 	    !address_is_loopback(packet->family, packet->key.destination))

@@ -3,8 +3,10 @@
  * Counts the current connections of each target, for the least-connections algorithm and for :max-connections.
  *
  * Incomplete handshakes are counted too, as "pending". Otherwise the counts would not change during a burst of SYNs,
- * and all those SYNs would go to the same target. A SYN may be forged, so a pending handshake counts for at most two
- * seconds, and only makes its target less preferred. Only confirmed connections can make a target full.
+ * and all those SYNs would go to the same target.
+ *
+ * SYNs can be forged, so their influence is limited. A pending handshake is forgotten within two seconds, and never
+ * causes a target to be refused as full.
  */
 #ifndef WEIR_SELECT_LOAD_H
 #define WEIR_SELECT_LOAD_H

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Checks whether an existing flow may keep its target. A group has two kinds of targets:
+ * Checks whether an existing flow may keep its target. That depends on the target's state in its group:
  *
- * - Active targets take new connections. They have slots in the group's Maglev table.
- * - Draining targets still serve clients with session persistence. They keep UDP flows until the drain ends.
+ * - An active target takes new connections, and so has slots in the group's Maglev table.
+ * - A draining target still serves clients with session persistence, and keeps its UDP flows until the
+ *   drain ends.
  *
- * Searching a Maglev table is slow, so user space also lists each table's targets in the map "members". For the
- * table at offset N, the list starts at position ceil(N / 16), counted in 16-bit values. It contains:
+ * Searching a Maglev table for a target would be slow. So for each table, user space also writes a short list
+ * of 16-bit values to the map "members":
  *
  * 1. the number of active targets, and the number of draining targets
  * 2. the active targets, sorted by index
  * 3. the draining targets, sorted by index
  * 4. the weights of the active targets, if there is space
+ *
+ * If a table starts at slot N, its list starts at value number ceil(N / MEMBERS_SHARE).
  */
 #ifndef WEIR_SELECT_MEMBERS_H
 #define WEIR_SELECT_MEMBERS_H
@@ -38,8 +41,10 @@
  */
 #define SLOTS_IN_PART 96
 /*
- * The maximum number of chunks, of SLOTS_IN_PART slots each, that has_slot() scans in a Maglev table. This is enough
- * for tables of up to 8,209 slots. Larger tables need no scan, because the map "members" lists their targets.
+ * The loop limit of has_slot(), which searches a Maglev table for a target, SLOTS_IN_PART slots at a time.
+ *
+ * The limit covers a table of 8,209 slots. has_slot() never gets a larger table, because the targets of larger tables
+ * are always looked up in the map "members".
  */
 #define PARTS_SEARCHED 86
 
@@ -53,8 +58,8 @@ static __always_inline int member_word(__u32 position)
 }
 
 /*
- * The position and size of a target list in the map "members". The list holds the active and draining targets of one
- * Maglev table. Both counts are 0 if the table has no list.
+ * Locates the list of a group's active and draining targets in the BPF map "members". The fields "active" and
+ * "draining" count these targets. Both are 0 if no list is stored.
  */
 struct member_list {
 	__u32 first;
@@ -133,8 +138,9 @@ __noinline bool is_member(__u32 offset, __u32 size, __u32 target, bool or_draini
 }
 
 /*
- * Whether the target is in the member list of the chosen Maglev table. Returns false if the table has no such list.
- * is_member() would then search the table itself, but that needs more BPF stack.
+ * Whether the target is in the member list of the chosen Maglev table; false if the table has no such list.
+ *
+ * This function uses less BPF stack than is_member(), because it never falls back to searching the table's slots.
  */
 __noinline bool is_in_list(struct choice *choice, __u32 target, bool or_draining)
 {
@@ -168,7 +174,7 @@ static __always_inline int listed_member(struct group slice, __u32 n)
 enum serving {
 	SERVES_NEW,   /* tests whether the target accepts new connections */
 	SERVES_DATAGRAMS, /* for UDP flows: the target must be active or draining */
-	SERVES_IF_SELECTED,   /* the target must be the one that the Maglev table selects for the packet */
+	SERVES_IF_SELECTED,   /* tests whether the Maglev table selects this target for the packet */
 };
 
 /* Whether this packet may still go to its flow's current target. See enum serving for the criteria. */
@@ -181,7 +187,7 @@ __noinline bool may_serve(struct packet *packet, __u32 target, enum serving how)
 	if (!packet)
 		return false;
 	service = listener_find(packet);
-	/* The listener is gone or has no targets. Existing UDP flows keep their target; other flows do not. */
+	/* If the listener is gone or has no targets, only existing UDP flows may keep their target. */
 	if (!service || select_slot(packet, service, settings, &choice))
 		return how == SERVES_DATAGRAMS;
 	/*

@@ -115,8 +115,9 @@ __noinline int persistent_target(struct packet *packet, struct service *service,
 }
 
 /*
- * Sets the Maglev slot for a retry by hashing only the client's address. So all parallel connections of a client retry
- * on the same target, even if the client has no session persistence entry yet.
+ * Chooses the Maglev slot for retrying a connection on another target. Only the client's address is hashed, so that a
+ * client's parallel connections all move to the same target. The session persistence table cannot ensure this, because
+ * a new client has no entry there yet.
  */
 __noinline int search_by_client(struct packet *packet, struct service *service, struct choice *choice)
 {

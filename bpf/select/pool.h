@@ -148,9 +148,9 @@ static __always_inline __u64 *datagram_counter(const struct packet *packet, cons
  * The counter *turn spreads the datagrams over the targets. Fragments use their IP ID instead, so that all fragments of
  * a datagram reach the same target.
  *
- * Do not replace the counter with a random number. If the fast path cannot reach the selected target, it hands the
- * datagram to the slow path, which repeats the selection. A random choice would often differ the second time, so the
- * first target would get too little traffic.
+ * The selection must be repeatable, so do not make it random. Suppose that the fast path selects target A but cannot
+ * reach it. The datagram then goes to the slow path, which selects again. A random choice would often miss A this time,
+ * and A would get less than its share of the traffic.
  */
 static __always_inline int datagram_target(const struct packet *packet, const struct service *service,
 					   struct choice *choice, const __u64 *turn)
@@ -216,11 +216,11 @@ static __always_inline bool pool_needs_commit(const struct service *service, con
 }
 
 /*
- * Commits the result of pool_select() after the flow has been opened. Advances the round robin counter and counts a
- * pending handshake.
+ * Records that a new flow was opened to the target that pool_select() chose. This advances the round robin counter, and
+ * adds a pending handshake to the target's load.
  *
- * With session persistence, also caches a new client's target, so that the client's parallel connections get the same
- * target; see first_choice_of().
+ * With session persistence, it also remembers a new client's target, so that the client's parallel connections go there
+ * too; see first_choice_of().
  */
 __noinline int pool_commit(struct packet *packet, struct service *service, struct choice *choice, __u32 target)
 {

@@ -128,31 +128,33 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a segment whose sequence numbers do not fit this connection. That depends on the stage:
- * - Before the target has answered the SYN: drop it.
- * - While Weir sends the buffered data to the target: drop it if it is an RST, which would end the flow.
- * - Afterwards: let it pass.
+ * Whether to drop a client's segment whose sequence numbers do not fit this connection. That depends on how
+ * far Weir has got in connecting the client to a target:
+ * - The target has not answered a SYN yet: drop the segment.
+ * - Weir is sending the client's buffered data to the target: drop only an RST, since it would end the flow.
+ * - The connection is fully set up: drop nothing.
  */
 static __always_inline bool blocks_foreign(const struct hello *hello, const struct segment *segment)
 {
 	return hello->stage == STAGE_REPLAYING ? segment->flags & TCP_RST : hello->stage != STAGE_DONE;
 }
 
-/* The result of a SYN cookie check. Weir checks the cookie if a segment belongs to no pending connection. */
+/* The result of checking the SYN cookie in a segment from an unknown connection. */
 enum cookie_match {
 	COOKIE_NONE,
 	COOKIE_FIRST_SEGMENT, /* the cookie is valid, and the segment opens a new connection */
 	/*
-	 * The cookie seems valid, but the segment is not the connection's first; it probably arrived out of order. Weir
-	 * drops it, because it could easily be forged. To forge a first segment, an attacker must guess one exact
-	 * sequence number. For a later segment, any of HELLO_ROOM numbers would pass.
+	 * The segment seems to have a valid SYN cookie, but has arrived ahead of the connection's first segment. Weir
+	 * drops it, because the cookie check is too weak for a later segment: it accepts any of HELLO_ROOM sequence
+	 * numbers, whereas a first segment must match exactly one.
 	 */
 	COOKIE_LATER_SEGMENT,
 };
 
 /*
- * Whether the target may have closed this flow's socket. A segment from the same client port may then belong to a new
- * connection. If Weir forwarded that segment on the old flow, the target would answer with an RST.
+ * Whether the target may have closed this flow's socket. If so, the caller must consider that a segment from the same
+ * client port may belong to a new connection. Forwarding such a segment on the old flow would make the target answer
+ * with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -173,20 +175,21 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 		       offset ? CONFIRMED | HALF_OPEN | SHADOWED : CONFIRMED | GUESTS);
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
-	 * An offset of 0 means that the SYN cookie is valid, and that the segment starts at the client's first byte.
-	 * Such a segment normally opens a new connection.
+	 * An offset of 0 means that the segment has a valid SYN cookie, and starts at the client's first byte. So it
+	 * opens a new connection.
 	 *
-	 * But an earlier segment may already have opened this connection, and created an SNI-routed flow. So if such a
-	 * flow exists, open another only if the client has since sent a new SYN (FLOW_REOPENING).
+	 * Exception: if an SNI-routed flow already exists, and the client has sent no new SYN since (FLOW_REOPENING),
+	 * the segment belongs to that flow.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
-	 * FLOW_REOPENING was set when a SYN arrived for this existing flow, as if the client were reconnecting. A
-	 * segment beyond HELLO_ROOM cannot be from such a new connection. It shows that the old connection is still in
-	 * use, so clear the flag.
+	 * FLOW_REOPENING means that a new SYN has arrived on this flow, so the client seemed to be reconnecting. But a
+	 * new connection would still be within its first HELLO_ROOM bytes. A segment beyond that shows that the client
+	 * is still using the old connection, so clear the flag.
 	 *
-	 * The "==" excludes flows that have also seen a FIN or an RST. For those, the segment may just be late.
+	 * After a FIN or an RST, such a segment may just be late and proves nothing. That is why FLOW_REOPENING must be
+	 * the only flag set.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -215,9 +218,10 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
 		/*
-		 * The connection's state (struct hello) was evicted from its table, so reset the connection. Also
-		 * remove its half-open flow, if any. Otherwise the flow would time out, and the target would be blamed
-		 * for a failure.
+		 * The connection cannot continue, because its state (struct hello) was evicted. Reset it.
+		 *
+		 * First remove its half-open flow, if any. A flow left to time out would wrongly count as a failure of
+		 * the target.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
@@ -228,10 +232,10 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes the half-open flow or replica that an earlier connection with the same addresses and ports has left behind.
+ * Removes the records of an earlier connection that had the same addresses and ports.
  *
- * A replica is a copy of a peer's flow, and a matching packet makes this node take that flow over. So if the replica
- * stayed, a reply on the new connection could revive the old connection.
+ * This includes a record that a peer has replicated to this node. Otherwise a reply on the new connection could match
+ * that record, and this node would revive the earlier connection.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -268,8 +272,10 @@ __noinline enum bind_step open_hello(hook_context *context, struct scratch *scra
 	end_previous_flow(hello, &scratch->entry);
 	remove_previous_records(hello, &scratch->entry);
 	/*
-	 * Start the SNI timers, which are driven by a looping clone of this packet (see tick.h). Skip packets with IP
-	 * options: the timers build TCP segments from the clone, and expect a plain IP header.
+	 * Start the SNI timers. A BPF timer cannot send packets, so Weir instead keeps a clone of this packet circling
+	 * through a veth pair, and checks for timeouts on each round (see tick.h).
+	 *
+	 * The clone is also the template for the segments that the timers send, so it must not have IP options.
 	 */
 	if (packet->transport == packet->network + answer_header_length(packet))
 		tick_start(context, settings);
@@ -289,11 +295,11 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 }
 
 /*
- * Makes a half-open flow time out now, by backdating it. The expiry timer then removes the flow and reports the failed
- * handshake.
+ * Expires a half-open flow when Weir gives up connecting to its target. The flow is backdated, so that the expiry timer
+ * removes it and reports the failed handshake.
  *
- * The flow's normal timeout would come too late, because each retransmitted SYN has restarted it. Until then, the flow
- * would hold up a drain of its target.
+ * Left alone, the flow would linger, because each retransmitted SYN has restarted its timeout. A drain of the target
+ * would have to wait for it.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

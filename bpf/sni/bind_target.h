@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Handles packets from a target while SNI routing is still connecting to that target; see bind.h. In all of these
- * functions, scratch->entry holds a copy of the packet's half-open flow.
+ * Handles a target's packets while SNI routing is still connecting to that target; see bind.h.
  *
- * This host has buffered the client's first bytes, in order to read the server name. It can forward them only after the
- * target's SYN-ACK has arrived. It then injects them at ingress, as packets from the client. This wait delays each TLS
- * handshake by one round trip between this host and the target.
+ * At this point, Weir has buffered the client's first bytes, read the server name from them, and sent a SYN to the
+ * target. When the SYN-ACK arrives, Weir forwards the buffered bytes by injecting them at ingress, as if the client had
+ * just sent them. Waiting for the SYN-ACK delays each TLS handshake by one round trip to the target.
+ *
+ * All functions here expect a copy of the packet's half-open flow in scratch->entry.
  */
 #ifndef WEIR_SNI_BIND_TARGET_H
 #define WEIR_SNI_BIND_TARGET_H
@@ -32,8 +33,8 @@ static __always_inline bool confirm_spliced(struct scratch *scratch, __u8 fins)
 /*
  * Whether the target's packet acknowledges the SYN that Weir sent on the client's behalf.
  *
- * Weir lowered that SYN's sequence number by the length of the PROXY header, if any. The target's ACK number is lower
- * by the same amount, so add the length before comparing.
+ * The expected ACK number is normally hello->first, the sequence number of the client's first byte. If Weir inserts a
+ * PROXY header before that byte, the expected number is lower by the header's length.
  */
 static __always_inline bool acknowledges_syn(struct scratch *scratch, const struct hello_scratch *binding,
 					     const struct hello *hello)
@@ -65,8 +66,9 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 			hello->tries = 0;
 			hello_set_timer(hello, jiffies());
 			/*
-			 * The target refused the connection, so try the next target. Weir sends the new SYN only when
-			 * it processes a segment from the client. Instead of waiting for one, inject an empty segment.
+			 * The target refused the connection, so try the next target. The code that sends the SYN runs
+			 * only when a segment from the client arrives. To trigger it now, inject an empty segment that
+			 * appears to come from the client.
 			 */
 			hello_inject(context, hello, hello->spans[0].to, 0);
 			return bind_drop(binding, REASON_SYN_REFUSED);
@@ -84,9 +86,11 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 	    is_direct_reply(context, &scratch->packet))
 		return BIND_BALANCE;
 	/*
-	 * The target still has an old connection from this client port, usually in TIME-WAIT, so it did not accept our
-	 * SYN. Send an RST to end the old connection (RFC 9293 section 3.5.1). If this was our first SYN, also make the
-	 * retransmission timer fire now.
+	 * The target did not accept our SYN, because it still has an old connection from this client port, usually in
+	 * TIME-WAIT. Send an RST to end the old connection (RFC 9293 section 3.5.1).
+	 *
+	 * The next SYN should then succeed, so make the first retransmission at once. Later ones keep their normal
+	 * delay.
 	 */
 	if (hello->tries == 1)
 		hello_set_timer(hello, jiffies());
@@ -94,10 +98,11 @@ static __always_inline enum bind_step handle_refusal(hook_context *context, stru
 }
 
 /*
- * Whether this packet from the target is enough to mark the flow as established.
+ * Whether this packet from the target is enough to mark the flow as established. Without the PROXY protocol, any packet
+ * is enough.
  *
- * Without the PROXY protocol, any packet is enough. With it, the packet must be an RST or acknowledge the PROXY header,
- * and in both cases it must pass the reverse path check.
+ * With the PROXY protocol, the target must acknowledge the PROXY header or send an RST. A client could forge such a
+ * packet, so it counts only if it arrives on the interface that leads to the target.
  */
 static __always_inline bool may_confirm(hook_context *context, struct scratch *scratch, const struct segment *segment)
 {
@@ -167,8 +172,8 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	if (!has_pending_bytes(hello, &entry->flow))
 		return REASON_NONE; /* no record_write() needed: splice_flow() stores the flow as established */
 	/*
-	 * The client may have reached this target before, from the same port but through another VIP. If that earlier
-	 * flow is still closing, remove it. Otherwise the target's replies would match it instead of the new flow.
+	 * Remove any closing flow that connects the same client address and port to this target through another VIP.
+	 * The target's replies do not contain the VIP, so they would match that old flow instead of the new one.
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
@@ -177,8 +182,10 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 }
 
 /*
- * Records the MSS and SACK support from a target's SYN-ACK, for use in later handshakes with clients. This host answers
- * a client's SYN before it knows the target, so it must rely on these records; see offer.h.
+ * Remembers the MSS and SACK support that a target announces in its SYN-ACK.
+ *
+ * With SNI routing, Weir must answer a client's SYN before it has chosen a target. So it offers the client the options
+ * that the targets announced on earlier connections; see offer.h.
  *
  * Returns true if the current client may have been offered a larger MSS than its target accepts.
  */
@@ -191,9 +198,9 @@ __noinline bool learn_options(struct hello *hello, struct segment *syn_ack)
 		return false;
 	learn_sack(learnt, hello, syn_ack, settings);
 	/*
-	 * If Weir lowered its MSS offer after this client's handshake, the client still uses the old, larger MSS. The
-	 * time of that handshake is not stored. So assume the earliest possible time, as if every step since then had
-	 * taken its full timeout.
+	 * If the target's MSS is small, Weir lowers the MSS that it offers to clients. That is too late for this client
+	 * if its handshake came first. The time of the handshake is not stored, so assume the worst case: every step of
+	 * the connection setup took its full timeout.
 	 */
 	return learn_mss(learnt, hello, syn_ack->mss, settings) &&
 	       is_recent(learnt->mss_lowered, 2 * cookie_period(hello->timeout, settings) +

@@ -28,8 +28,9 @@
 #define READ_MORE -2 /* the parser needs more bytes from the client */
 
 /*
- * The ClientHello field that the parser reads next. The fields listed before FIELD_NAME are read as integers. Do not
- * renumber this enum, because an upgrade copies these numbers from the old BPF maps into the new ones.
+ * The ClientHello field that the parser reads next. Keep the order of these constants, for two reasons:
+ * - The parser treats every field before FIELD_NAME as an integer.
+ * - Their numbers are stored in a BPF map, whose contents survive an upgrade.
  */
 enum field {
 	FIELD_MESSAGE, /* the handshake message's type and length */
@@ -211,8 +212,8 @@ __noinline int hello_read(struct hello *hello)
 }
 
 /*
- * Whether the client has sent any part of its ClientHello. A complete PROXY header is ignored, because it comes from an
- * upstream load balancer and not from the client.
+ * Whether any part of the ClientHello has arrived. An upstream load balancer may send a PROXY header first. Once that
+ * header is complete, its bytes do not count.
  */
 static __always_inline bool hello_has_begun(const struct hello *hello)
 {

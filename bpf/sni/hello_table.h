@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * A hash table of the connections that are waiting for SNI routing to connect them to a target. Each entry (struct
- * hello) buffers the client's first bytes.
+ * hello) buffers the client's first bytes. If a proxy loses its last SNI route, its waiting connections are reset.
  *
- * The table resists floods. A client gets an entry only after a SYN cookie has verified its address. A full bucket
- * (struct hello_set) evicts its oldest entry. In a flood, that entry is usually an attacker's, because most real
- * clients finish within a millisecond.
+ * Two rules protect the table against floods. First, a client gets an entry only after a SYN cookie has verified its
+ * address. Second, a full bucket (struct hello_set) evicts its oldest entry. Most real clients leave the table within a
+ * millisecond, so the oldest entry is usually an attacker's.
  *
  * Every access to a bucket needs the bucket's lock. This is a custom lock, because BPF forbids function calls under a
  * bpf_spin_lock.
- *
- * Removing a proxy's last SNI route resets its unfinished handshakes.
  */
 #ifndef WEIR_SNI_HELLO_TABLE_H
 #define WEIR_SNI_HELLO_TABLE_H
@@ -142,10 +140,11 @@ __noinline int oldest_way(struct hello_set *set)
 }
 
 /*
- * Returns the slot that holds the SYN cookie of an evicted connection. An empty slot holds 0.
+ * Returns the slot in which Weir remembers an evicted connection. The slot holds the connection's SYN cookie, or 0.
  *
- * An eviction can discard bytes that Weir has already acknowledged. The client never resends them, so its connection
- * would hang. In that case Weir saves the cookie, so that it can recognize the client's next segment and send an RST.
+ * Evicting a connection discards its buffered bytes. If Weir has already acknowledged those bytes, the client will not
+ * resend them, and would hang. The saved cookie lets Weir recognize the client's next segment and reset the connection
+ * instead.
  */
 static __always_inline __u32 *eviction_note(struct hello_set *set, __u32 hash)
 {
@@ -163,8 +162,8 @@ static __always_inline bool was_evicted(__u32 hash, const struct segment *segmen
 /*
  * Allocates and clears an entry for a connection. Returns the entry's position in its hash bucket.
  *
- * If the connection already has an entry, that entry is reused: pass the result of hello_find() in "way". A new
- * connection gets the oldest free entry. If the bucket is full, its oldest connection is evicted.
+ * "way" must be the result of hello_find(). If that call found an entry for the connection, the entry is reused.
+ * Otherwise this function takes the oldest free entry, or evicts the oldest connection if the bucket is full.
  */
 __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 {
@@ -177,8 +176,9 @@ __noinline int hello_allocate(__u32 hash, __u32 way, __u32 cookie)
 	if (hello->owed && (hello->stage == STAGE_READING || hello->stage == STAGE_CONNECTING))
 		*eviction_note(set, hello->hash) = hello->cookie;
 	/*
-	 * This connection may have been evicted from the table earlier, and lost its buffered data. It was then marked
-	 * to be reset; see eviction_note(). The client is now resending its data from the start, so cancel that reset.
+	 * When a connection is evicted from this table, its buffered data is lost, so Weir marks it to be reset (see
+	 * eviction_note()). If this connection has such a mark, clear it: the client is sending its data again from the
+	 * start, so nothing is missing.
 	 */
 	if (*eviction_note(set, hash) == cookie)
 		*eviction_note(set, hash) = 0;

@@ -40,11 +40,11 @@ static __always_inline bool offers_sack(const struct target_options *learnt, con
 }
 
 /*
- * Records an unusually small MSS from a target's SYN-ACK, so that later clients are not offered a larger one. Returns
- * whether the MSS is unusually small: below both the Ethernet default and the client's MSS.
+ * Learns a target's MSS limit from its SYN-ACK, so that later clients are not offered a larger MSS. Returns whether the
+ * SYN-ACK shows such a limit. Only an MSS below the Ethernet default counts.
  *
- * The client's MSS matters because some targets just echo it. Recording such an echo would let one client lower the MSS
- * for everyone.
+ * Some targets just echo the client's MSS. Learning from an echo would let one client lower the MSS for everyone. So
+ * the target's MSS is ignored unless it is smaller than the client's.
  */
 static __always_inline bool learn_mss(struct target_options *learnt, const struct hello *hello, __u32 mss,
 				      const struct settings *settings)
@@ -63,11 +63,12 @@ static __always_inline bool learn_mss(struct target_options *learnt, const struc
 }
 
 /*
- * Records that a target declines SACK: Weir's SYN offered the option, but the SYN-ACK omits it.
+ * Suspends SACK offers for a day if this SYN-ACK shows that the target declines SACK.
  *
- * Weir then stops offering SACK for a day, so it cannot see whether the target would still decline. During that time it
- * watches window scaling instead, because a Linux target that uses SYN cookies declines both options. Each SYN-ACK that
- * declines window scaling restarts the day.
+ * Normally that is easy to see: Weir's SYN offered SACK, and the SYN-ACK omits it. But during a suspension, the SYN
+ * offers no SACK, so the target has nothing to decline. Window scaling then serves as a substitute, because a Linux
+ * target that uses SYN cookies declines both options. If the SYN-ACK declines window scaling, the suspension starts
+ * over.
  */
 static __always_inline void learn_sack(struct target_options *learnt, const struct hello *hello,
 				       const struct segment *syn_ack, const struct settings *settings)

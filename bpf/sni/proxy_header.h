@@ -40,10 +40,10 @@ static __always_inline bool breaks_signature(const char *signature, __u32 length
 }
 
 /*
- * Parses the next byte of a PROXY header. Once the header's length is known, moves reader->at past the header and
+ * Parses the next byte of a PROXY header. As soon as the header's length is known, moves reader->at past the header and
  * returns PROXY_HEADER_COMPLETE.
  *
- * In version 2, this happens right after the length field, even if the rest of the header has not arrived yet.
+ * A version 2 header states its length near the start, so it can be reported as complete before all of it has arrived.
  */
 static __always_inline enum proxy_header proxy_header_read(struct hello_reader *reader, __u8 first_byte, __u8 byte)
 {

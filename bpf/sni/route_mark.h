@@ -26,10 +26,10 @@ static __always_inline __u64 route_hash(const struct sni_key *key)
 }
 
 /*
- * Stores a half-open flow's SNI route in the map "route_marks". The key is the flow's id, which stays the same after
- * the handshake.
+ * Records a half-open flow's SNI route, for display in connection listings. The entry stays valid after the handshake.
  *
- * Set the flow's sequence offset before this call, because the route is stored XORed with that offset.
+ * Set the flow's sequence offset before this call. The offset is mixed into the entry, so that a later flow with the
+ * same id does not inherit the route.
  */
 static __always_inline void route_mark(struct flow_entry *entry, __u64 route)
 {

@@ -127,13 +127,14 @@ static __always_inline bool tags_push(hook_context *context, const struct arriva
 }
 
 /*
- * Resizes the packet to "length" bytes, and cancels any pending checksum offload. "transport" is the offset of the
- * transport header.
+ * Resizes the packet to "length" bytes, and cancels any pending checksum offload.
  *
- * The kernel cancels the offload when the start of the transport header is removed. So this function removes those
- * bytes. It then inserts the same number again, or the resize would fail on older kernels.
+ * The kernel cancels the offload as a side effect when the start of the transport header is cut out. So the first
+ * bpf_skb_adjust_room() cuts out those bytes. The second call restores the packet's size, because the final resize
+ * would otherwise fail on older kernels.
  *
- * The kernel may refuse to shrink the packet below "transport" bytes. The packet then gets that length instead.
+ * "transport" is the offset of the transport header. If the kernel refuses to shrink the packet below that offset, the
+ * packet is left "transport" bytes long.
  */
 __noinline bool buffer_resize(hook_context *context, __u32 transport, __u32 length)
 {

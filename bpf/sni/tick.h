@@ -15,10 +15,11 @@
 
 #define WAKEUPS_PER_TICK 256 /* each wakeup injects a packet, and a CPU's backlog holds only 1,000 packets */
 /*
- * How many times Weir tries to run a connection's timeout handler before it abandons the connection.
+ * The maximum number of wakeup packets for one timeout.
  *
- * The handler is triggered by a packet, so Weir injects an empty TCP segment, once per second. If none of these
- * segments reaches the handler, the listener or interface has probably been removed.
+ * When a connection's timer expires, Weir injects an empty TCP segment to trigger the timeout handler. It retries every
+ * second until the handler runs. After this many tries, Weir abandons the connection, because its listener or interface
+ * has probably been removed.
  */
 #define WAKEUP_TRIES 5
 

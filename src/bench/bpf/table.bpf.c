@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause
 /*
- * Benchmark programs for the data path's flow table. They fill the table, and give the flows the idle times that steady
- * traffic would produce. They then measure the cost of a lookup, without any other packet processing. The baseline is a
- * hash map with two entries per flow.
+ * BPF programs that measure the cost of a flow table lookup, without any other packet processing. For comparison, they
+ * also measure a plain hash map with two entries per flow.
+ *
+ * Before a measurement, the table is filled with flows whose idle times simulate steady traffic.
  */
 /* Most functions of hook/hook.h are declared but not defined here, which is harmless because nothing calls them. */
 #pragma clang diagnostic ignored "-Wundefined-internal"

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * One non-blocking connection of the benchmark's TLS client or server. After the handshake the server either sends one
- * byte and closes, or streams data indefinitely. The TLS keys and the recorded handshake messages ("flights") are
- * stored in files in the working directory.
+ * One non-blocking connection of the benchmark's TLS client or server. After the handshake, the server either sends one
+ * byte and closes, or streams data indefinitely.
+ *
+ * A connection can run real TLS or replay a recorded handshake. The keys and the recordings are files in the working
+ * directory.
  */
 #ifndef WEIR_BENCH_TALK_H
 #define WEIR_BENCH_TALK_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
  * Generates a SYN flood. Each run sends a SYN with valid checksums, from a random address in 10.64.0.0/10 and a random
- * port. It writes the whole frame, because the kernel recycles pages without clearing them. The test defines the
- * interface, the MACs and the destination as macros.
+ * port. The test defines the interface, the MACs and the destination as macros.
+ *
+ * Each run must write the whole frame, because the packet buffer may still hold bytes of an earlier packet.
  */
 #include <linux/bpf.h>
 #include <linux/if_ether.h>

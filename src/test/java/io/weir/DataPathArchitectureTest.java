@@ -134,8 +134,8 @@ final class DataPathArchitectureTest {
         words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
         words.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
-        // clang normally starts one process per file. Passing the extra headers with -Xclang makes it use a single
-        // process, which still compiles each header separately.
+        // For speed, compile all headers in one process. clang starts a process for each ordinary file argument, so
+        // pass only the first header that way, and the rest with -Xclang. Each is still compiled separately.
         words.add("bpf/" + headers.getFirst());
         headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
         Run.command(words.toArray(String[]::new));

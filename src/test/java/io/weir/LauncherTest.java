@@ -276,8 +276,8 @@ class LauncherTest {
     }
 
     /**
-     * The test copies the launcher without its helper scripts, so the launcher fails in both cases. The error shows how
-     * far it got: "No such file" means that it skipped the ownership check and went on to look for the scripts.
+     * The launcher first checks file ownership, and then runs its helper scripts. This test leaves the scripts out. So
+     * the error "No such file" proves that the launcher got past the ownership check.
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})

@@ -107,8 +107,8 @@ class MaintainerScriptsTest {
         Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
-        // The script restarts the service twice: first with CAP_SYS_ADMIN, so that Weir can read the old BPF maps, and
-        // then without it.
+        // An upgrade restarts the service twice. The first restart grants CAP_SYS_ADMIN, which Weir needs to read the
+        // previous version's BPF maps. The second restart drops that capability again.
         assertThat(changes()).hasSize(2);
         assertThat(key).hasContent("mine");
         assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
@@ -156,8 +156,8 @@ class MaintainerScriptsTest {
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
-        // "remove" deletes only the file that assigns the VIP. "purge" deletes every weir-setup.conf. Both keep
-        // weir.conf, which the operator wrote.
+        // The three weir-setup.conf files stand for files that Weir generated. Removing the package deletes only the
+        // one that assigns the VIP, and purging deletes the other two. weir.conf belongs to the operator and must stay.
         Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
         Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
         Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");

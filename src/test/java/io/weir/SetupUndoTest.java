@@ -148,8 +148,8 @@ class SetupUndoTest extends SwitchoverFixture {
 
     @Test
     void undo_with_a_custom_etc_directory_keeps_the_state_files() throws IOException {
-        // --undo normally renames this host's state files. With --etc, it must leave them alone, because the given
-        // directory may hold another host's configuration. The helper setup() passes --etc.
+        // The helper setup() passes a custom directory with --etc. Such a directory may hold another host's
+        // configuration, so --undo must skip its usual renaming of this host's state files.
         switchOver();
         Path revision = write("state/revisions/1", "past");
         assertThat(setup("--undo")).isZero();

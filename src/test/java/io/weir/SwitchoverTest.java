@@ -99,7 +99,6 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(err.toString()).contains("--shared needs the other node");
     }
 
-    /** This test also verifies that setup adds Weir's readiness script to keepalived.conf. */
     @Test
     void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {
         String keys = "A".repeat(43) + "=\n";

@@ -56,8 +56,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        // To check how the run time scales, compare each input size with one that is ten times smaller.
-        // tenths.get(1000) holds the results for size 100.
+        // Check how much the run time grows when the input is ten times larger. For a size N, this map holds the
+        // earlier results for size N / 10.
         Map<Integer, List<Row>> tenths = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);

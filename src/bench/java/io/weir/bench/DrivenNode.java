@@ -139,9 +139,9 @@ final class DrivenNode implements AutoCloseable {
                 }
                 send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
             }
-            // This reply must be sent with its addresses and ports unchanged. But the packet generator overwrites one
-            // address and one port in every frame. Point it at offsets 6 and 10, so that it overwrites only the unused
-            // source MAC.
+            // The packet generator always overwrites an address and a port, at the two offsets given to Frame. This
+            // reply must keep its addresses and ports. So pass offsets inside the source MAC (6 and 10), where
+            // overwriting does no harm.
             return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
         });
     }
@@ -150,8 +150,9 @@ final class DrivenNode implements AutoCloseable {
     List<Driver.Step> handshake(Addresses net) {
         Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
         Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
-        // In full NAT, the target sends its SYN-ACK to the flow's NAT source address. Any NAT source address works as a
-        // placeholder here, because the packet generator overwrites the last 32 bits for each flow.
+        // In full NAT, the target sends its SYN-ACK to the flow's NAT source address, which Weir has not chosen yet.
+        // Use the first one as a placeholder. The packet generator later replaces the placeholder's last 32 bits with
+        // those of the chosen address.
         byte[] source =
                 mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
         Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
@@ -221,8 +222,8 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Establishes UDP flows 0 to {@code flows - 1}. Each flow gets a request, a reply (except with DSR), and a second
-     * request.
+     * Establishes UDP flows 0 to {@code flows - 1}. Weir treats a UDP flow as established after a request, a reply and
+     * a second request. With DSR, replies bypass Weir, so only the two requests are sent.
      */
     void establishUdp(Addresses net, Frame datagram, int flows) throws Exception {
         Frame reply = Frame.udp(net, false, net.target(), Addresses.TARGET_PORT, Frame.BYTES);

@@ -32,7 +32,8 @@ final class FlowTable implements AutoCloseable {
      * <li>PAIR is the baseline, a hash map with two entries per flow.
      * </ul>
      *
-     * <p>Each constant names two BPF programs. The first only builds keys. The second builds keys and looks them up.
+     * <p>Each constant names two BPF programs. The first only builds keys, and the second also looks them up. The
+     * difference between their run times is the cost of the lookups.
      */
     enum Kind {
         RECORD("make_keys", "look_up"),

@@ -130,8 +130,8 @@ final class FullNat implements Part {
                         address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
                 rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
                         .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
-                // The "direct" case is the baseline: the highest rate that the client and server can reach. No load
-                // balancer adds a PROXY header there, so it uses the server's plain HTTP port.
+                // The load balancers add a PROXY header, so they use the server port that expects one. The "direct"
+                // baseline has no load balancer and thus no header, so it uses the plain HTTP port.
                 Row fresh = rates(
                         "new connection with a header for each request",
                         addresses,
@@ -160,8 +160,8 @@ final class FullNat implements Part {
     }
 
     /**
-     * Starts Weir in full NAT mode. {@code lane.role()} is "native" or "tc", and selects both the network namespace and
-     * the XDP mode.
+     * Starts Weir in full NAT mode, in the lane's network namespace. The lane's role ("native" or "tc") is used as the
+     * :xdp-mode setting.
      */
     private static WeirProcess weir(Site site, Site.Lane lane) {
         String proxy =

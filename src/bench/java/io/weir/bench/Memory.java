@@ -14,10 +14,10 @@ import java.util.stream.DoubleStream;
 
 /**
  * Measures the memory use of a busy node. The node has a full flow table, runs health checks, and serves Prometheus
- * scrapes and admin API requests.
+ * scrapes and admin API requests. One run measured 203 MB with 1,000 targets.
  *
- * <p>For reference, one run of this benchmark measured 203 MB with 1,000 targets. The separate {@link ManyTargets}
- * benchmark measured 145 MB with 100 targets, and 190 MB with 1,600.
+ * <p>To see how memory grows with the number of targets, use {@link ManyTargets}. Under its different workload, it
+ * measured 145 MB with 100 targets and 190 MB with 1,600.
  */
 final class Memory implements Part {
 

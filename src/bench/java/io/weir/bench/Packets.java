@@ -22,13 +22,17 @@ final class Packets implements Part {
     private static final int OPENINGS = 10_000;
 
     /**
-     * The TCP sequence offset and window scale of the benchmark's SNI-routed flows. The target has Linux's usual window
-     * scale of 7; the field stores the scale plus 1. Weir's own scale is different, so the benchmark includes the cost
-     * of converting each reply's window.
+     * The TCP sequence offset and the target's window scale for the benchmark's SNI-routed flows. The scale differs
+     * from Weir's own, so that the benchmark includes the cost of converting each reply's window.
+     *
+     * <p>A scale is stored plus 1, so 8 stands for Linux's usual scale of 7.
      */
     private static final Flow.Splice SPLICE = new Flow.Splice(0x5eed_1e55, 8);
 
-    /** The time limit for a packet that matches no listener, as a fraction of this machine's main memory latency. */
+    /**
+     * The performance goal for a packet that matches no listener. Handling the packet may take at most this fraction of
+     * the time of one main memory access. This unit makes the goal scale with the machine's speed.
+     */
     private static final double UNMATCHED_ACCESSES = 0.43;
 
     static final int XDP_PASS = 2;
@@ -253,8 +257,9 @@ final class Packets implements Part {
     }
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
-        // The data path rewrites a flow's timestamp if it is over a second old. With many flows, these writes would
-        // distort the measurement. So refresh all timestamps before each run, as steady traffic would.
+        // A packet updates its flow's timestamp if the timestamp is over a second old. After a pause between runs,
+        // every flow would need that extra write, which distorts the result if there are many flows. So the "age"
+        // callback refreshes all timestamps before each run.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }
 

@@ -23,7 +23,8 @@ import java.util.concurrent.TimeUnit;
  * A process that health-checks many targets once a second, and prints how late the results were. One server on
  * 127.0.0.0/8 answers for all targets.
  *
- * <p>A target's results should be exactly one second apart. Delays are measured relative to its least delayed result.
+ * <p>To measure lateness, each target's results are compared with an ideal schedule of one result per second. The
+ * schedule is aligned so that the most punctual result has a delay of zero.
  */
 final class ProbeLoad implements HealthProber.Sink {
 

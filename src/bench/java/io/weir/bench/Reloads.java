@@ -13,7 +13,10 @@ final class Reloads implements Part {
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /** The time limit for a reload, per changed weight, as a multiple of this machine's main memory latency. */
+    /**
+     * A reload's time budget for each changed weight: as long as this many main memory accesses take. With this unit,
+     * the budget scales with the speed of the machine.
+     */
     private static final int WEIGHT_ACCESSES = 3_100;
 
     private int seed;

@@ -29,9 +29,9 @@ record Samples(double... values) {
      * at least six samples. With fewer, it returns all samples.
      */
     Samples confidenceIntervalOfMedian() {
-        // Narrow the interval by dropping one sample from each end at a time. Each step raises the probability that the
-        // true median lies outside the interval. Stop before that probability (2 * atMost) exceeds 5%. It is computed
-        // from the binomial distribution, as in the sign test.
+        // Start with an interval that spans all samples, and repeatedly drop the lowest and the highest sample. Stop
+        // before the risk that the interval misses the true median exceeds 5%. That risk, 2 * atMost, comes from the
+        // binomial distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;
         int outside = 0;

@@ -211,9 +211,9 @@ final class Sync implements Part {
                         "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
                 Row row =
                         Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
-                // At the low rate, the lag comes mostly from the polling interval, so the goal is a fixed time. At
-                // higher rates, the lag depends on the machine's speed. The goal is then scaled to the machine, by
-                // expressing it as a number of memory accesses.
+                // At 50 connections/s, the replication lag comes mostly from the polling interval, so the goal is a
+                // fixed 10 ms. At higher rates, the lag depends on the machine's speed, so the goal is the time that
+                // this machine needs for 620,000 memory accesses.
                 rows.accept(row.with(
                         perSecond == 50
                                 ? Goal.atMost(NODE, row.median(NODE), 10)

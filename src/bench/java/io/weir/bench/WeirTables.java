@@ -54,7 +54,10 @@ final class WeirTables implements AutoCloseable {
     /** The size of the Maglev lookup table. Weir would choose this size for 500 targets of equal weight. */
     private static final int SLOTS = 65537;
 
-    /** Divide a Maglev table's offset by this number to find its list of targets in the BPF map {@code members}. */
+    /**
+     * The BPF map {@code members} lists the targets of each Maglev table. It has one entry for every 16 Maglev slots,
+     * so a table that starts at slot n has its list at entry n / 16.
+     */
     private static final int SLOTS_A_MEMBER = 16;
 
     static final int TCP = 6;

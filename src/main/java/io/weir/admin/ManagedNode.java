@@ -104,7 +104,7 @@ public record ManagedNode(
 
         boolean isOn();
 
-        /** Whether a reboot would put the node back in service, because its standby state could not be saved. */
+        /** True if the node could not save its standby state. A reboot would then put the node back in service. */
         boolean endsWithReboot();
 
         /**

@@ -75,23 +75,23 @@ public interface Cluster {
     SyncResult synchronise();
 
     /**
-     * Sets a target's health, circuit or drain state on all nodes, including this one. For health, the latest call
-     * wins. A drain lasts until it is undone.
+     * Sets a target's health, circuit or drain state on all nodes, including this one. If several calls set a
+     * target's health, the latest wins. A drained target stays drained until it is explicitly undrained.
      *
      * <p>Throws RefusedException (NOT_NOW) in these cases:
      *
      * <ul>
      *   <li>There is no cluster.
      *   <li>The cluster does not share this kind of state.
-     *   <li>The target is not configured on this node, and the node's limited storage for such targets is full.
+     *   <li>The target is unknown to this node, which already stores the states of too many unknown targets.
      * </ul>
      */
     void broadcast(Decision decision);
 
     /**
-     * Makes this node and its running peers forget a node, which clears the {@code peer_dead} alert. The node must be
-     * dead or have left the cluster; otherwise this method throws RefusedException (NOT_NOW). The default
-     * implementation throws RefusedException (UNSUPPORTED).
+     * Makes all running nodes forget a former member, which clears the {@code peer_dead} alert.
+     *
+     * @throws RefusedException NOT_NOW unless the member is dead or has left; UNSUPPORTED if not implemented
      */
     default void forget(NodeId node) {
         throw new RefusedException(

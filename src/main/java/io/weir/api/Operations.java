@@ -34,8 +34,8 @@ public interface Operations extends AutoCloseable {
     Routes routes(String proxy);
 
     /**
-     * Returns a proxy's SNI routes. An unknown proxy causes an exception only when the returned object is used. The
-     * default implementation always throws RefusedException (UNSUPPORTED).
+     * Returns a view of a proxy's SNI routes. The proxy name is not checked until a method of the view is called.
+     * Unless overridden, this method throws RefusedException (UNSUPPORTED).
      */
     default SniRoutes sniRoutes(String proxy) {
         throw new RefusedException(

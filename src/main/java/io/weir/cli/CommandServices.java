@@ -81,14 +81,14 @@ public interface CommandServices {
     /** Finds the node that uses a configuration file, even if the file has errors and {@link #load} refuses it. */
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
-    /** Lists the reasons why the systemd service could not start. Empty if the service does not use {@code file}. */
+    /** Lists what would keep the systemd service from starting. Empty if the service does not use {@code file}. */
     List<String> stopsService(Path file, Desired desired);
 
     /**
      * Lists the changes in a configuration file that the running node would refuse to reload.
      *
-     * @param isReplacement true to check a new file before it is installed. If false, a node must already be using
-     *     {@code file}, or the result is empty
+     * @param isReplacement true if {@code file} is going to replace the node's file. If false, only a node that already
+     *     uses {@code file} is checked
      */
     List<String> refusedByReload(Path file, boolean isReplacement);
 

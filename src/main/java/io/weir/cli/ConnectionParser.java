@@ -25,7 +25,7 @@ public final class ConnectionParser {
 
     private static final SerializedString[] FIELDS = ViewJson.fieldNames(ConnectionView.class);
 
-    /** The maximum number of values in the JSON array of a {@link ShortConnection}, excluding {@code earlier}. */
+    /** A {@link ShortConnection} is sent as a JSON array: an index, followed by at most this many values. */
     private static final int SHORT_FIELDS = 8;
 
     private static final Protocol[] PROTOCOLS = Protocol.values();

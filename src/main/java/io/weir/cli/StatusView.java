@@ -37,8 +37,7 @@ public record StatusView(
     public record ListenerView(String address, String protocol, SortedMap<String, Double> targets) {}
 
     /**
-     * A target's counters since it was added. Removing and re-adding the target resets them, unless it still has open
-     * connections.
+     * A target's counters since it was added. Once a target is removed and has no connections, they are discarded.
      *
      * @param targetId the address and port, as in {@code 10.0.0.1:8080}
      * @param opened the total number of connections

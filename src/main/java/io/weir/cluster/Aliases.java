@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Maps a peer's aliases (host names, VIPs, NAT addresses) to its advertised address. Without this map, a node could
- * connect to a peer twice, and the peer would close the first connection. Aliases expire, because a VIP can move. Times
- * are monotonic nanoseconds.
+ * Maps a peer's aliases (host names, VIPs, NAT addresses) to its advertised address. Otherwise a node could mistake an
+ * alias for a new peer and connect again, which would make the peer close the existing connection. Aliases expire,
+ * because a VIP can move. Times are monotonic nanoseconds.
  */
 final class Aliases {
 
@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Returns the address advertised by the node that last answered at the given address. It may be outdated. */
+    /** Finds the node that last answered at {@code dialed}, and returns the address that it advertised then. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

@@ -23,11 +23,11 @@ import reactor.core.publisher.MonoSink;
 import reactor.core.publisher.Sinks;
 
 /**
- * Carries the messages of the scalecube membership library over Weir's cluster connections. Sending never blocks. It
+ * Carries the messages of the scalecube membership library over Weir's cluster connections. Sending never blocks, but
  * may lose messages, which scalecube tolerates.
  *
- * <p>Whenever scalecube sends its periodic member list, this class also tries to send the list to a few lost peers. A
- * split cluster can therefore reunite without a seed node.
+ * <p>This class also lets a split cluster reunite without a seed node. Whenever scalecube sends its periodic member
+ * list, a copy goes to a few former members that have become unreachable.
  */
 final class LinkTransport implements Transport {
 

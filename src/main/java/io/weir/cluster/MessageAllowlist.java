@@ -139,7 +139,7 @@ final class MessageAllowlist {
         return type == Message.class || type == PING_DATA && fieldIndex >= 2;
     }
 
-    /** Whether all ints in this class's serialized form are collection sizes, which the decoder can bounds-check. */
+    /** Whether every serialized int of this type is a collection size. If so, the decoder rejects impossible sizes. */
     static boolean intsAreCounts(Class<?> type) {
         return type != RECORD;
     }

@@ -144,7 +144,7 @@ final class PeerSearch {
             this.since = nowNanos;
         }
 
-        /** Returns true if this call raised or cleared the alarm. */
+        /** Raises the alarm if this node has been alone too long, or clears it. Returns true on a change. */
         synchronized boolean update(boolean isAlone, long now) {
             if (isAlone && !alone) {
                 since = now;

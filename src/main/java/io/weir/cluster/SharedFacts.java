@@ -205,7 +205,7 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         return locked(() -> exchange.broadcast(decision, readClock()));
     }
 
-    /** Makes drains wait until a departed peer's flows are taken over. The callback returns true while any are left. */
+    /** Sets the test for whether a departed peer has flows that no node has taken over. Drains wait for such flows. */
     public void unclaimedFlows(Predicate<NodeId> held) {
         runLocked(() -> exchange.drains().unclaimedFlows(held));
     }

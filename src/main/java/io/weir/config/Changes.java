@@ -111,8 +111,8 @@ public final class Changes {
                 compare(path + "." + key, old.get(key), current.get(key));
             }
         } else if (path.endsWith(".sni-routes") && (before == null || after == null)) {
-            // Treat a missing :sni-routes list as empty, so that each added or removed route is reported separately. In
-            // contrast, API clients expect a new or deleted :source-routes list to be a single change.
+            // Treat a missing :sni-routes list as empty, so that each added or removed route is reported separately. Do
+            // not do this for :source-routes, where API clients expect one change for the whole list.
             compare(path, before == null ? List.of() : before, after == null ? List.of() : after);
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =

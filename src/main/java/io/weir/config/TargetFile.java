@@ -79,9 +79,9 @@ public final class TargetFile {
     }
 
     /**
-     * Returns the targets in file order. The result is empty only if the file contains an explicit empty list.
+     * Returns the targets in file order. A file without targets must contain {@code []}; a blank file is invalid.
      *
-     * @param knownPorts the target ports from the previous read of the file, used to detect a truncated last line
+     * @param knownPorts the ports from the previous read. They help to detect a cut-off file, such as ":80" for ":8080"
      */
     public static List<Target> read(Path file, Set<Integer> knownPorts) throws InvalidFileException {
         TargetFile reader = new TargetFile(file);
@@ -146,7 +146,7 @@ public final class TargetFile {
 
     /**
      * Guesses whether the file was cut off in the middle of its last port: for example, it ends in ":80" while other
-     * targets use 8080. Checking for a final newline would not be enough, because many programs omit it.
+     * targets use 8080. A missing final newline alone proves nothing, because many programs write none.
      */
     private boolean mayBeTruncated(Set<Integer> knownPorts) {
         String last = String.valueOf(targets.getLast().destination().port());

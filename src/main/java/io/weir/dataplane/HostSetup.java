@@ -107,10 +107,7 @@ final class HostSetup {
         prepareStacked();
     }
 
-    /**
-     * Whether to enable the kernel's IP forwarding, which plain NAT needs. The default is yes. Forwarding is skipped
-     * only when listeners exist and all of them use full NAT or direct server return.
-     */
+    /** Whether to enable kernel IP forwarding: true if any listener uses plain NAT, or if there are no listeners. */
     private boolean forwards() {
         return hasNatListener || !hasOtherListener;
     }
@@ -137,8 +134,8 @@ final class HostSetup {
     }
 
     /**
-     * Enables the sysctl route_localnet if needed. Call this only after attaching the BPF programs. The sysctl lets
-     * other hosts reach this host's loopback addresses, and the programs block such packets.
+     * Enables the sysctl route_localnet if needed. Attach the BPF programs first: once the sysctl is on, only they keep
+     * other hosts from reaching this host's loopback addresses.
      */
     private void openLocalnet(String name) {
         if (needsLocalnet()) {

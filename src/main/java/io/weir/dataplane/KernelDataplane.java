@@ -234,8 +234,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /**
-     * Stores the MAC addresses of each DSR VIP's remote backends. They are needed only if this host is itself a backend
-     * of the VIP. Any thread may call this method, but only one at a time.
+     * Stores the MACs of the other backends of each DSR VIP that this host serves as a backend. Packets from these MACs
+     * are already load-balanced, and must not be balanced again. Any thread may call this, but only one at a time.
      */
     public void writeServerMacs(Map<IpAddress, List<byte[]>> macs) {
         KernelErrors.run(() -> HostTables.writeServerMacs(objects, macs));
@@ -254,8 +254,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     @Override
     public long flowsOn(int target) {
         return KernelErrors.translate(() -> {
-            // Both counters can be too low, so take the larger. active() misses connections that have timed out, and
-            // open() misses connections that are closing.
+            // Neither counter covers all connections: active() omits long-idle ones, and open() omits closing ones. Use
+            // the larger count.
             long own = halfOpen.on(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // Return at least 1 if a peer's flow uses the target, because this node may take over the flow.

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up source NAT on first use: the source port range, the routes to targets, and the index of ports in use. Direct
- * server return needs only the routes. The setup lasts until the data path is removed.
+ * Sets up source NAT on first use: the source port range, the index of ports in use, and the routes to targets. Direct
+ * server return also uses this class, but only for the routes. The setup lasts until the data path is removed.
  */
 final class SourceNat {
 
@@ -64,7 +64,7 @@ final class SourceNat {
     private boolean isStarted;
     private boolean hasPorts;
 
-    /** Whether any listener translates between IPv4 and IPv6, which needs source NAT even for local targets. */
+    /** Whether any listener translates between IPv4 and IPv6. If so, targets on this host need source NAT too. */
     private boolean crossesFamilies;
 
     SourceNat(BpfObjects objects, ConfigTables tables, Sizes sizes, HostRecord record) {
@@ -76,8 +76,8 @@ final class SourceNat {
     }
 
     /**
-     * If the listener translates between IPv4 and IPv6, gives NAT source addresses to the targets on this host. On
-     * restart, call this for every listener first; otherwise {@link #startRouting} would remove those addresses.
+     * If this listener translates between IPv4 and IPv6, enables source NAT for targets on this host. After a restart,
+     * call this for all listeners before {@link #startRouting}, or those targets lose their NAT source addresses.
      */
     synchronized void noteFamilies(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
@@ -140,10 +140,10 @@ final class SourceNat {
     }
 
     /**
-     * Deletes the UDP flows whose NAT source address has left this host. Otherwise client traffic could keep these
-     * broken flows alive forever.
+     * Deletes the UDP flows whose NAT source address has left this host. These flows no longer work, but would never
+     * time out while their clients keep sending.
      *
-     * <p>TCP connections are kept, as in the kernel, because the address may come back.
+     * <p>TCP flows are kept, because the address may come back. Linux treats its own TCP connections the same way.
      */
     synchronized void networkChanged(TrackedFlows flows) {
         if (!isStarted) {

@@ -91,8 +91,8 @@ public final class Scheduler implements AutoCloseable {
     public synchronized void close() {
         jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
         for (Job job : jobs) {
-            // Wait for the running task by queuing an empty task behind it. Do not rely on the executor's close(),
-            // which would pass an interrupt of this thread on to the running task.
+            // Wait for the running task by queuing an empty task behind it. The executor's close() waits too, but it
+            // would interrupt the task if this thread were interrupted.
             CompletableFuture.runAsync(() -> {}, job.thread()).join();
             job.thread().close();
         }

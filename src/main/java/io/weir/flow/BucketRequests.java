@@ -13,12 +13,12 @@ final class BucketRequests {
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
 
     /**
-     * If this node and the peer both claim a flow, this timer asks the peer to resend it later, to settle who owns it.
-     * This node gives up a flow only after 2 s without packets, so the first delay must be longer than that.
+     * When both this node and the peer claim a flow, this timer schedules another attempt to decide the owner. The
+     * delay exceeds 2 s, because this node gives up a flow only after 2 s without packets.
      */
     private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
 
-    /** The buckets of the flows that both this node and the peer claim to own, computed with this node's hash key. */
+    /** The hash buckets in which this node keeps the flows that the peer also claims to own. */
     private BitSet contestedHere = new BitSet();
 
     /**

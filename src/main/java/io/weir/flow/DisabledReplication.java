@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Used when flow replication is disabled. It sends each peer a SILENCE frame, which makes the peer drop its replicas of
- * this node's flows. If a peer keeps replicating, it may have missed that frame, so the frame is sent again.
+ * Used when flow replication is disabled on this node. It announces that with a SILENCE frame, so that peers drop their
+ * replicas of this node's flows. A peer that still sends replication frames gets the announcement again.
  */
 public final class DisabledReplication implements Replication {
 

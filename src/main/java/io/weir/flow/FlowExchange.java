@@ -153,11 +153,11 @@ final class FlowExchange {
     }
 
     /**
-     * Probes the idle TCP connections after a peer reconnects. Some may have closed without this node's knowledge, if
-     * their FINs passed through the peer while it was disconnected.
+     * After a peer reconnects, probes the idle TCP connections to find out which have closed. The peer may have
+     * forwarded their FINs while it could not report them to this node.
      *
-     * <p>Probing waits until the peer has received all our flows, because a target's reply may be routed through the
-     * peer. Without the flow, the peer would forward the reply untranslated, and the client would answer with an RST.
+     * <p>The peer must first receive all our flows, because a target's answer to a probe may pass through it. If the
+     * peer lacked the flow, it would forward that answer without NAT, and the client would respond with an RST.
      */
     private void probeAfterReconnect() {
         if (reconnecting.removeIf(peer ->
@@ -239,7 +239,7 @@ final class FlowExchange {
                 .filter(OutgoingStream::hasSentAll)
                 .mapToLong(OutgoingStream::unacknowledged)
                 .min()
-                .orElseGet(own::count); // no peer has a full copy yet, so treat all flows as unprotected
+                .orElseGet(own::count); // no peer has been sent all flows yet, so assume that all would be lost
     }
 
     Optional<Long> unsupportedFlows(NodeId peer) {

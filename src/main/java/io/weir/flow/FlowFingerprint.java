@@ -43,8 +43,8 @@ final class FlowFingerprint {
     }
 
     /**
-     * Encodes the TCP sequence offset and window scales of an SNI-routed flow for hashing. The low 16 bits stay free
-     * for the target's port. Returns 0 for other flows, so that their hashes match older Weir versions.
+     * Packs an SNI-routed flow's TCP sequence offset and window scales for hashing, leaving the low 16 bits for the
+     * target's port. A flow without SNI routing yields 0, so that its hash is the same as in older Weir versions.
      */
     private static long splice(FlowRecord flow) {
         return flow.splice()
@@ -70,7 +70,7 @@ final class FlowFingerprint {
     }
 
     /**
-     * Deduplicates flows, keeping the last occurrence. For example, [A, B, A] yields the indices [1, 2]. Uses its own
+     * Returns the index of each flow's last occurrence. For example, [A, B, A] yields [1, 2]. This method has its own
      * hash table, because a Map would box millions of values.
      */
     static int[] lastOfEach(long[] fingerprints) {

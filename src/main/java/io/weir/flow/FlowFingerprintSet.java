@@ -24,7 +24,7 @@ final class FlowFingerprintSet {
 
     private final long secret;
 
-    /** An open-addressing hash table of fingerprints; 0 is a free slot. Bit 0 is the mark for mark-and-sweep. */
+    /** An open-addressing hash table of fingerprints (0 = empty). An entry's lowest bit shows whether it is stale. */
     private Slots slots = new Slots(MIN_SLOTS);
 
     private BitSet flagged = new BitSet();
@@ -32,7 +32,7 @@ final class FlowFingerprintSet {
     private int size;
     private long generation;
 
-    /** Whether the set was empty at {@link #begin}. If so, no entry is stale, and {@link #sweep} can skip its scan. */
+    /** Whether the set was empty when this mark-and-sweep cycle began. If so, {@link #sweep} has nothing to do. */
     private boolean beganEmpty;
 
     private final int[] counts = new int[FlowFingerprint.BUCKETS];
@@ -59,8 +59,8 @@ final class FlowFingerprintSet {
     }
 
     /**
-     * Loads the table slots of the next few fingerprints into the CPU cache. Call this in each iteration of a loop over
-     * {@code fingerprints}. The batches are small, so that their pages fit into the TLB.
+     * Prefetches table slots into the CPU cache for a loop over {@code fingerprints}. Call this in each iteration. It
+     * loads only a few slots ahead, so that their memory pages all fit into the TLB.
      */
     void prefetch(long[] fingerprints, int index) {
         if ((index & PREFETCHED - 1) == 0) {
@@ -102,10 +102,7 @@ final class FlowFingerprintSet {
         }
     }
 
-    /**
-     * Flags these flows until they are replaced, removed or {@link #unflag unflagged}. The flags take one bit of heap
-     * per slot.
-     */
+    /** Marks these flows, so that {@link #unflag} can find them. Replacing or removing a flow clears its mark. */
     void flag(long... fingerprints) {
         for (int i = 0; i < fingerprints.length; i++) {
             prefetch(fingerprints, i);

@@ -4,8 +4,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The messages of flow replication. Each node sends its own flows as a stream of numbered {@link OwnerFrame}s, and
- * responds to its peers' streams with {@link Answer}s. Flows are divided into 1,024 hash buckets for comparison.
+ * The messages of flow replication. A node sends its own flows as a stream of numbered {@link OwnerFrame}s, and peers
+ * respond with {@link Answer}s. To detect lost updates, the nodes compare their flows, grouped into 1,024 hash buckets.
  */
 sealed interface FlowFrame {
 
@@ -34,8 +34,8 @@ sealed interface FlowFrame {
     record Head(int stream, int number, int millis) {}
 
     /**
-     * Starts a replication stream. The sender repeats this frame every second until it starts to scan its flow table.
-     * It sends no flows before the peer's acknowledgment, to avoid wasting work on an unresponsive peer.
+     * Starts a replication stream. The sender repeats this frame every second until it begins to send flows. It begins
+     * only after the peer has acknowledged the frame, so that no work is wasted on an unresponsive peer.
      *
      * @param table the id of the sender's flow table; see {@link OwnFlows#table}
      * @param secret the key with which both nodes hash flows for their checksums

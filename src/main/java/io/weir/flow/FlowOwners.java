@@ -37,8 +37,8 @@ record FlowOwners(
     }
 
     /**
-     * Sends a flow's new FIN and RST flags to the peers. Events from different CPUs can arrive out of order, so the
-     * flow may already be closed. In that case nothing is sent, because the peers would recreate the flow.
+     * Sends a flow's new FIN and RST flags to the peers, if the flow still exists. It may be gone, because events from
+     * different CPUs can arrive out of order. Sending the flags then would make the peers recreate the flow.
      */
     void closeFlagsChanged(FlowRecord flow, long at, long now) {
         if (index.flows().containsAsIs(index.flows().of(flow))) {
@@ -71,7 +71,7 @@ record FlowOwners(
         return index.contains(flow);
     }
 
-    /** Returns the newest {@link FlowKind} that a peer can take over, or NEWEST if the peer is not connected. */
+    /** Returns the most advanced {@link FlowKind} that a peer supports. Assumes NEWEST for an unconnected peer. */
     FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
         return stream == null ? FlowKind.NEWEST : stream.link.holds();

@@ -96,7 +96,7 @@ final class IncomingStream {
             return;
         }
         checksumMatches = false;
-        // A stream that is not LIVE is still synchronizing, and the peer will send checksums at the end anyway.
+        // Only a LIVE stream needs to ask. Other streams get the peer's checksums when they finish synchronizing.
         if (state == State.LIVE) {
             answers.accept(new FlowFrame.Differ(stream));
         }

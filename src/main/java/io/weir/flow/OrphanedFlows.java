@@ -10,13 +10,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Takes over the flows of a peer that is gone, unless the peer returns.
+ * Takes over the flows of a peer that is gone. If the peer is known to be dead, this happens at once. A peer that was
+ * only stopped, or that this node has not seen yet, may still be forwarding. Such a peer first gets {@link
+ * Replication#ABSENCE} to return.
  *
- * <p>If the peer died, the takeover starts at once. If it was stopped, or has not been seen since startup, its
- * BPF programs may still be forwarding. It then gets 30 s to return ({@link Replication#ABSENCE}).
- *
- * <p>The live nodes divide the flows by rendezvous hashing. If they disagree about which nodes are alive, some
- * flows go to nobody. So 30 s later, this node takes all flows that are left.
+ * <p>The takeover has two rounds. First, each live node takes its share of the flows, by rendezvous hashing. This can
+ * miss flows if the nodes disagree about who is alive. So after another wait, this node takes all remaining flows.
  */
 final class OrphanedFlows {
 
@@ -54,8 +53,8 @@ final class OrphanedFlows {
         share(owner, survivors, now);
         absentees.forEach((other, absentee) -> {
             if (absentee.shared() && !other.equals(owner)) {
-                // The dead node may have been in the middle of taking over flows from a node that left earlier. So
-                // divide that earlier node's flows among the survivors again.
+                // The node "other" left earlier, and its flows were divided among the remaining nodes. The node "owner"
+                // may have died before taking its share, so divide those flows again.
                 claim(other, survivors);
             }
         });

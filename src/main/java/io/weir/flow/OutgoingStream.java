@@ -202,8 +202,8 @@ final class OutgoingStream {
         if (state == State.HELLO_SENT && now - lastHello >= HELLO_RETRY_NANOS && queue.isEmpty()) {
             sendHello(now);
         }
-        // The initial sync cannot start until the current table scan ends, so send HELLO as a keepalive. Otherwise the
-        // peer would time out and report itself ready without this node's flows.
+        // The peer is waiting for this node's flows, which only the next table scan can send. Until then, send HELLO as
+        // a keepalive. Otherwise the peer would give up and report itself ready without those flows.
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }

@@ -19,7 +19,7 @@ final class OwnFlowIndex {
 
     private final FlowFingerprintSet flows;
 
-    /** Flows that older peers may not support, by kind. The sync checksums for such a peer must omit them. */
+    /** The flows of each newer kind. Checksums for an older peer must omit the kinds that it does not support. */
     private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
 
     /** A cached lambda, to avoid one allocation per flow. */
@@ -114,7 +114,7 @@ final class OwnFlowIndex {
             return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
         }
 
-        /** Returns how many flows have opened since this process started. Counts only kinds that the peer supports. */
+        /** Counts the flows opened since this process started, except those that this view's peer cannot use. */
         long openings() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }

@@ -26,8 +26,8 @@ import java.util.function.Predicate;
 final class ReplicatedFlows {
 
     /**
-     * If this node and a peer both claim a flow, this node yields when the peer's last packet is newer by this margin.
-     * The nodes repeat the comparison at growing intervals, with a precision of one second.
+     * If this node and a peer both claim a flow, they compare when each last saw a packet, at growing intervals. Those
+     * times are precise to only a second, so this node yields only if the peer's time is later by this margin.
      */
     private static final Duration MARGIN = Duration.ofSeconds(2);
 
@@ -40,8 +40,8 @@ final class ReplicatedFlows {
     private static final int FREE_PART = 16;
 
     /**
-     * Limits the flows that this node tracks per peer, as a multiple of the replica table's capacity. Flows beyond the
-     * limit are ignored, which leaves this node out of sync. They are requested again once there is enough room.
+     * This node tracks at most (this factor × the replica table's capacity) flows per peer. It ignores further flows,
+     * and is then out of sync until it has room to request them again.
      */
     private static final int CAPACITY_FACTOR = 2;
 
@@ -59,7 +59,7 @@ final class ReplicatedFlows {
     private BucketRequests requests = new BucketRequests();
     private BitSet announced = new BitSet();
 
-    /** Whether the kernel may still hold flows that this peer replicated before it reconnected. */
+    /** Whether the flow table may still hold replicas from an earlier session with this peer. */
     private boolean hasOldShadows;
 
     /** Whether the kernel has replicas of flows that this peer no longer reports. */
@@ -164,7 +164,7 @@ final class ReplicatedFlows {
         return differing.isEmpty();
     }
 
-    /** Requests a flow from this peer again. If two peers report the same flow, one copy overwrites the other. */
+    /** Asks this peer to resend a flow, in case our replica was overwritten with another peer's version. */
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
@@ -196,14 +196,13 @@ final class ReplicatedFlows {
      * Cleans up the replicas of flows that this peer no longer reports. The first matching rule applies:
      * <ol>
      * <li>If another peer reports the flow, the replica is reassigned to that peer.
-     * <li>If this peer has lost its flow table, the flow may still be open, so this node takes it over.
+     * <li>If this peer has lost its flow table, the connection may still be open, so this node takes it over.
+     *     Every node with a replica does so, because none of them knows whether other replicas exist.
      * <li>Otherwise the flow has ended, and the replica is removed. This is the normal case.
      * </ol>
      *
-     * <p>Under rule 2, several nodes may take over the same flow. This is deliberate: a node cannot leave a flow
-     * to the others, because it does not know whether they have a replica.
-     *
-     * @param all whether all peers have sent all of their flows. If not, the cleanup waits up to {@link #DROP_NANOS}
+     * @param all whether every peer has finished reporting its flows. Rule 1 needs these reports, so the cleanup
+     *     is postponed for up to {@link #DROP_NANOS} while some are missing
      */
     void drop(boolean all, long now) {
         if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
@@ -226,8 +225,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * Whether this node's replicas come from a flow table that the peer has since lost, for example in a reboot. This
-     * stays true until this node takes those flows over.
+     * Whether the peer has lost its flow table, for example in a reboot, and this node has yet to take over the flows
+     * that were replicated from that table.
      */
     private boolean isOtherTable() {
         return shadows.table(owner).orElse(table) != table;
@@ -268,8 +267,8 @@ final class ReplicatedFlows {
     }
 
     /**
-     * {@link #apply} uses only the last event of each flow. If that is a close, the event before it may carry FIN or
-     * RST flags, which this node needs to close its own copy of the flow. This method applies that skipped event.
+     * Applies the FIN and RST flags that a peer reported just before it closed a flow. This node needs them to close
+     * its own copy of the flow. {@link #apply} would miss them, because it uses only each flow's last event.
      */
     private void applySkippedCloseFlags(
             List<Change> changes, long[] fingerprints, int index, long delayMillis, long now) {
@@ -342,8 +341,8 @@ final class ReplicatedFlows {
         unknown += result.unknown().size();
         result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
-        // Both this node and the peer claim to own the "kept" flows. Schedule an attempt to agree on one owner. Skip
-        // flows that the peer cannot store as replicas, because it could not give them up.
+        // result.kept() lists the flows that both this node and the peer claim to own. Schedule an attempt to agree on
+        // one owner. The loser's copy becomes a replica, so skip flows that the peer cannot store as replicas.
         result.kept().stream()
                 .filter(flow -> owners.canHold(owner, flow))
                 .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));

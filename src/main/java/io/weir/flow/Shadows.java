@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The kernel table of shadows, which are replicas of the peers' flows. Each replica belongs to one peer, its owner, and
- * has no timeout. A replica becomes this node's own flow when one of its packets arrives here, or through {@link
- * #claim}. The table survives a restart of the process. Only one thread may call these methods.
+ * The kernel table of replicas ("shadows") of the peers' flows. It survives a restart of the process. Use it from one
+ * thread only. A replica never times out. It belongs to a peer until this node takes the flow over, either by receiving
+ * one of the flow's packets or by calling {@link #claim}.
  */
 public interface Shadows {
 
@@ -43,9 +43,9 @@ public interface Shadows {
     long removeIf(NodeId owner, Predicate<FlowRecord> gone);
 
     /**
-     * Takes over flows of a peer that is gone: each replica that matches {@code isOwn} becomes this node's own flow.
-     * The flow's idle timeout starts anew, and the flow is reported as opened. If this node already has the flow, the
-     * replica is just removed. Returns the number of flows that were taken over.
+     * Takes over a departed peer's flows that match {@code isOwn}, and returns how many. Each replica becomes a local
+     * flow, which gets a fresh idle timeout and is reported as opened. Replicas that duplicate a local flow are removed
+     * instead.
      */
     long claim(NodeId owner, Predicate<FlowRecord> isOwn);
 

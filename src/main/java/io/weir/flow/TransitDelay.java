@@ -7,8 +7,8 @@ package io.weir.flow;
 final class TransitDelay {
 
     /**
-     * A replicated flow's age is increased by its time in transit. Delays below this value are ignored, to save an
-     * allocation. That is safe, because the data path tolerates ages that are off by up to 500 ms.
+     * Shorter network delays are not added to a replicated flow's age, which saves an allocation. The resulting error
+     * is far below the 500 ms that the data path tolerates.
      */
     static final long NEGLIGIBLE_MILLIS = 50;
 

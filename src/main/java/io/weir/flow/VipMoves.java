@@ -10,20 +10,20 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * After a failover, moves idle TCP flows to the node that now has their VIP. That node's limits and admin commands
- * would otherwise miss them, because a node normally takes over a flow only when one of its packets arrives.
+ * After a failover, moves idle TCP flows to the new master. Normally, a node takes over a flow when one of its
+ * packets arrives. Idle flows have no packets, so the new master's limits and admin commands would miss them.
  *
- * <p>The new node claims all flows of the VIP. In addition, the old node sends TCP probes, whose replies reach the new
- * node and trigger a normal takeover. The probes also cover failovers that move only a gateway address.
+ * <p>When a node gains a VIP, it therefore claims that VIP's flows. Some failovers move only a gateway address, so
+ * the old master also sends TCP probes. Their replies reach the new master, which then takes over the flows.
  *
- * <p>A cloud takes seconds to reroute a VIP. Meanwhile, the replies still reach the old node, which takes the flows
- * back. So the new node claims and probes the flows once the rerouting is done; see {@link #routed}.
+ * <p>A cloud takes seconds to reroute a VIP. Until then, probe replies reach the old master, which takes the flows
+ * back. So the new master claims and probes the flows after the rerouting; see {@link #routed}.
  */
 final class VipMoves {
 
     /**
-     * How long a node waits after gaining a VIP before it takes over the VIP's flows. Neighbours need time to learn the
-     * VIP's new location. Also, the old node gives up a flow only after it has seen no packets for 2 s.
+     * How long a node waits after gaining a VIP before it takes over the VIP's flows. In this time, neighbours switch
+     * to the new node. The old node must then see no packets for 2 s before it gives up a flow.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 

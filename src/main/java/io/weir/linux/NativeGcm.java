@@ -12,8 +12,8 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Optional;
 
 /**
- * AES-256-GCM with a 12-byte nonce and a 16-byte tag. Thread-safe. It uses OpenSSL's libcrypto, because Java's own AES
- * uses the CPU's AES instructions only with the C2 JIT compiler, and reaches just 20 MB/s without them.
+ * AES-256-GCM from OpenSSL's libcrypto, with a 12-byte nonce and a 16-byte tag. Thread-safe. Java's own AES is too slow
+ * (20 MB/s): it needs the C2 JIT compiler to use the CPU's AES instructions, and Weir runs without C2.
  */
 @SuppressWarnings("restricted") // this package exists for native access
 public final class NativeGcm {

@@ -46,8 +46,8 @@ public record BgpStatus(List<Vip> vips, List<Session> sessions, Optional<String>
     }
 
     /**
-     * A prefix of source NAT addresses. BGP announces it so that the targets' replies reach the load balancer. All
-     * nodes announce the whole source network, and each node adds host routes for its own source addresses.
+     * A prefix of source NAT addresses, which BGP announces so that the targets' replies reach the load balancer. It is
+     * either a network that all nodes announce, or a host route for one of this node's own source addresses.
      *
      * @param withheld the reason why the prefix is not announced; empty if it is announced
      */

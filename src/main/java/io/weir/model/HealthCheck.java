@@ -88,8 +88,8 @@ public record HealthCheck(
     }
 
     /**
-     * Returns a copy that expects these HTTP status codes. The copy normally keeps this check's {@link #options()}. The
-     * exception is if {@code codes} is an {@link AnnotatedList}: such a list carries its own options, which are used.
+     * Returns a copy that expects these HTTP status codes. If {@code codes} is a plain list, the copy keeps this
+     * check's {@link #options()}. If it is an {@link AnnotatedList}, the copy gets the options stored in that list.
      */
     public HealthCheck withCodes(List<Integer> codes) {
         return copy(codes instanceof AnnotatedList ? codes : AnnotatedList.withNotesOf(expectedCodes, codes));

@@ -9,9 +9,8 @@ public final class Heap {
     public static final long LIMIT = Runtime.getRuntime().maxMemory();
 
     /**
-     * The maximum number of values in one EDN or JSON document, counting keys and brackets. A parsed value takes up to
-     * 90 bytes, so a document uses at most a quarter of the heap. For scale, 10,000 proxies with one route each need
-     * 500,000 values.
+     * The maximum number of values in one EDN or JSON document, counting keys and brackets. The limit keeps a parsed
+     * document within a quarter of the heap, at up to 90 bytes per value. A proxy with one route has about 50 values.
      */
     public static final int MAX_VALUES = (int) Math.min(1_000_000, LIMIT / 384);
 

@@ -22,7 +22,7 @@ public final class HeapNeed {
 
     private static final long CHECKED_PROXY_TARGET = 6_500;
 
-    /** The heap bytes for a target's own health check settings, including their text during a configuration reload. */
+    /** The extra heap bytes for a target that has its own health check settings, at the peak during a reload. */
     private static final long OWN_CHECK = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
@@ -37,8 +37,8 @@ public final class HeapNeed {
     private HeapNeed() {}
 
     /**
-     * The heap budget for host names that resolve to several addresses. Only the additional addresses count, because
-     * the configuration's heap estimate already includes one address per name.
+     * The heap budget for host names that resolve to several addresses. Each name's first address is not charged to
+     * this budget, because the configuration's own heap estimate covers it.
      *
      * @param bytes the total budget in bytes
      * @param each the bytes needed per address, keyed by host name

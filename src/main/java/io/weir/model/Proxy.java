@@ -164,9 +164,9 @@ public record Proxy(
     }
 
     /**
-     * Whether full NAT translates between IPv4 and IPv6 (see {@link ProxyOption#CROSS_FAMILY}). By default, translation
-     * is on only if the default group has no target in a VIP's address family. A target given by host name counts as
-     * both IPv4 and IPv6.
+     * Whether full NAT translates between IPv4 and IPv6. If {@link ProxyOption#CROSS_FAMILY} is not set, Weir
+     * translates only if it has to: when a VIP has no target of its own IP version in the default group. A host name is
+     * assumed to resolve to both versions.
      */
     public boolean crossesFamilies() {
         return option(ProxyOption.MODE) == Mode.FULL_NAT

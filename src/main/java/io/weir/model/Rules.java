@@ -202,7 +202,7 @@ public final class Rules {
         }
     }
 
-    /** Whether a target occurs twice. For speed, skips the conversion to text if all targets are IP addresses. */
+    /** Whether a target occurs twice. Comparing targets as text is slow, so only groups with host names do it. */
     private static boolean hasDuplicates(Group group) {
         boolean hasNames = group.hasTarget(target -> target.destination() instanceof Destination.Named);
         Set<Object> seen = HashSet.newHashSet(group.targets().size());
@@ -219,8 +219,8 @@ public final class Rules {
     }
 
     /**
-     * Checks that percentage weights add up to 100, and returns their sum if they do not. Only a group of 2 to {@link
-     * Group#MAX_PERCENT_TARGETS} targets uses percentages, so any other group passes.
+     * Returns the sum of the weights if it should be 100 but is not. The sum must be 100 in a group of 2 to {@link
+     * Group#MAX_PERCENT_TARGETS} targets, because such a group's weights are percentages.
      */
     public static OptionalInt wrongSum(List<Integer> weights) {
         int sum = weights.stream().mapToInt(Integer::intValue).sum();

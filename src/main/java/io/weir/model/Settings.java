@@ -144,7 +144,7 @@ public record Settings(
         return changed(copy -> copy.control = other);
     }
 
-    /** Newer settings. Adding them as components of Settings would break the API; see {@link AnnotatedList}. */
+    /** Settings stored in an {@link AnnotatedList}, because new record components would break the public API. */
     private record Hidden(
             List<IpAddress> sourceAddresses,
             List<Cidr> sourceNetworks,

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 /**
  * A place where a node discovers targets: DNS SRV records or a file.
  *
- * <p>A {@link Group} stores a source as a {@link Destination.Named} with a prefix, as in {@code
- * srv:_pg._tcp.example.com}. Real host names have no colon. Sources have no {@link Destination} subtype of their own,
- * because adding one would break exhaustive switches in users' programs.
+ * <p>In a {@link Group}, a source is encoded as a host name with a prefix, such as {@code srv:_pg._tcp.example.com}.
+ * The colon distinguishes it from a real host name. This encoding avoids a new subtype of the sealed {@link
+ * Destination}, which would break exhaustive switches in users' programs.
  *
  * @param location the DNS name, or the file's path. A relative path starts at the configuration file's directory
  */

@@ -157,8 +157,8 @@ public final class Daemon implements Configurations, AutoCloseable {
     }
 
     /**
-     * Requests a reload if the configuration file was edited during startup. Edits to the separate access list files do
-     * not count. They appear in the list of changes as paths that end in ".checksum".
+     * Requests a reload if the configuration file itself was edited during startup. A changed ".checksum" is ignored,
+     * because it only means that a separate access list file was edited.
      */
     private void reloadIfChanged(ConfigSource from) {
         try {

@@ -213,7 +213,7 @@ public final class Node implements AutoCloseable {
         this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
-            // Register the cluster a second time, so that it closes early: resources close in reverse order.
+            // Resources close in reverse order. Add the cluster again, so that it closes before the engine it uses.
             resources.add(cluster, ClusterService::close);
         });
 
@@ -221,7 +221,7 @@ public final class Node implements AutoCloseable {
         stateStore.start();
         pools.start();
         NodeOutages.connect(this, pinPath, pins.isAdopted());
-        // At shutdown, polling must stop first. Resources close in reverse order, so add a new scheduler here.
+        // Polling must stop first at shutdown. So give it its own scheduler: the resource added last closes first.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
 

@@ -38,14 +38,17 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides whether this node may hold the VIPs. Also implements standby, in which the node hands its VIPs to a peer.
  *
- * <p>keepalived learns from the {@link ReadyFile} whether the node is ready, and BIRD learns it from the
- * {@link Announcer}. In a cloud, the {@link AddressHook} follows keepalived's choice of the VRRP master.
+ * <p>The decision reaches keepalived through the {@link ReadyFile}, and BIRD through the {@link Announcer}. In a cloud,
+ * keepalived first elects a master, and the {@link AddressHook} then moves the VIPs to that node.
  */
 final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(VipReadiness.class);
 
-    /** The timeout for each step of entering standby. It allows for a peer's first sync and 3 keepalived checks. */
+    /**
+     * When entering standby, how long to wait for a peer's first sync, and then again for the VIPs to leave. The second
+     * wait must cover 3 runs of keepalived's check script.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);

@@ -11,8 +11,8 @@ import java.util.function.Predicate;
  * Decides which backup targets of a group get traffic. Backups are used while fewer than {@code minTargets} primary
  * targets are available.
  *
- * <p>With {@code :failback false}, a target that a backup has replaced stays idle after it recovers. Targets are
- * preferred in this order: primaries, backups, replaced primaries, replaced backups.
+ * <p>With {@code :failback false}, a target that has failed over to a backup becomes a last resort, even after it
+ * recovers. Among such targets, primaries are still preferred to backups.
  */
 public record Backups(int minTargets, UseBackups use) {
 
@@ -31,9 +31,8 @@ public record Backups(int minTargets, UseBackups use) {
         }
 
         /**
-         * Whether the target is available. A target that is not checked yet, or that only a peer reports as down,
-         * counts as healthy. This avoids a needless switch to a backup, which is permanent with {@code :failback
-         * false}.
+         * Whether the target is available. If it is unchecked, or only a peer reports it as down, assume that it is
+         * healthy: with {@code :failback false}, a mistaken switch to a backup would be permanent.
          */
         private boolean canServe() {
             return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
@@ -54,7 +53,7 @@ public record Backups(int minTargets, UseBackups use) {
                 .toList();
     }
 
-    /** Selects the backups that step in when too few primaries are up. If no target is up, health is ignored. */
+    /** Selects the backups to use when too few primaries are up. If all targets are down, unhealthy ones qualify. */
     private Predicate<Member> activated(List<Member> members) {
         long primaries = members.stream()
                 .filter(member -> member.rank() == PRIMARY && member.canServe())

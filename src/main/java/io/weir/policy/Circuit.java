@@ -38,8 +38,8 @@ public sealed interface Circuit {
     Circuit CLOSED = new Closed(ErrorWindow.EMPTY);
 
     /**
-     * How long a half-open circuit waits to close after its trial connections succeed. A faulty target may accept a
-     * connection and then reset it. So allow 1 s for the RST to arrive, and 1 s for Weir to notice it.
+     * How long a circuit stays half-open after its trial connections succeed, in case the target then resets them. This
+     * allows 1 s for an RST to arrive, and 1 s for Weir to notice it.
      */
     long SETTLE_MS = 2000;
 

@@ -4,9 +4,11 @@ import io.weir.model.NodeId;
 import java.util.Optional;
 
 /**
- * A node's hybrid logical clock (Kulkarni et al., 2014). It follows the wall clock and the peers' timestamps, and never
- * goes back. It does not follow timestamps far in the future, so that one peer's wrong time cannot spread. Stored data
- * can therefore be ahead of this clock; use {@link #after} to get a timestamp that supersedes such data.
+ * A node's hybrid logical clock (Kulkarni et al., 2014). It advances with the wall clock and with the peers'
+ * timestamps, and never goes back.
+ *
+ * <p>If a peer's timestamp is far in the future, the clock ignores it, so that a wrong time cannot spread. The peer's
+ * data still carries that timestamp. To supersede such data, get a later timestamp from {@link #after}.
  *
  * @param time the last time that was sent or received
  */

@@ -31,7 +31,7 @@ public record Imbalance(List<Load> loads, int absent) {
     public int[] shares() {
         int[] shares = new int[loads.size()];
         int left = absent + loads.stream().mapToInt(Load::open).sum();
-        // Rounding favours the first targets in the list. Put the busiest first, so that they keep more connections.
+        // Put the busiest targets first: ties then round their shares up, so fewer connections have to move.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
@@ -72,11 +72,10 @@ public record Imbalance(List<Load> loads, int absent) {
     }
 
     /**
-     * Returns temporary weights that send new connections only to underloaded targets. Each target's weight is the
-     * number of connections that it lacks.
+     * Returns temporary weights for a rebalance. Underloaded targets get a positive weight, and all others get 0.
      *
-     * @param isLeastConnections true to give the underloaded targets their normal weights instead. The
-     *     least-connections algorithm already prefers these targets, so higher weights would overload them
+     * @param isLeastConnections if false, a target's weight is the number of connections that it lacks. If true, its
+     *     normal weight is enough, because the least-connections algorithm already favours the least loaded targets
      */
     public int[] steering(boolean isLeastConnections) {
         int[] surplus = surplus();

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Adjusts weights so that targets with fewer connections get more new ones. The result is approximate: if a target's
- * connections last k times as long as the others', it still ends up with ∛k times as many.
+ * Adjusts weights so that targets with fewer connections get more new ones. This reduces an imbalance to its cube root:
+ * a target that would have 8 times as many connections as the others ends up with twice as many.
  *
  * <p>This class remains only for API compatibility. Nodes now do least-connections balancing in the data path.
  *

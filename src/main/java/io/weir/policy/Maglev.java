@@ -31,8 +31,8 @@ public final class Maglev {
     }
 
     /**
-     * Returns hash keys that omit the targets' ports, so that groups with the same hosts and weights get the same
-     * Maglev table. If a host has several targets, their keys are 10.0.0.1, 10.0.0.1#2 and so on, in port order.
+     * Returns each target's address, without the port, as its hash key. Groups that differ only in their ports then
+     * send a client to the same host. Repeated addresses are numbered in port order: 10.0.0.1, 10.0.0.1#2 and so on.
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
@@ -88,8 +88,8 @@ public final class Maglev {
         private final long[] taken;
 
         /**
-         * Lists the last few free slots, because finding them by probing a nearly full table is slow. The length of
-         * this array affects only the speed. The best length is proportional to the square root of the table size.
+         * Lists the remaining free slots once the table is nearly full, when probing for them becomes slow. Any array
+         * length gives the same table. A length proportional to the square root of the table size is fastest.
          */
         private final int[] last;
 
@@ -110,8 +110,8 @@ public final class Maglev {
 
         int[] fill(int[] quotas, int[] order) {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
-            // Each target takes quota / rounds slots per round, and carries the remainder into the next round. For
-            // example, 10 slots in 4 rounds are taken as 2, 3, 2, 3. The loop subtracts, because division is slow.
+            // Spread each target's quota of slots evenly over the rounds. For example, a quota of 10 in 4 rounds is
+            // taken as 2, 3, 2, 3. The inner loop divides by repeated subtraction, which is faster here.
             int[] carried = new int[quotas.length];
             int left = size;
             for (int round = 0; round < rounds; round++) {
@@ -145,8 +145,8 @@ public final class Maglev {
         }
 
         /**
-         * A faster {@link #nextFree} for a nearly full table. It calculates which free slot the probe sequence would
-         * reach first. Reaching a slot takes {@code (slot - next) / skip} steps, modulo the table size.
+         * A faster {@link #nextFree} for a nearly full table. Instead of probing slot after slot, it calculates how
+         * many probes it would take to reach each free slot, and picks the slot that needs the fewest.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {

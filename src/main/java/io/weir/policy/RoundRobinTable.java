@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Builds the weighted round-robin table. A target's slots are spread evenly, and its weight sets their number. */
+/** Builds the weighted round-robin table. Each target gets evenly spaced slots, in proportion to its weight. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. The data path also keeps a list of the table's targets and weights,
-     * and the space for that list is proportional to the table's size. See {@code bpf/select/members.h}.
+     * The minimum number of table slots per target. With fewer, the data path's list of targets and weights might not
+     * fit, because the space for that list is proportional to the table's size. See {@code bpf/select/members.h}.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 
@@ -67,8 +67,8 @@ public final class RoundRobinTable {
     }
 
     /**
-     * Staggers targets of equal weight, so that they alternate. Returns an offset for each target, as a fraction of the
-     * distance between its slots. For example, two equal targets get 0.25 and 0.75.
+     * Returns each target's starting offset in the table, as a fraction of the distance between its slots. Targets of
+     * equal weight would compete for the same slots, so they get different offsets, such as 0.25 and 0.75.
      */
     private static double[] phases(int[] weights) {
         double[] phases = new double[weights.length];

@@ -32,8 +32,8 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld whether the sender vouches for a "healthy" result; false if it has stopped checking, for example.
-     *     If false, any node whose own check fails replaces the result
+     * @param upheld false if "healthy" is only an assumption, for example because the sender has stopped checking. Any
+     *     node that finds the target unhealthy overrides such a result
      * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
      */
     record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
@@ -93,10 +93,10 @@ public sealed interface SharedFact {
     }
 
     /**
-     * A target's drain state, as shared between nodes. The target is drained if {@code began} is after {@code undone}.
+     * A target's drain state, as shared between nodes.
      *
-     * <p>A cancellation records the start time of the drain that it cancels. This keeps it from ending a newer drain
-     * that another node has just started.
+     * <p>A drain is identified by its start time. A cancellation names the drain that it cancels, so it cannot end a
+     * newer drain from another node. The target is drained unless the latest drain has been cancelled.
      *
      * @param began the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain

@@ -17,7 +17,7 @@ public final class TableSize {
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
 
-    /** A group with more targets gets at most LARGEST_FOR_MANY slots. Larger tables take up to 30 ms to fill. */
+    /** Above this many targets, tables are capped at LARGEST_FOR_MANY slots. Larger ones take up to 30 ms to fill. */
     private static final int MANY_TARGETS = 64;
 
     private static final int LARGEST_FOR_MANY = 262147;

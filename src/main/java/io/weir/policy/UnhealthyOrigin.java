@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
  * its group has no healthy target left.
  */
 public enum UnhealthyOrigin {
-    /** Not applicable: the target is either healthy or known to have failed. */
+    /** The target's health is not in doubt: it is either healthy or known to have failed. */
     NONE,
     /** The target passed this node's last check, but a peer reports it as failed. The peer itself may be at fault. */
     REPORTED,
@@ -17,11 +17,11 @@ public enum UnhealthyOrigin {
     UNCHECKED;
 
     /**
-     * If a group has no healthy target, readmits targets that may still work. The first choice is targets that passed
-     * this node's health check but failed a peer's. The second choice is targets that have not been checked yet.
+     * If a group has no healthy target, falls back to targets that may still work. The first choice is targets that
+     * only a peer reports as failed. The second choice is targets that have not been checked yet.
      *
      * @param doubts why each candidate counts as unhealthy, in the order of the candidates
-     * @param whenNoTarget if REJECT, unchecked targets stay excluded; one could be a standby database, for example
+     * @param whenNoTarget REJECT rules out the second choice, as an unchecked target could be a standby database
      */
     public static List<Candidate> readmitted(
             List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {

@@ -30,7 +30,7 @@ public final class Weights {
             }
         }
 
-        /** The target got extra weight because other targets are out of service. {@code from} says why they are. */
+        /** The target took over the weight of unavailable targets. {@code from} lists why those are unavailable. */
         record Redistributed(Set<Cause> from) implements Reason {
             public Redistributed {
                 from = Set.copyOf(from);
@@ -117,18 +117,17 @@ public final class Weights {
      * the others share its weight. Slow start, a half-open circuit breaker and least connections also scale weights.
      * Rounding uses the largest remainder method, and the earlier target wins a tie.
      *
-     * <p>If only excluded and half-open targets remain, clients would have no target, or would flood the half-open
-     * ones. So as a last resort, targets get their configured weights back. The last resort skips targets that are
-     * drained, administratively down or unresolved, or have no interface.
+     * <p>If every target is excluded or half-open, none is fit to take the traffic. As a last resort, the targets then
+     * get their configured weights back. Some, such as drained targets, stay at 0: see {@link Candidate#isFirmlyOut}.
      *
-     * @param whenNoTarget {@link WhenNoTarget#REJECT} makes the last resort skip all excluded targets. If no target is
-     *     left, clients are rejected and can try elsewhere
+     * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target is never used as a last resort. If no
+     *     target is left, clients are rejected and can try elsewhere
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
         boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
         double[] exact = new double[candidates.size()];
-        // Do not use a plain sum: it rounds differently, and all Weir versions must compute the same weights.
+        // Do not replace this with +=, which rounds differently. All Weir versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
@@ -154,8 +153,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to about {@code whole}. In a small group with a small total, keeping equal
-     * weights equal matters more than the exact sum. So scaling [1 1] to 3 gives [2 2], not [2 1].
+     * Scales the weights so that they add up to about {@code whole}. With small weights, forcing the exact sum would
+     * distort their ratios. For example, scaling [1 1] to 3 gives [2 2], because [2 1] would favor one target.
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

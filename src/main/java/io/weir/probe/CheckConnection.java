@@ -104,8 +104,8 @@ final class CheckConnection implements AutoCloseable {
     /**
      * Tests the port without completing the TCP handshake, which MySQL and MariaDB would count as a failed login.
      *
-     * <p>With TCP_QUICKACK off, the kernel delays the handshake's final ACK by 200 ms. Closing the socket within that
-     * time sends an RST instead. If this host is too slow, the target's application sees a reset connection.
+     * <p>Turning TCP_QUICKACK off delays the handshake's final ACK by 200 ms, so closing the socket in time sends an
+     * RST instead. If the close comes too late, the handshake completes and the server sees a reset connection.
      */
     void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);

@@ -127,8 +127,8 @@ public final class DnsResolver implements NameResolver {
     }
 
     /**
-     * Looks up SRV records. By default, Consul truncates UDP answers without setting the TC (truncated) flag. So if an
-     * answer is large enough to have been truncated, the query is repeated over TCP.
+     * Looks up SRV records. If the UDP answer is large, repeats the query over TCP. This works around Consul, which by
+     * default truncates large UDP answers without setting the TC (truncated) flag.
      */
     @Override
     public CompletableFuture<ServiceAnswer> services(String name) {

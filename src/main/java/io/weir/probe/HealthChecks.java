@@ -73,8 +73,8 @@ public final class HealthChecks implements AutoCloseable {
     }
 
     /**
-     * Diagnoses a failed direct server return check, which was addressed to the VIP. If the target accepts a connection
-     * at its own address, reports that the VIP is missing on the target.
+     * Adds a likely cause to a failed check. With direct server return, a check connects to the VIP on the target. If
+     * that fails but the target's own address works, the VIP is probably not configured on the target.
      */
     private CheckResult explain(CheckResult result, Probe probe) {
         Optional<ClientPath.Detour> detour = probe.clientPath().detour();

@@ -98,7 +98,9 @@ public final class HealthProber implements AutoCloseable {
         /** Whether a link or route changed during the running check. If so, a failing result is discarded. */
         private boolean hasRouteChanged;
 
-        /** Whether a check has failed since the target was last healthy. Ignores faults in this host's network. */
+        /**
+         * Whether the target has failed a check since it was last healthy, not counting failures that this host caused.
+         */
         private boolean hasOwnFailure;
 
         WatchedTarget(Probe probe, Status known) {
@@ -110,8 +112,9 @@ public final class HealthProber implements AutoCloseable {
         }
 
         /**
-         * Whether this check may have failed just because it began while this host's link was still down. The kernel's
-         * link-up event can arrive after the check's result, so this method infers the outage from the previous check.
+         * Whether a failed check should be retried, because this host's own link may have been down when it began. The
+         * kernel's link events can arrive too late to tell. So assume an outage if the previous check hit a local
+         * fault.
          */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY
@@ -265,7 +268,7 @@ public final class HealthProber implements AutoCloseable {
         if (isOutdated || !entry.probe.equals(probe)) {
             begin(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
-            entry.last = Optional.of(result); // makes the condition above false next time: retry only once
+            entry.last = Optional.of(result); // remember this failure, so that the check is retried only once
             begin(target);
         } else {
             entry.last = Optional.of(result);

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /** Reads the hosts file as the C library does (hosts(5)). A change to the file takes effect at the next lookup. */
 final class HostsFile {
 
-    /** Two edits in quick succession can get the same timestamp. So cache the file only once it is this old. */
+    /** Do not cache a file younger than this: a second edit could get the same timestamp and go unnoticed. */
     private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;

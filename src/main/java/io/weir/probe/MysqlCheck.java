@@ -35,7 +35,7 @@ record MysqlCheck() implements Check {
 
     private static final int SIGNATURE_BYTES = 64;
 
-    /** A server may ask for several rounds of authentication. The check gives up after this packet number. */
+    /** Limits the rounds of authentication: the check sends no login packet with a higher sequence number. */
     private static final int LAST_LOGIN_PACKET = 15;
 
     /**

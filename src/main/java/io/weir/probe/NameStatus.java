@@ -8,8 +8,8 @@ import java.util.Optional;
 /**
  * The DNS state of a host name.
  *
- * @param addresses the addresses in use, sorted. They survive failed lookups and restarts. An address that disappears
- *     from DNS may stay in use until the next answer confirms that it is gone
+ * @param addresses the addresses in use, sorted. They survive failed lookups and restarts. It can take two DNS answers
+ *     in a row without an address before that address is removed
  * @param lastSuccess the time of this process's last successful lookup
  * @param lastError why the last lookup failed; empty if it succeeded
  * @param refused the unusable addresses in the last answer, each with the reason

@@ -13,11 +13,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Kills the child processes that a health check command leaves behind. They are found by session ID, not by process
- * group, because programs such as timeout(1) start a new group.
+ * Kills the processes that a health check command leaves behind in its session. Killing the command's process group
+ * would not be enough, because programs such as timeout(1) start a new group.
  *
- * <p>Daemons normally survive, because a command such as ssh may start one on purpose. But if Weir had to kill the
- * command, it kills the command's daemons too. It finds them by an environment variable that they inherit.
+ * <p>A command such as ssh may start a daemon on purpose. So daemons are killed only if Weir had to kill the command
+ * itself. They have left the session, and are recognized by an inherited environment variable.
  */
 public final class ProcessReaper implements AutoCloseable {
 

@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Starts the tasks of a {@link Schedule} on a background thread when they are due. The thread synchronizes on the
- * object {@code owner}, and all callers must do the same.
+ * Starts the tasks of a {@link Schedule} on a background thread when they are due. This class has no lock of its own:
+ * callers must synchronize on the {@code owner} that was passed to the constructor.
  */
 final class ScheduleRunner<K> implements AutoCloseable {
 

@@ -61,11 +61,11 @@ public sealed interface FlowEvent {
     }
 
     /**
-     * The connection ended. This event is sent when the data path removes the flow from the flow table. Normally, that
-     * happens only after a timeout, which starts at the flow's last packet.
+     * The connection ended. This event normally comes some time after the last packet, because it is sent only when the
+     * flow expires from the flow table.
      *
-     * @param duration the time from establishment to the last packet, with the precision of the kernel's clock (1 to 10
-     *     ms). If the connection ended without a FIN or RST, the precision is one second
+     * @param duration the time from establishment to the last packet. It is accurate to one kernel tick (1 to 10 ms) if
+     *     the connection ended with a FIN or RST, and otherwise to one second
      * @param totals the traffic in each direction; zero unless statistics are enabled
      */
     record Closed(Instant time, Connection connection, Duration duration, Flow.Totals totals, Ending ending)

@@ -28,7 +28,7 @@ public final class FlowStream implements AutoCloseable {
     /** The pause between event batches if flows are replicated. It is short, so that peers get updates quickly. */
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
-    /** Poll for events at least this often, because during an upgrade the old BPF programs cannot wake this thread. */
+    /** The longest wait between reads. During an upgrade, events from the old BPF programs arrive without a wakeup. */
     private static final int SLEEP_MILLIS = 200;
 
     private static final int BATCH = 4096;

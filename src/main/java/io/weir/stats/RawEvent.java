@@ -46,6 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** Asks user space to send TCP keepalives to client and target. For a deleted flow, the answers trigger RSTs. */
+    /** Asks user space to probe a flow's client and target. {@code isDeleted} means that Weir is aborting the flow. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

@@ -14,8 +14,8 @@ public interface TrackedFlows {
      * A flow, with its proxy ID and target index in the data path.
      *
      * @param flow the connection. It has traffic counts only if they were requested and statistics are enabled
-     * @param silent whether to hide the flow from connection lists. Flows are hidden after their idle timeout, except
-     *     for TCP connections that have not been closed
+     * @param silent whether the flow is hidden from connection lists because it has been idle for too long. Always
+     *     false for an open TCP connection
      */
     record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
 

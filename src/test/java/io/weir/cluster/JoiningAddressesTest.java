@@ -41,8 +41,9 @@ class JoiningAddressesTest {
 
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
-        // The node learns that the host name SEED leads to PEER, and caches this for VALID_NANOS. PEER then joins. The
-        // node must not start waiting for SEED again when the cache entry expires.
+        // A starting node waits for its seed nodes to join. Here, SEED is just another name for PEER, which has already
+        // joined, so there is nothing to wait for. This must still hold after VALID_NANOS, when the cached mapping from
+        // SEED to PEER expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);
         assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();

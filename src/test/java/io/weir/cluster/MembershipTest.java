@@ -242,8 +242,8 @@ class MembershipTest {
             fabric.start(2);
             Await.until("both have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
-            // Normally the newer node leaves the cluster. Here both nodes started at almost the same time, so their
-            // random boot ids decide which one leaves. Accept either result.
+            // If two nodes have the same name, the one that started later leaves the cluster. Here the start times are
+            // too close to compare, so the nodes break the tie with random ids. Either node may therefore leave.
             Await.until(
                     "one of them stays out",
                     () -> later.olderNamesake().isPresent()

@@ -61,9 +61,9 @@ class StoredListTest {
     }
 
     /**
-     * A configuration that is shared across the cluster may refer only to files in the node's configuration directory.
-     * This test refers to a file elsewhere, by a path with "." or "..". That must be refused, even though the
-     * configuration has an embedded copy of an access list under that path.
+     * A configuration that is shared across the cluster must not read files outside the node's configuration directory.
+     * This test names an access list in another directory, with "." or ".." in the path. It also embeds the list's
+     * contents in the configuration, to check that an embedded copy does not make the path acceptable.
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})

@@ -67,7 +67,7 @@ class ForeignThingsTest {
         assertThat(namespaces.in("lb", "tc filter show dev front egress"))
                 .contains("pref 7 ")
                 .doesNotContain("pref 22373 ");
-        // Detach again. The clsact qdisc must still stay, because the first detach gave up Weir's ownership of it.
+        // The first detach left the clsact qdisc to the other program. A second detach must not remove it either.
         assertThat(inside(() -> Detach.everythingUnder(pins))).isEmpty();
         assertThat(namespaces.in("lb", "tc qdisc show dev front")).contains("clsact");
     }

@@ -88,8 +88,8 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
             assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
             assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
         }
-        // Restart with a much higher connection limit, so that the flows move to a larger table. A small increase would
-        // still fit into the minimum table size.
+        // Restart with a higher connection limit, so that the flows move to a larger table. The limit must be much
+        // higher, because all small limits result in the same minimum table size.
         try (KernelDataplane larger = open(10 * FLOWS)) {
             ShadowTable shadows = larger.shadows(() -> PROXIES);
             assertThat(shadows.capacity()).isEqualTo(10 * FLOWS);
@@ -143,7 +143,10 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         }
     }
 
-    /** The last step restarts the node with clustering disabled, which must drop the flows of every peer. */
+    /**
+     * Also tests a restart with clustering disabled. The node then knows no peers, so it must drop all replicated
+     * flows.
+     */
     @Test
     void replicated_flows_of_an_unknown_peer_are_dropped_at_startup() {
         try (KernelDataplane before = open(100);

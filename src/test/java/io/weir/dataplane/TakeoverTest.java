@@ -113,8 +113,8 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * The previous test leaves unread flow events behind, which would spoil this test's event count. The case {@code
-     * Change.ABI} discards old events as a side effect, so it must run first.
+     * {@code Change.ABI} must be the first case to run. This test counts flow events, and the previous test leaves
+     * unread events behind. Migrating to another ABI discards those events, so they are not counted.
      */
     @ParameterizedTest(name = "another {0}")
     @EnumSource(Change.class)
@@ -155,10 +155,11 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /**
-     * Makes flows end in the middle of a BPF map migration: once before the switch to the new maps (step COPIED), and
-     * once after it (step EXPIRY).
+     * Called after each step of a BPF map migration. Closes an old and a newly opened connection, and waits for their
+     * flows to time out.
      *
-     * <p>Each time, closes one existing and one newly opened connection, and waits for their flows to time out.
+     * <p>It acts at only two steps: COPIED, which comes before the switch to the new maps, and EXPIRY, which comes
+     * after it.
      */
     private void endAfter(Step step, Path before) {
         if (step != Step.COPIED && step != Step.EXPIRY) {

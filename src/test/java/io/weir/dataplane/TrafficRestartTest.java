@@ -37,9 +37,9 @@ class TrafficRestartTest {
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
                 TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
             try (first) {
-                // Simulate the maps of Weir's first release, which had no Bloom filter of VIPs. The restarted node must
-                // then rebuild the filter. Adding a wildcard listener zeroes the filter, and it stays zero after that
-                // listener is removed.
+                // Make the restarted node rebuild its Bloom filter of VIPs, as it must after an upgrade from Weir's
+                // first release. A node rebuilds the filter if it is all zeros. To zero the filter, briefly add a
+                // wildcard listener.
                 first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
                 first.apply(new Write.RemoveService(anywhere));
                 first.apply(new Write.RemoveService(

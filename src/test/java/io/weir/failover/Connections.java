@@ -121,8 +121,9 @@ public final class Connections {
     /**
      * Opens the connections that are due.
      *
-     * <p>Short-lived connections are opened one timer tick late, to avoid running out of file descriptors. The current
-     * tick may have closed thousands of sockets, and Java frees their descriptors only at the next {@code select()}.
+     * <p>The current timer tick may have closed thousands of sockets, but Java frees their file descriptors only at the
+     * next {@code select()}. Opening their replacements now could exhaust the descriptors. So short-lived connections
+     * are opened one tick after they are due.
      *
      * @param last the time of the previous tick
      */

@@ -141,9 +141,9 @@ public final class Drill implements AutoCloseable {
      * Starts the client's long-lived and short-lived connections, and waits until the traffic is steady.
      *
      * @param connections the number of long-lived connections
-     * @param each the normal rate of short-lived connections, per second
-     * @param before the rate during a one-second burst that precedes every measurement. There is a burst only if this
-     *     exceeds the normal rate
+     * @param each the number of short-lived connections to open per second
+     * @param before a higher connection rate, used for a one-second burst before every measurement. Pass 0 for no
+     *     bursts
      */
     public void fill(int connections, int each, int before) {
         client.hold(connections);

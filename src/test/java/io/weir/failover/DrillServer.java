@@ -81,8 +81,8 @@ public final class DrillServer {
             try {
                 client = listener.accept();
             } catch (IOException failed) {
-                // accept() can run out of file descriptors, because unclosed sockets pile up if this process stalls.
-                // Log the error and retry later.
+                // The process has probably run out of file descriptors, which can happen on a busy machine. This is not
+                // fatal: the connections stay in the backlog, and a later call accepts them.
                 System.out.println("connections wait in the backlog: " + failed.getMessage());
                 return;
             }

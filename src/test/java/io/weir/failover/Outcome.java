@@ -23,8 +23,8 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         /** Connections that were 0.1 s to 1 s old when the measurement started. */
         YOUNG,
         /**
-         * Connections established just before the fault: either during the measurement, or up to 0.1 s before it
-         * started.
+         * Connections that are newer than the {@link #YOUNG} ones, but were established before the test injected its
+         * fault.
          */
         YOUNGEST
     }

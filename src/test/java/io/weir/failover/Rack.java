@@ -197,8 +197,8 @@ public final class Rack implements AutoCloseable {
         host(ROUTER, 1);
         plug(ROUTER, "eth0", "front", "router-0", 0);
         plug(ROUTER, "eth1", "back", "router-1", 0);
-        // Use ECMP hash policy 3, which hashes the packet's 5-tuple. Policy 1 would move connections between nodes: on
-        // a veth it uses the sending socket's hash, which Linux changes at each TCP timeout.
+        // ECMP must keep each connection on one node, so hash the packet's 5-tuple (policy 3). The usual policy 1 does
+        // not work on a veth. There it reuses the sending socket's hash, which Linux changes at each TCP timeout.
         in(
                 ROUTER,
                 "sysctl -qw net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
@@ -228,8 +228,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /**
-     * Disconnects both interfaces of a host. One command takes both links down, so no process is notified while one
-     * link is still up.
+     * Disconnects both interfaces of a host with a single command. With two commands, a process on the host could react
+     * to the loss of the first link while the second link still works.
      */
     public Instant cut(Place place) {
         return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");

@@ -224,8 +224,9 @@ class FlowFingerprintSetTest {
         long[] sums = new long[Long.SIZE];
         BitSet[] members = new BitSet[Long.SIZE];
         for (int i = 0; i < bucket.size(); i++) {
-            // This loop searches for flows whose fingerprints XOR to zero. Their number must be even, so that the
-            // caller can split them in half. Setting bit 0 ensures that: an odd number of 1 bits never XORs to zero.
+            // Use Gaussian elimination to find a set of flows whose fingerprints XOR to zero. The caller splits the set
+            // in half, so the set's size must be even. To ensure that, set bit 0 in every fingerprint: this bit cancels
+            // out only in an even number of fingerprints.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
             BitSet of = new BitSet();
             of.set(i);

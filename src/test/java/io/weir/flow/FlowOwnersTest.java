@@ -173,8 +173,8 @@ class FlowOwnersTest {
     @Test
     void a_surviving_node_eventually_takes_over_the_unclaimed_flows_of_a_dead_node() {
         nodes.carry(one, 100);
-        // The surviving nodes split a dead node's flows among them. Add a fake survivor, "lb-3", which never takes over
-        // its half.
+        // The survivors split a dead node's flows among them. Here they are node two and "lb-3", a fake node that never
+        // claims its half. So node two must take its own half at once, and the other half later.
         nodes.kill(one, Set.of(two.id, new NodeId("lb-3")));
         nodes.run(Duration.ofSeconds(1));
         assertThat(two.tables.own).hasSizeBetween(20, 80);

@@ -93,9 +93,11 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The sequence offset has changed from 7 to 8, but the test dropped the event, so the replicas still have 7.
-        // Reconnect a peer, which makes the flow's owner rescan its table and notice the change. The next checksum
-        // comparison must then repair the other peer's replica.
+        // The flow on node "one" now has offset 8. Its replicas still have 7, because the test dropped the change
+        // event.
+        //
+        // A node rescans its flows when any peer reconnects, so reconnect node "earlier" to make "one" notice the
+        // change. Node "two" stays connected, so only the checksum comparison can repair its replica.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

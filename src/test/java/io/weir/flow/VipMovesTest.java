@@ -72,10 +72,10 @@ class VipMovesTest {
         hasAddresses(master);
         hasAddresses(backup, VIP);
         nodes.run(VipMoves.DELAY.plus(MOMENT));
-        // The backup has taken over both flows, but packets still reach the old master. Each packet makes the master
-        // claim its flow again. The backup gives up a flow only after 2 s without activity, counted from the takeover:
-        // - Flow 0 is claimed at once, which is too early. Both nodes end up owning it.
-        // - Flow 1 is claimed after 4 s, so the backup gives it up.
+        // The backup has just taken over both flows, but packets still reach the old master. A packet makes the
+        // master claim that flow back. The backup gives in only if its own copy has been idle for 2 s:
+        // - Flow 0 gets a packet at once. The backup's copy is still fresh, so both nodes own the flow.
+        // - Flow 1 gets a packet after 4 s. The backup's copy is idle by then, so only the master owns the flow.
         master.packet(0);
         nodes.run(Duration.ofSeconds(4));
         master.packet(1);

@@ -22,8 +22,9 @@ abstract class BgpFixture {
     static final Duration WATCH = Duration.ofMillis(500);
 
     /**
-     * Requests standby, and returns the answer. Retries if the node answers that no peer is ready. A peer may still be
-     * unready for a moment after the router has learned its BGP route.
+     * Asks a node to enter standby, and returns its answer. The node refuses until a peer is ready to take the VIPs, so
+     * this method retries. Waiting for the peer's BGP route is not enough, because the route can appear a moment before
+     * the peer counts as ready.
      */
     static String enterStandby(RoutedCluster cluster, Place at) {
         AtomicReference<String> answer = new AtomicReference<>();

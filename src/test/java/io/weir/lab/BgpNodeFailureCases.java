@@ -121,8 +121,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
-                    // Only the connections from the dead node's NAT source address should break. Their count, ofOne,
-                    // may include a few health checks, so allow a small error.
+                    // Only the connections from the dead node's NAT source address should break. They were counted on
+                    // the servers, where a few health checks may have been counted too. So allow a small error.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
                     "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
@@ -131,9 +131,11 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     }
 
     /**
-     * Drains one of the two servers, so that the test notices if a node loses a flow record. A node without the record
-     * chooses a server again. Normally the hash would choose the same server and hide the loss. A drained server is
-     * never chosen, so its connection breaks.
+     * Drains one of the two servers, so that the test notices if a node loses a flow record.
+     *
+     * <p>A node that has lost a connection's record chooses a server again. Normally the hash picks the same server as
+     * before, so the loss goes unnoticed. But a drained server cannot be picked, so a connection to it would move to
+     * the other server and break.
      */
     private static void drain(RoutedCluster cluster, Place at) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")

@@ -116,8 +116,8 @@ class BgpTest extends BgpNodeFailureCases {
     }
 
     /**
-     * The test first kills the Weir process. That must leave the routes announced, because the BPF data path keeps
-     * forwarding.
+     * Also checks that killing the Weir process does not withdraw the routes. They are still valid, because the BPF
+     * data path keeps forwarding without the process.
      */
     @Test
     @Order(2)

@@ -244,8 +244,8 @@ class ClusterLabTest {
     /**
      * Whether the nodes are in sync, and both of the test's connections are replicated.
      *
-     * <p>The replicas are summed over the two nodes, because a connection and its replica can swap nodes. That happens
-     * when the reply to a keepalive probe arrives at the node with the replica.
+     * <p>A replica may be on either node, so this method adds up both nodes' counts. The reason is that connections can
+     * change owner: a node takes one over when it receives the reply to a keepalive probe.
      */
     private static boolean haveBothConnections() {
         JsonNode first = get(1, "cluster/sync");

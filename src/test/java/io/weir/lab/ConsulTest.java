@@ -33,8 +33,9 @@ class ConsulTest {
     private static final int INSTANCES = 120;
 
     /**
-     * How many round robin cycles each measurement covers. One is not enough: if Weir wrongly kept a removed instance,
-     * its cycle would be longer than the test expects, and the test could stop before reaching that instance.
+     * How many connections a measurement opens, in full round robin cycles over the expected instances. If Weir wrongly
+     * keeps a removed instance, the test must reach that instance too. The second cycle provides the extra connections
+     * for that.
      */
     private static final int CYCLES = 2;
 
@@ -104,9 +105,11 @@ class ConsulTest {
     }
 
     /**
-     * Over UDP, Consul returns only three of the five instances. Weir fetches the full list over TCP if the answer has
-     * the DNS truncation flag. The option "enable_truncate" makes Consul set that flag. The DNS forwarder in between,
-     * dnsmasq, would not add the flag itself, because the answer fits into 512 bytes.
+     * Over UDP, Consul returns only three of the five instances. Weir asks again over TCP, but only if the answer is
+     * flagged as truncated. So Consul needs the option "enable_truncate", which sets that flag.
+     *
+     * <p>The option is needed even with dnsmasq in between: three instances fit into 512 bytes, so dnsmasq has no
+     * reason to set the flag itself.
      */
     @Test
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {

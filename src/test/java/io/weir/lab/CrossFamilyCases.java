@@ -158,9 +158,9 @@ abstract class CrossFamilyCases {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
                 int serverMtu = office.far.pathMtu(Office.BALANCER.swapped().like(vip));
-                // Each end's packets must fit the router's MTU of 1400 after translation. An IPv6 header is 20 bytes
-                // longer than an IPv4 header. So the IPv4 end learns a path MTU of 1400 - 20, and the IPv6 end learns
-                // 1400 + 20.
+                // The router limits packets to 1400 bytes after Weir has translated them. Translation makes an IPv4
+                // packet 20 bytes longer, so the IPv4 end may send only 1380 bytes. It makes an IPv6 packet 20 bytes
+                // shorter, so the IPv6 end may send 1420.
                 assertThat(List.of(clientMtu, serverMtu))
                         .isEqualTo(vip.contains(":") ? List.of(1420, 1380) : List.of(1380, 1420));
                 Proof.say(

@@ -229,7 +229,8 @@ abstract class DiagnosisCases extends ExplainCases {
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
         byte[] hello = Visit.hello("a.test", 0);
         Await.until("both proxies are reported", () -> {
-            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) { // Weir itself answers the SYN
+            // Connecting succeeds although the server is mute, because with SNI routes Weir itself answers the SYN.
+            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) {
                 visit.send(hello);
                 fail(Site.CLIENT_V4, 102);
             } catch (IOException failed) {

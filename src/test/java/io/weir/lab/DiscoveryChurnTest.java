@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replaces 50 of 1,000 health-checked targets every second. No connection may break. The property {@code
- * weir.churnSeconds} sets the duration (default: 300).
+ * Replaces 50 of 1,000 health-checked targets every second. No connection may break, and removed targets must not pile
+ * up. After a warm-up, heap usage and the number of metrics must stop growing.
  *
- * <p>Heap usage and the number of metrics must stop growing after a warm-up. (They grow at first, because Weir keeps
- * removed targets for a minute.) Short runs check only the number of targets instead.
+ * <p>The property {@code weir.churnSeconds} sets the duration. A run that ends during the warm-up does not check heap
+ * usage or metrics.
  */
 @LabTest
 @Tag("slow")
@@ -46,8 +46,8 @@ class DiscoveryChurnTest {
     private static final int LEVEL_SECONDS = 120;
 
     /**
-     * Heap usage and the number of metrics may grow by this factor before the test reports a leak. Some variation is
-     * normal, because Weir frees removed targets with a delay. If targets leaked, the factor would exceed 2.
+     * The test reports a leak if heap usage or the number of metrics grows by more than this factor. A little growth is
+     * normal, because Weir frees removed targets with a delay. A real leak would more than double the values.
      */
     private static final double TOLERANCE = 1.1;
 

@@ -149,14 +149,16 @@ class DoctorSourceAddressTest {
     }
 
     /**
-     * With an {@code :address-hook}, "weir doctor" tests a NAT source address only if the network routes that address
-     * to this host. It reads the routed addresses from the file {@link RuntimeFile#ROUTED}.
+     * In a cloud, an {@code :address-hook} program routes addresses to this host, and the node lists them in the file
+     * {@link RuntimeFile#ROUTED}. "weir doctor" must test a NAT source address only if that file lists it, because
+     * replies to other addresses may go to another host.
      */
     @Test
     void doctor_needs_a_valid_list_of_routed_addresses_to_test_a_source_address() throws IOException {
         reject("ip saddr " + SOURCE);
-        // Configure an :address-hook for "weir doctor", but run the node without one. With a hook, the node would
-        // overwrite the file of routed addresses, which this test writes itself.
+        // This test writes the file of routed addresses itself. "weir doctor" uses that file only if an :address-hook
+        // is configured, but a node with a hook would overwrite the file. So configure the hook for the doctor, and run
+        // the node without it.
         String proxy = proxy("web", ":port 80", SOURCE);
         run(proxy, "");
         desired = ConfigFile.parse(

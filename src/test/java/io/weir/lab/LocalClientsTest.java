@@ -229,8 +229,8 @@ class LocalClientsTest {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
         String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
-        // The second proxy (port 81) exists only to turn on :local-clients. Without that option, Weir would not listen
-        // on lo in native XDP mode.
+        // This test needs Weir to listen on lo. In native XDP mode, Weir does so only if some proxy has :local-clients.
+        // So add a second proxy with that option, on port 81.
         office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
         assertServed(Office.BALANCER, 80, "far");
         try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {

@@ -214,10 +214,10 @@ final class MockServer implements AutoCloseable {
     }
 
     /**
-     * Builds the server's replies for a send/expect health check.
+     * Builds the server's replies for a send/expect health check, one for each step that expects a reply.
      *
-     * <p>Skips the steps that only send. After such a step, the check sends its next message without waiting. The
-     * server may get both messages in one read, and would hang if it waited for each separately.
+     * <p>The server does no separate read for a step that only sends. That step's message can arrive together with the
+     * next one. One read would then consume both messages, and a second read would hang.
      */
     private static Stream<Reply> steps(HealthCheck check) {
         return check.options().steps().stream()

@@ -38,9 +38,9 @@ class PairStateTest {
     /**
      * A placeholder target that no test connects to.
      *
-     * <p>Its port must differ from the real servers' ports, because the data path recognizes replies by port. Otherwise
-     * the placeholder would make a real server's replies work, and could hide that the server is missing from the BPF
-     * maps.
+     * <p>Its port must differ from the real servers' ports. Configuring a target makes the data path handle replies
+     * from that target's port. With a shared port, a test could therefore pass even if Weir forgot to add the real
+     * server to the BPF maps.
      */
     private static final String ABSENT = "192.0.2.99:7099";
 
@@ -258,8 +258,9 @@ class PairStateTest {
         Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
         empty.await(line -> line.contains(" ready: "));
         empty.stop();
-        // The test needs the cluster to reject the new node for its duplicate ID. The cluster rejects the younger node,
-        // but can reliably tell which is younger only if they started more than 5 s apart.
+        // Below, a new node joins with the same ID as a running peer, and must be rejected. Of two nodes with one ID,
+        // the cluster rejects the one that started later. It can tell the order reliably only if the starts are more
+        // than 5 s apart, so wait that long.
         Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.

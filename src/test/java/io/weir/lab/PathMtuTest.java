@@ -211,9 +211,9 @@ class PathMtuTest {
     /**
      * Sets the MTU of the link under test.
      *
-     * <p>For the load balancer's server-side link, also waits until the data path has refreshed its cached MTU. With
-     * the old MTU, the data path could forward an oversized GSO packet. The veth would accept that packet, and the test
-     * would not get its ICMP error.
+     * <p>The data path caches the MTU of its link to the servers, so after changing that link, this method waits for
+     * the cache to refresh. Otherwise the data path could forward an oversized GSO packet instead of sending the ICMP
+     * error that the test expects. The veth would not reject such a packet either.
      */
     private void setMtu(int bytes) {
         narrow.mtu(bytes);

@@ -53,9 +53,9 @@ abstract class PerDatagramCases {
         }
 
         /**
-         * Returns the VIP for this forwarding mode. Direct server return needs a separate VIP, because it makes the VIP
-         * a local address on every server. In full NAT, the servers send their replies to the VIP. If both modes used
-         * one VIP, those replies would never leave the server.
+         * Returns the VIP for this forwarding mode. Direct server return and full NAT cannot share a VIP. For direct
+         * server return, every server has the VIP as a local address. In full NAT, a server addresses its replies to
+         * the VIP, so it would deliver them to itself.
          */
         At vip() {
             return this == DIRECT_RETURN ? Office.SPARE : Office.VIP;

@@ -223,8 +223,8 @@ class PoolTest {
     }
 
     /**
-     * All tests share one node, whose large deny list makes reloads and restarts slow. This test shortens the list at
-     * its end, so running it early speeds up the other tests.
+     * This test runs early to speed up the others. All tests share one node, which starts with the huge deny list that
+     * this test needs. That list slows down every reload and restart, until this test replaces it with a short one.
      */
     @Test
     @Order(2)

@@ -25,8 +25,8 @@ import java.util.stream.Stream;
  * Tests the reuse of NAT source ports, with many short connections from one NAT address to one server. The server
  * closes first, so its old socket is still in TIME-WAIT when a port is reused.
  *
- * <p>The clients have different TCP timestamp clocks, and one client sends no timestamps. The server therefore sees
- * inconsistent timestamps on a reused port.
+ * <p>A socket in TIME-WAIT can reject a new SYN whose TCP timestamp seems too old. To provoke this, the clients use
+ * different timestamp clocks, and one client sends no timestamps.
  */
 final class PortChurn {
 

@@ -242,8 +242,9 @@ abstract class ProxyProtocolCases {
     }
 
     /**
-     * The server uses SYN cookies. While its accept queue is full, its kernel drops the segments that carry the PROXY
-     * headers. Once the server calls accept(), it must still receive a header on every connection.
+     * The test overflows the server's accept queue. The clients have already received SYN cookies, so they consider
+     * themselves connected, but the server drops the segments with their PROXY headers. Weir must resend the headers,
+     * so that every connection starts with one when the server finally accepts it.
      */
     @Test
     @Order(6)

@@ -59,10 +59,10 @@ record Question(List<IpAddress> clients, IpAddress address, int port, Protocol p
 
     /**
      * Opens connections one by one, and counts the answers per server. All connections stay open until the end, so that
-     * least-connections balancing has an effect.
+     * least-connections balancing has connections to count.
      *
-     * @param gapMs the maximum time to wait for an answer before opening the next connection, so that unanswered
-     *     connections time out in parallel
+     * @param gapMs how long to wait for an answer before opening the next connection anyway. An unanswered connection
+     *     keeps waiting in the background
      */
     SortedMap<String, Integer> ask(Host host, int connections, int gapMs) {
         return host.beside(() -> {

@@ -63,8 +63,9 @@ abstract class RebalanceCases {
     /**
      * Adds a third server, and rebalances. Each server must end up within 5 % of its fair share of the connections.
      *
-     * <p>The result is not exact, because each of the first two servers keeps one of the 4,099 Maglev slots during the
-     * rebalance. So a few clients may reconnect to them. The chance that this fails the test is below 1e-10.
+     * <p>The tolerance is needed because a few clients may reconnect to an old server: even during a rebalance, every
+     * server keeps at least one of the 4,099 Maglev slots. The chance of exceeding the tolerance by bad luck is below
+     * 1e-10.
      */
     @ParameterizedTest
     @CsvSource({

@@ -91,9 +91,9 @@ class ResetBothEndsTest {
         assertThat(console.get(explain + 8006).toString())
                 .contains("the target sees")
                 .doesNotContain("reset");
-        // Weir must not reset these two connections: "kept" uses a proxy without idle resets, and "active" keeps
-        // sending. Open them first. If Weir wrongly timed them out, it would then do so before the other connections'
-        // resets, which the test waits for.
+        // These two connections must survive: "kept" uses a proxy without idle resets, and "active" keeps sending. The
+        // test then opens idle connections, and waits until Weir has reset them. Because "kept" and "active" are older,
+        // a wrong timeout would have hit them by then too.
         try (Conversation kept = Conversation.tcp(client, "192.0.2.80", 8006);
                 Conversation active = Conversation.tcp(client, "192.0.2.80", 8001)) {
             kept.seen();
@@ -122,8 +122,10 @@ class ResetBothEndsTest {
     }
 
     /**
-     * Before Weir resets an idle connection, it sends a probe to both ends. An answer from either end triggers both
-     * RSTs. The test lets only one end ({@code answering}) reply, and drops the other end's packets.
+     * To reset an idle connection, Weir needs its sequence numbers, so it sends a keepalive probe to the client and to
+     * the server. One answer is enough to build both RSTs.
+     *
+     * @param answering the end that answers the probe; the test drops the other end's packets
      */
     @ParameterizedTest
     @CsvSource({"generic, client", "tc, server"})

@@ -48,8 +48,8 @@ class SetupLabTest {
     }
 
     /**
-     * The duplicate address is on the peer's eth1. Setup must detect it, even though {@code --peer} gives only the
-     * address of the peer's eth0.
+     * The peer has the NAT source address on its eth1, while {@code --peer} names the address of its eth0. So setup
+     * cannot find the conflict just by comparing its arguments.
      */
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})

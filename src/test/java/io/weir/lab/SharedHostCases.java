@@ -35,8 +35,8 @@ abstract class SharedHostCases {
     abstract void switchTo(XdpMode mode);
 
     /**
-     * The client-side veth already has a third-party XDP program, which must stay attached. Weir does not need that XDP
-     * hook, because it uses TC on veths by default.
+     * Also checks that Weir leaves a third-party XDP program in place. The test attaches such a program to the
+     * client-side veth, where Weir uses TC by default.
      */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {

@@ -200,9 +200,9 @@ abstract class SniCases {
         List<Host> ends = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
-        // This test blames Weir for every invalid SACK block, so the client must not cause any. Turn off D-SACK,
-        // because the server may count D-SACK blocks as invalid. Enlarge the receive buffer, so that the client never
-        // drops SACKed data.
+        // The test checks that Weir translates SACK blocks correctly: the server must count none as invalid. But the
+        // client can cause invalid blocks too, by sending D-SACKs or by dropping data that it has already SACKed. To
+        // rule that out, turn off D-SACK and enlarge the client's receive buffer.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
         long disordered = sni.client.counter("TcpExtTCPOFOQueue");
         long discarded = sni.server.counter("TcpExtTCPSACKDiscard");

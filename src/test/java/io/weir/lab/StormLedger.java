@@ -31,14 +31,14 @@ final class StormLedger {
     }
 
     /**
-     * Returns a bit mask of all servers that the port may have used since an earlier moment.
+     * Returns a bit mask of all servers that were configured for this listener port at any time since a given moment.
      *
-     * @param then the value that {@link #now} returned at that moment
+     * @param then the moment, as returned by an earlier call of {@link #now}
      */
     synchronized int allowedSince(int port, int then) {
         List<Integer> all = history.get(port);
-        // Also include the configuration before the given one. The test can record a change before Weir applies it, so
-        // the older configuration may still have been in use.
+        // Start one configuration earlier. The test records each change before Weir has applied it, so at that moment
+        // Weir may still have been running the previous configuration.
         return all.subList(Math.max(0, then - 1), all.size()).stream().reduce(0, (a, b) -> a | b);
     }
 

@@ -54,8 +54,9 @@ class SynFloodTest {
             for (Conversation conversation : idle) {
                 servers.add(conversation.seen());
             }
-            // The flood must not evict the idle connections from the flow table. Change the weights to make an eviction
-            // visible: an evicted connection would now be likely to move to another target.
+            // The flood must not evict the idle connections from the flow table. With unchanged weights, an eviction
+            // would go unnoticed, because the connection's next packet would hash to the same target again. So change
+            // the weights first.
             assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
                     .isZero();
 

@@ -144,8 +144,8 @@ abstract class TraceCases {
                         String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
         piped.await(line -> line.contains("tracing"));
-        // Weir refuses a second connection from the same client port to the same target. A port chosen by the kernel
-        // could cause such a collision, so use a fixed, unused port.
+        // Use a fixed client port that no other test uses. The kernel might pick a port that already has a connection
+        // to the same target through another listener, and Weir would then refuse this connection.
         InetSocketAddress unused = new InetSocketAddress(Site.CLIENT_V4, 27_000);
         site.lab()
                 .closes(Conversation.tcp(site.client(), unused, Site.VIP_V4, 91, 10_000))

@@ -83,8 +83,9 @@ final class Weir {
     /**
      * Waits until the data path uses the host's current MTUs and routes.
      *
-     * <p>Weir flushes its next hop cache after a network change. The flush for the caller's change may already be over,
-     * so we cannot wait for it. Instead, trigger another flush with a dummy route, and wait for that one.
+     * <p>Weir flushes its next hop cache after each network change. We cannot tell whether it has already done so for
+     * the test's last change. So this method causes a new flush by adding and deleting a dummy route, and waits for
+     * that flush.
      */
     void awaitFreshNextHops() {
         long before = setting("generation");

@@ -18,7 +18,7 @@ class WithoutNftTest {
     private static final List<String> WITHOUT_NFT =
             List.of("setpriv", "--bounding-set=-sys_admin,-bpf", "--inh-caps=-all", "env", "PATH=/usr/bin");
 
-    /** The warning must disappear when the firewall's forward chain gets the policy "drop". */
+    /** Also checks that the command stops warning once the firewall drops forwarded packets by default. */
     @Test
     void the_check_command_warns_if_clients_can_reach_a_backend_directly() {
         try (Lab lab = new Lab()) {

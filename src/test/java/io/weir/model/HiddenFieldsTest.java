@@ -193,8 +193,9 @@ class HiddenFieldsTest {
     }
 
     /**
-     * Makes copies such as {@code record.withPort(record.port())}. The test does not know the matching getter, so it
-     * makes one copy for each getter of the right type.
+     * Calls a copy method, such as {@code withPort}, with the record's own value: {@code
+     * record.withPort(record.port())}. The test cannot tell which getter belongs to the method. So it tries every
+     * getter of the right type, and returns all the resulting copies.
      */
     private static List<Object> copies(Record record, Method method) throws ReflectiveOperationException {
         List<Object> copies = new ArrayList<>();

@@ -35,9 +35,9 @@ class AdoptionTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
         run(family, story -> {
-            // The flow must move even if its timestamp seems to be in the future. That can happen after a migration,
-            // which may leave the timestamp at 0. The jiffies clock wraps around, so 0 looks like a future time in the
-            // weeks before each wrap.
+            // A migration can leave a UDP flow's timestamp at 0. In the weeks before the jiffies clock wraps around, 0
+            // looks like a time in the future. Simulate this with a future timestamp. The flow must still switch to
+            // another target when its own becomes unavailable.
             long meaningless = story.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
                             story,
@@ -53,7 +53,10 @@ class AdoptionTest extends SurroundedTest {
         });
     }
 
-    /** The ended flow blocks copying only briefly: five seconds later, a flow with the same ports is copied. */
+    /**
+     * Also checks that this rule is temporary: five seconds after a flow has ended, an upgrade can again copy a flow
+     * with the same addresses and ports.
+     */
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_upgrade_does_not_copy_a_flow_that_has_just_ended_in_the_new_table(Family family) {

@@ -81,8 +81,8 @@ class CallDepthTest {
     }
 
     /**
-     * The sample program calls static functions, a global function and a callback. FILL declares a stack buffer that
-     * only a BPF helper writes. The estimate must count that buffer too.
+     * Tests the estimate of BPF stack use on a program that calls static functions, a global function and a callback.
+     * The FILL macro adds a buffer that is easy to miss, because only a BPF helper writes to it.
      */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {

@@ -241,8 +241,10 @@ final class Caller {
     }
 
     /**
-     * Expects the data path to drop the packet in {@code step}, and to send the buffered client data to the target.
+     * Expects a packet, such as the target's SYN-ACK, to make the data path send the buffered client data to the
+     * target. The packet itself must not be forwarded.
      *
+     * @param step the result of sending that packet
      * @param segments the segments that the target must receive
      */
     void replays(Step step, List<Packet> segments) {

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Test cases for port reuse at an SNI listener. A new connection with the same addresses and ports replaces the old
- * one, but only after completing its handshake. Spoofed packets must therefore not affect the old connection.
+ * Test cases in which a client of an SNI listener reconnects from the same address and port. The new connection may
+ * replace the old one only after it has completed its handshake. This rule keeps spoofed packets from breaking the old
+ * connection.
  */
 final class ContestRows {
 

@@ -168,8 +168,8 @@ final class CrossFamilyRows {
     }
 
     /**
-     * Returns a different address. For IPv6, it swaps two 32-bit words to cause a hash collision. A flow record hashes
-     * an address by XORing its words, so their order does not affect the hash.
+     * Returns a different address. For IPv6, the result has the same hash as the original: flow records hash an address
+     * by XORing its 32-bit words, and this method just swaps two of them.
      */
     private static IpAddress withSwappedWords(IpAddress address) {
         return address.family() == Family.V4

@@ -191,7 +191,10 @@ record Crossing(Story story, int clientPort, Role target, Role source, int port)
             }
         }
 
-        /** Sends a packet that will not be forwarded. Expects the target's traffic counters to increase anyway. */
+        /**
+         * Sends a packet that cannot be forwarded, for example because it is too big. The data path counts the packet
+         * before it notices the problem, so the target's traffic counters must still increase.
+         */
         Step sendsInVain(Packet packet) {
             return sends(packet)
                     .counting(connection.target, isClient ? Count.PACKETS_FORWARD : Count.PACKETS_REPLY)

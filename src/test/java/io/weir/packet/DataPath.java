@@ -260,8 +260,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /**
-     * Enables the queue for out-of-order IP fragments. Its interface is arbitrary, because these tests transmit
-     * nothing.
+     * Enables the queue for out-of-order IP fragments. The data path queues a fragment by redirecting it to an
+     * interface. Any interface will do here, because these tests never transmit the redirected packets.
      */
     void openLine() {
         try (Arena arena = Arena.ofConfined()) {

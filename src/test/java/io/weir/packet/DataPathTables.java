@@ -43,8 +43,8 @@ public final class DataPathTables implements AutoCloseable {
             """);
 
     /**
-     * The minimum number of flow table buckets to read. Even if a test configures a smaller table, the data path may
-     * store flows in any of the first 16 buckets.
+     * The minimum number of flow table buckets to read. When a bucket is full, flows overflow into neighbouring
+     * buckets. So they can end up in any of the first 16, even if a test configures fewer buckets.
      */
     private static final int NEIGHBOURS = 16;
 

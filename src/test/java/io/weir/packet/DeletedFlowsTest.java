@@ -174,7 +174,7 @@ class DeletedFlowsTest extends SurroundedTest {
             await(story, () -> story.path().tables().read().totals().size() == 1);
             assertThat(story.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            passAll(story); // wait for one more expiry scan; the client must still get RSTs afterwards
+            passAll(story); // the deleted flow must survive another expiry scan, and still cause RSTs
             story.path().forgetSums(true);
             for (int flags : new int[] {ACK, FIN | ACK}) {
                 Packet packet = story.tcp(CLIENT, VIP, flags);

@@ -9,8 +9,8 @@ import java.util.List;
  * Parses a frame and verifies its IP, TCP, UDP and ICMP checksums. If an ICMP error quotes a complete packet, that
  * packet is verified too.
  *
- * <p>Apart from the checksum arithmetic, this parser shares no code with the frame builder {@link Packet}. A bug in
- * shared code could go unnoticed.
+ * <p>This parser is deliberately independent of the frame builder {@link Packet}, so that it can catch the builder's
+ * bugs. The two share only the checksum arithmetic.
  */
 public final class Dissector {
 

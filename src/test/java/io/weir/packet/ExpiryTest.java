@@ -175,8 +175,8 @@ class ExpiryTest extends SurroundedTest {
             story.path().objects().startExpiry();
             await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
             Packet syn = story.syn(OTHER_CLIENT, VIP);
-            // Each step checks how the counters have changed since the previous step. The first flow has timed out in
-            // between, so this step must also expect one ended connection: ending(TARGET).
+            // This SYN ends no connection. ending(TARGET) accounts for the connection that timed out above, because
+            // each step must list all counter changes since the previous step.
             story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
             Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
             story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
@@ -237,8 +237,8 @@ class ExpiryTest extends SurroundedTest {
                 rest(story, 0);
                 passAll(story);
             }
-            // Weir counts a target's RST as a failure only in a flow's first second. This flow is old, so no failure
-            // must be counted. A failure here would show that the flow's age has wrapped around.
+            // Check that the flow's age has not wrapped around, which would make this old flow look new. Weir counts a
+            // target's RST as a failure only on a flow that is less than a second old. So this RST must not be counted.
             story.answers(story.tcp(TARGET, CLIENT, RST));
         });
     }

@@ -259,8 +259,9 @@ final class ForwardRows {
     /**
      * Returns a test case for packets that the data path must pass to the kernel's stack.
      *
-     * <p>The client's packet must be passed with NAT applied, but the reply without. NAT would change the reply's
-     * source to the VIP, and the kernel drops incoming packets that claim to come from one of its own addresses.
+     * <p>The data path must apply NAT to the client's packet before passing it on. It must pass the target's reply
+     * unchanged. A translated reply would have the VIP as its source, and the kernel drops incoming packets whose
+     * source is a local address.
      */
     private static Row obstructed(String sentence, Reason reason, UnaryOperator<Packet> change) {
         return Row.of(sentence, story -> {

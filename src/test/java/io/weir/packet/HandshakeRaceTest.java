@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests a race in which two CPUs process copies of the same SYN-ACK and ACK. One CPU runs the XDP program, whose fast
- * path reads flow records without a lock. The other CPU runs either the XDP or the TC program. TC has no fast path.
+ * Tests a race in which two CPUs process copies of the same SYN-ACK and ACK. The code at risk is the XDP fast path,
+ * which reads flow records without a lock. So one CPU always runs the XDP program, and the other runs either XDP or TC.
  */
 @KernelTest
 class HandshakeRaceTest extends SurroundedTest {

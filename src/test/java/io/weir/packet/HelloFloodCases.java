@@ -19,7 +19,8 @@ abstract class HelloFloodCases extends HelloFixture {
 
     @Test
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
-        // Also checks that the forged packets leave no state behind: no half-open flows and no ClientHello buffers.
+        // Real connections must survive the flood. The flood must also leave no half-open flows and no ClientHello
+        // buffers behind.
         times(1, random -> {
             Caller established = new Caller(story);
             Caller waiting = established.next();

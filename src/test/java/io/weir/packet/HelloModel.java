@@ -63,8 +63,10 @@ final class HelloModel {
     }
 
     /**
-     * Whether the data path is allowed to connect to a target now. If the client's data matches no SNI route, the data
-     * path may detect that early. So in that case, the model allows connecting at any time after the first byte.
+     * Whether the model allows the data path to connect to a target now.
+     *
+     * <p>The data path can sometimes tell from an incomplete ClientHello that no SNI route will match. The model does
+     * not predict when. So if no route matches, it allows connecting at any time after the client's first byte.
      */
     boolean mayCall() {
         return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);

@@ -156,7 +156,10 @@ final class Hellos {
         });
     }
 
-    /** Simulates the passing of time, by backdating the record of when a target last declined SACK. */
+    /**
+     * When a target declines SACK, Weir stops offering SACK to clients for a day. This method simulates the passing of
+     * that time, by backdating the stored timestamp.
+     */
     void ageSackByDays(double days) {
         Field seen = HelloAbi.TargetOptions.SACK_SEEN;
         // The data path computes the jiffies per day in 32 bits. That overflows in tests, whose clock runs at a million

@@ -59,8 +59,8 @@ class IdleResetTest extends SurroundedTest {
             story.pool(resetting(TIMEOUT));
             story.handshake();
             story.later(0.9);
-            // Weir updates a flow's timestamp at most once a second, so it does not record this packet. Even so, Weir
-            // must wait a full timeout after this packet before it resets the connection.
+            // Weir updates a flow's timestamp at most once a second. This packet comes too soon for an update, so the
+            // flow will look idle for 0.9 s longer than it really is. That error must not cause an early reset.
             story.asks(story.tcp(CLIENT, VIP, ACK));
             expireAfter(story, TIMEOUT - 0.1);
             assertThat(isReset(story, CLIENT, VIP)).isFalse();

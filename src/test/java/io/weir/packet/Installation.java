@@ -235,8 +235,9 @@ final class Installation implements AutoCloseable {
             for (Family family : Family.values()) {
                 Slice of = new Slice(group, family);
                 List<Integer> slots = setup.slots().getOrDefault(of, List.of());
-                // The data path uses the map "members" only for large Maglev tables, so enlarge this table. Repeating
-                // each slot in place, as in [A, A, B, B], keeps every flow on the same target.
+                // The tests should exercise the map "members", which the data path uses only for large Maglev tables.
+                // So enlarge the table by repeating each slot: [A, B] becomes [A, A, B, B]. Every flow still hashes to
+                // the same target.
                 int times = slots.isEmpty() ? 0 : Math.ceilDiv(LISTED, slots.size());
                 Layout.of("group").field("offset").set(slice, offset);
                 Layout.of("group").field("size").set(slice, slots.size() * times);
@@ -344,8 +345,8 @@ final class Installation implements AutoCloseable {
         for (Listener listener : setup.listeners()) {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
-                // A listener with several ports may forward packets without changing their destination port. So mark
-                // its ports as target ports too. Shifting by 2 turns PORT_LISTENER_* into PORT_TARGET_*.
+                // A listener with several ports can keep each packet's destination port, so its targets may use the
+                // same ports. Therefore set both flags: "own" is PORT_LISTENER_*, and "own << 2" is PORT_TARGET_*.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);
@@ -369,8 +370,8 @@ final class Installation implements AutoCloseable {
     }
 
     /**
-     * Adds a map entry, and schedules its deletion for the next configuration change. This avoids a slow scan of the
-     * BPF hash map for old entries.
+     * Adds a map entry that will be deleted when the next configuration is written. Remembering the key now is faster
+     * than scanning the BPF hash map for old entries later.
      */
     private void putUntilNextWrite(BpfMap map, MemorySegment key, MemorySegment value) {
         map.update(key, value);

@@ -72,10 +72,11 @@ final class LateReplicaRows {
     }
 
     /**
-     * Returns two test cases in which a packet of an unknown connection arrives. A standalone node answers with an RST.
-     * A node with a peer just drops the packet, because the peer may still replicate the connection.
+     * Returns two test cases in which a node gets a mid-stream packet of an unknown connection. A standalone node
+     * answers with an RST. A node with a peer drops the packet silently, because the connection's replica may still be
+     * on its way from the peer.
      *
-     * @param configure sets up a listener that cannot accept a connection without its SYN
+     * @param configure sets up a listener that accepts a connection only if it has seen the SYN
      */
     private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
         return List.of(
@@ -128,11 +129,11 @@ final class LateReplicaRows {
     }
 
     /**
-     * Enables replication, and fills the map "failure_marks" with dummy entries. This map tracks the connections that
-     * are waiting for a peer's replica.
+     * Enables replication, and fills the map "failure_marks" with dummy entries. The data path needs an entry in this
+     * map for each connection that waits for a peer's replica.
      *
-     * @param ageSeconds the age of the dummy entries. Pass 0 to leave no room in the map. Pass 2 to create expired
-     *     entries, which the data path may overwrite
+     * @param ageSeconds the age of the dummy entries. At 0 seconds they are valid, so the map is full. At 2 seconds
+     *     they have expired, so the map is effectively empty
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

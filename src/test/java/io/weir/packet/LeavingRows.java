@@ -178,12 +178,11 @@ final class LeavingRows {
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             Packet data = story.tcp(TARGET, CLIENT, ACK);
                             story.target(data).passed(Reason.NOT_SERVICE);
-                            // TARGET sent data instead of a SYN-ACK. So the client's port is probably in use by a
-                            // connection to TARGET that bypasses the VIP. Weir now prefers any other target for this
-                            // SYN.
+                            // TARGET sent data instead of a SYN-ACK. Weir concludes that the client's port is already
+                            // connected directly to TARGET, and tries to send retransmitted SYNs elsewhere.
                             //
-                            // The first retransmission still goes to TARGET, because it is the only target and the port
-                            // may be free again. Once OTHER_TARGET is added, the next one goes there.
+                            // At first there is no other target, so the SYN goes to TARGET again. Once OTHER_TARGET is
+                            // added, the SYN goes there.
                             story.client(syn).sent(story.forwarded(syn));
                             story.weights(TARGET, OTHER_TARGET);
                             story.client(syn)

@@ -30,7 +30,7 @@ import java.util.Set;
  * @param flags the bits of {@code enum service_flag}
  * @param sources the NAT source addresses
  * @param ports the number of NAT source ports, starting at {@link #FIRST_PORT}
- * @param vips the VIP, if any, that is the NAT source address for translation between IPv4 and IPv6
+ * @param vips the VIP to use as the NAT source address when translating between IPv4 and IPv6; may be empty
  */
 public record Modes(int flags, List<Role> sources, int ports, int share, int shares, int guePort, List<Role> vips) {
 
@@ -88,8 +88,8 @@ public record Modes(int flags, List<Role> sources, int ports, int share, int sha
                             NodeAbi.Settings.ROUTE_INTERFACE,
                             surroundings.index(Side.NARROW))
                     .forEach((field, value) -> settings.writeInt(0, field.offset(), value));
-            // The data path uses the bitmap NO_VIPS to skip packets that are not addressed to a VIP. Clear the bitmap,
-            // so that replies to the test's NAT source addresses are not skipped.
+            // NO_VIPS is a filter that lets the data path skip packets that are not addressed to a VIP. It would also
+            // skip the replies to this test's NAT source addresses. Disable the filter by clearing all its bits.
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }

@@ -10,7 +10,8 @@ import java.util.Map;
 
 /**
  * Test cases for TCP options on connections that are routed by SNI. The data path does one handshake with the client
- * and another with the target. It must not offer the client an option that the target declines, or vice versa.
+ * and another with the target, and then joins the two connections. So both handshakes must agree on options such as
+ * SACK.
  */
 final class OfferRows {
 

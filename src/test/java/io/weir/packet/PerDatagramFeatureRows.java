@@ -61,9 +61,8 @@ final class PerDatagramFeatureRows {
                             Story story = socket.story();
                             story.exchange();
                             socket.uses(TURNS, OTHER_TARGET);
-                            // The datagram under test must take the fast path, which needs one earlier datagram as a
-                            // warm-up. Send the warm-up from another client port, so that it cannot end the existing
-                            // flow.
+                            // Warm up the fast path, which works only after a first datagram has taken the slow path.
+                            // Use another client port for this, so that the flow opened above is not affected.
                             assertThat(socket.sends(PoolRows.from(story, 1, socket.datagram())))
                                     .isEqualTo(OTHER_TARGET);
                             socket.reaches(OTHER_TARGET);
@@ -187,8 +186,8 @@ final class PerDatagramFeatureRows {
                             .frame();
                     for (int i = 0; i < 4; i++) {
                         story.client(datagram).sentTo(NARROW_TARGET, datagram, first);
-                        // Let time pass, so that some datagrams take the slow path too. The fast path handles a
-                        // datagram only while the flow's timestamp is less than 0.25 s old.
+                        // Let time pass, so that the loop tests both the fast and the slow path. A datagram takes the
+                        // slow path once the flow's timestamp is 0.25 s old, which takes two of these pauses.
                         story.later(0.2);
                     }
                 }),

@@ -80,9 +80,8 @@ final class PerDatagramRows {
                     List<Role> reached = new ArrayList<>();
                     for (int i = 0; i < 300; i++) {
                         reached.add(socket.sends(socket.datagram()));
-                        // Pause, so that the weights are tested on both the fast and the slow path. A datagram takes
-                        // the slow path when its flow's timestamp needs a refresh, which is due after 0.25 s.
-                        // OTHER_TARGET is chosen so rarely that most of its datagrams take the slow path.
+                        // Let time pass, so that the test covers the slow path as well as the fast path. Every 0.25 s,
+                        // each target's flow record needs a refresh, which sends one datagram through the slow path.
                         socket.story().later(0.04);
                     }
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(27, 33);

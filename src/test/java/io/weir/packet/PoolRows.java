@@ -78,8 +78,8 @@ final class PoolRows {
                     pool(story, LEAST, TARGET);
                     int idle = Setup.index(TARGET, story.family());
                     for (int position = 0; position < 20; position++) {
-                        // The data path scans targets in index order. Choose 20 consecutive indices that put the idle
-                        // target at this position of the scan.
+                        // The data path scans a pool's targets in index order, and the idle target's index is fixed. So
+                        // to vary its position in the scan, vary the index at which the pool starts.
                         int first = idle - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)

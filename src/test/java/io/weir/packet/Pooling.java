@@ -132,8 +132,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears the load balancing state in the BPF maps before a test switches to new options. If the new options are
-     * {@link #NONE}, the data path uses just two of these maps, so the others are skipped.
+     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. Skips the
+     * maps that the data path will not use with those options.
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));

@@ -20,8 +20,9 @@ final class ProgramRunner {
     private static final int CONTROL_BLOCK_BYTES = 20;
 
     /**
-     * The flag BPF_F_TEST_SKB_CHECKSUM_COMPLETE (newer kernels only). It simulates a NIC that checksums the whole
-     * packet. The run fails with EBADMSG if the program changes the packet but not that checksum.
+     * The flag BPF_F_TEST_SKB_CHECKSUM_COMPLETE (newer kernels only). It simulates a NIC that stores a checksum of the
+     * whole packet in skb->csum. A BPF program that changes the packet must keep skb->csum correct, or the test run
+     * fails with EBADMSG.
      */
     private static final int CHECKSUM_COMPLETE = 4;
 
@@ -74,8 +75,8 @@ final class ProgramRunner {
     }
 
     /**
-     * Returns the contents of skb->cb after the most recent run of a TC program. The kernel preserves this field when a
-     * program redirects the packet to ingress.
+     * Returns the contents of skb->cb after the most recent run of a TC program. To simulate a redirect to ingress,
+     * pass these bytes to the next run, as the kernel would.
      */
     byte[] controlBlock() {
         return Arrays.copyOfRange(lastContext, SKB_CONTROL_BLOCK, SKB_CONTROL_BLOCK + CONTROL_BLOCK_BYTES);

@@ -24,8 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Test cases for taking over a peer's flow. When the flow's first packet arrives here, it must go to the target that
- * the peer chose. The tests send new flows to a different target, to tell the two outcomes apart.
+ * Test cases for taking over a peer's flow. When the flow's first packet arrives at this node, it must go to the target
+ * that the peer chose. This node is set up to choose a different target for new flows, so a test fails if the packet is
+ * wrongly treated as a new flow.
  */
 final class PromotionRows {
 

@@ -47,8 +47,9 @@ public record Setup(
         List<SniRoute> names) {
 
     /**
-     * A fake tick rate, in jiffies per second. It is at least 1,000 times the kernel's real rate, so time almost stands
-     * still for the data path. A flow therefore times out only if a test ages it explicitly.
+     * The tick rate that tests give the data path, in jiffies per second. The data path uses it to convert timeouts to
+     * jiffies. The kernel really ticks at least 1,000 times slower, so every timeout takes that much longer. In
+     * practice, a flow times out only if a test ages it explicitly.
      */
     public static final int HZ = 1_000_000;
 

@@ -254,11 +254,11 @@ class SourcePortModelTest extends SurroundedTest {
         }
 
         /**
-         * Advances the clock by 0.3 s. That is long enough to make a reset connection's port reusable (stage CLOSED),
-         * but too short for a handshake to time out.
+         * Advances the clock, so that the ports of connections that were just reset become reusable (stage CLOSED). The
+         * pause is too short for a handshake to time out.
          *
-         * <p>Does nothing if a connection is already CLOSED. The data path reopens a reset connection if a packet
-         * arrives a second or more after the RST, and this test does not model that.
+         * <p>Does nothing if a connection is already CLOSED, because repeated pauses could add up to a second since its
+         * RST. A packet would then reopen that connection in the data path, which this test does not model.
          */
         void pause() {
             if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {

@@ -124,9 +124,9 @@ final class SourcePortRows {
                             for (int port = 1; port <= 7; port++) {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
-                                    // NAT ports are searched at random, so a new flow could miss the last free ones and
-                                    // fail the test. To prevent that, let the first three flows grow old enough for
-                                    // their ports to be reused.
+                                    // This loop uses up nearly all NAT ports. Weir searches for a port at random, so
+                                    // the last flows might miss the few free ports, and the test would be flaky. Let 3
+                                    // s pass, so that those flows can also take over the ports of the first three.
                                     story.later(3);
                                 }
                             }

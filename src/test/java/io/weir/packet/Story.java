@@ -175,8 +175,9 @@ public final class Story {
     public Step at(Hook where, Side side, byte[] frame, int segment) {
         finish();
         DataPath.Outcome outcome = path.run(where, side, frame, segment);
-        // The TCP checksums 0xffff and 0x0000 are equivalent. XDP writes 0xffff and the tests expect 0x0000, so convert
-        // it. Otherwise SNI tests would fail at random, because their checksums depend on time-based SYN cookies.
+        // A TCP checksum of zero has two equivalent forms: XDP writes 0xffff, but the tests expect 0x0000. In SNI
+        // tests, any checksum can happen to be zero, because the packets contain time-based SYN cookies. So convert
+        // 0xffff to 0x0000, to avoid random failures.
         if (binds) {
             byte[] usual = Transport.Tcp.withUsualZero(outcome.frame());
             outcome = new DataPath.Outcome(outcome.verdict(), usual, outcome.changed());

@@ -153,9 +153,10 @@ final class TwoMastersRows {
     }
 
     /**
-     * Builds a test case for a packet that must not be mistaken for a second VRRP master's announcement of this host's
-     * address. Such a mistake would make the data path drop neighbour solicitations. So the test sends the packet, and
-     * then checks that a solicitation still passes.
+     * Builds a test case for a packet that resembles an address announcement, but must be ignored.
+     *
+     * <p>When another VRRP master really announces this host's address, the data path starts to drop neighbour
+     * solicitations. So the test sends the packet, and then checks that a solicitation still passes.
      */
     private static Row ignored(String sentence, Function<Link, Packet> packet) {
         return rows(sentence, link -> {

@@ -103,8 +103,8 @@ final class UdpRows {
                         .everywhere()
                         .counting(Reason.TABLE_FULL),
                 Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
-                            // Simulate a table with room for 4 flows; the high watermark is 3/4 of the table size. Two
-                            // UDP flows then fill UDP's half.
+                            // Simulate a table with room for 4 flows, so that UDP may use 2. The data path derives this
+                            // limit from the high watermark, which is 3/4 of the table size.
                             story.node(setup -> setup.withHighWatermark(3));
                             confirm(story, 5000);
                             confirm(story, 5001);

@@ -163,8 +163,8 @@ class WaitingTest extends SurroundedTest {
     }
 
     /**
-     * Runs the wait queue's BPF program once on a packet, and expects a redirect. Packets wait by looping between two
-     * interfaces.
+     * A packet waits by circling through a veth pair, and a BPF program examines it in each round. This method
+     * simulates one round, and asserts that the program redirects the packet.
      */
     private static TestRun.Result round(Story story, TestRun.Result before) {
         TestRun.Result after = poll(story, before);

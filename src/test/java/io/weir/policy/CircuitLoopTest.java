@@ -89,8 +89,9 @@ class CircuitLoopTest {
 
         assertThat(loop.closings).isZero();
         long trials = 600 / 30;
-        // Each half-open phase allows 3 trial connections. The circuit breaker can react one second late, so also allow
-        // one second of the target's normal traffic: a quarter of the 20 connections per second.
+        // Each time the circuit is half-open, the target should get 3 trial connections. But the breaker reads the
+        // counters only once a second, so allow one more second of traffic. During that second, the target gets at most
+        // a quarter of its usual 20 connections.
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 

@@ -60,15 +60,17 @@ class LeastConnectionsLoopTest {
     }
 
     /**
-     * Returns the amplitude of each swing, as a target's share of the connections oscillates around the ideal share. A
-     * new swing starts when the share crosses the ideal by more than 0.1, the algorithm's precision.
+     * A target's share of the connections oscillates around its ideal value. This method splits the oscillation into
+     * swings above and below the ideal, and returns the peak of each swing. Deviations of up to 0.1 are within the
+     * algorithm's precision, so they do not start a new swing.
      *
-     * @param distances how far the share is from the ideal after each weight update, in log-odds
+     * @param distances the deviation from the ideal after each weight update. Shares are measured as {@code log(share /
+     *     (1 - share))}
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // "furthest" is the peak deviation of the current swing. The first swing starts with the target holding 100 %
-        // of the connections, which is infinite on the log-odds scale. Use odds of 1000 to 1 instead.
+        // "furthest" is the largest distance from the ideal share in the current swing. The target starts with a share
+        // of 100 %, whose log-odds would be infinite. So start with a large finite value.
         double furthest = Math.log(1000);
         boolean above = true;
         for (double distance : distances) {
@@ -85,9 +87,9 @@ class LeastConnectionsLoopTest {
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
-        // Connections to the first target live 8 times as long as those to the second. With fixed weights, the first
-        // target would have 8 times as many open connections. The least-connections algorithm reduces this factor to
-        // its cube root, 2.
+        // Connections to the first target live 8 times as long as those to the second. With fixed weights, the ratio of
+        // open connections would be 8 to 1. LeastConnections corrects an imbalance only partly, to avoid oscillation.
+        // By design it leaves the cube root of the ratio, here 2 to 1.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

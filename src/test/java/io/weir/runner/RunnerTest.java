@@ -181,7 +181,7 @@ class RunnerTest {
     static class Passing {
         @Test
         void passes() throws Exception {
-            new ProcessBuilder("cat").inheritIO().start().waitFor(); // cat hangs if stdin is an open pipe
+            new ProcessBuilder("cat").inheritIO().start().waitFor(); // hangs unless tests get an empty stdin
             System.out.print("output without a line break");
         }
 

@@ -12,11 +12,11 @@ import org.junit.platform.commons.support.AnnotationSupport;
 /**
  * Decides which test class a worker JVM runs next.
  *
- * <p>Lab tests, which use network namespaces, often wait for timers. Most other tests are CPU-bound. To keep the CPUs
- * busy, both kinds run in parallel.
+ * <p>Lab tests, which use network namespaces, often wait for timers. Most other tests are CPU-bound. Running both kinds
+ * at the same time keeps the CPUs busy.
  *
- * <p>All classes are in one queue, with the lab tests at the front. Several JVMs take classes from the front, and one
- * JVM takes them from the back. The short classes in the middle of the queue run last.
+ * <p>To get that mix, the queue has the lab tests at the front and the CPU-bound tests at the back. One JVM takes
+ * classes from the back, and the other JVMs take them from the front.
  */
 final class Schedule {
 
@@ -55,10 +55,11 @@ final class Schedule {
     }
 
     /**
-     * Takes the last test class from the queue, or returns empty if only lab tests are left.
+     * Takes a test class that is not a lab test, or returns empty if there is none. These classes are at the back of
+     * the queue.
      *
-     * <p>Lab tests would overload a small machine if all test JVMs ran them at once. So one JVM uses this method to
-     * avoid them.
+     * <p>One of the test JVMs gets its work from this method, because running lab tests in every JVM at once would
+     * overload a small machine.
      */
     synchronized Optional<Class<?>> takeFromBack() {
         return Optional.ofNullable(queue.peekLast())

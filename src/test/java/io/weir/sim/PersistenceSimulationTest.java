@@ -25,10 +25,11 @@ class PersistenceSimulationTest {
     private static final int CLIENTS = 5;
 
     /**
-     * The minimum time between two updates of a client's persistence entry.
+     * The test waits at least this long between two updates of a client's persistence entry.
      *
-     * <p>Nodes order updates by their age, which does not include the time in transit. So an old update that was
-     * delayed could overwrite a newer one. To prevent that, this interval is longer than the network delay.
+     * <p>When updates conflict, the one with the lower age wins. An update does not age while it is in transit, so a
+     * delayed update looks newer than it is, and could wrongly win. The test avoids this by waiting longer than any
+     * network delay.
      */
     private static final int APART_MS = 4_000;
 

@@ -35,10 +35,9 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The alerts that must clear on all nodes once the injected fault is repaired.
-     *
-     * <p>The list covers only the configuration and the stored state. Other alerts may come from an earlier test step,
-     * so they are checked at the end of the scenario.
+     * The alerts about configuration and stored state, which must clear on all nodes once the injected fault is
+     * repaired. Other kinds of alert may be left over from an earlier test step, so they are not checked until the
+     * scenario ends.
      */
     private static final Set<String> ALARMS = Set.of(
             "reload_failed",
@@ -190,10 +189,10 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     /**
-     * Applies an unwanted configuration on one node. Then {@code undo} rolls it back from another node.
+     * Changes the configuration on one node, and then calls {@code undo} to roll the change back from another node.
      *
-     * <p>The scenario {@code ROLLBACK_WITHOUT_DNS} makes the rollback harder: a host name in the old configuration has
-     * been deleted from /etc/hosts.
+     * <p>In the scenario {@code ROLLBACK_WITHOUT_DNS}, the restored configuration contains a host name that no longer
+     * resolves. The rollback must still succeed.
      */
     private void goBack(Consumer<Node> undo) {
         Configuration good = site.configuration().withNamedSource(false);

@@ -74,9 +74,10 @@ final class Client implements Runnable {
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
         int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
-        // Buffer the ClientHello and the OPEN request, to send them in one TCP segment. Two segments would be unsafe if
-        // the server uses SYN cookies: the server may drop the first without creating a socket, and then answer the
-        // second with a RST.
+        // Collect the ClientHello and the OPEN request in a buffer, to send them in one TCP segment.
+        //
+        // A server that uses SYN cookies may have no socket for this connection yet, and can create one only from the
+        // start of the stream. If it dropped the first of two segments, it would answer the second with an RST.
         ByteArrayOutputStream first = new ByteArrayOutputStream();
         plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
         first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});

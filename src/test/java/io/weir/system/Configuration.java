@@ -58,8 +58,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     static final int REMOVED = 1;
 
     /**
-     * Some source routes specify their clients by a host name. That name resolves to this address, which no test client
-     * uses.
+     * The address behind the host name that the tests put in source routes. No test client has this address, so the
+     * host name does not change how any test connection is routed.
      */
     private static final Address NAMED_SOURCE = new Address(19, 99);
 
@@ -265,8 +265,9 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return route.servers.stream()
                 .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
                 .flatMap(server -> TargetFiles.lists(service, route, server)
-                        // Several servers share one target file, which must appear only once in the configuration. So
-                        // emit it for a single server, chosen among those that the test never removes.
+                        // Several servers share one target file, but the configuration must name the file only once. So
+                        // emit it for just one of them. Servers 0 and 2 are safe choices, because they are never
+                        // removed.
                         ? Stream.of(target(
                                         service,
                                         proxy,

@@ -219,11 +219,11 @@ enum Feature {
             // - SOURCE_ADDRESSES: a BGP setup already gives each node its own source addresses.
             // - The rest: they need the VIP as a local address, but BGP only routes the VIP to the node.
             case BGP -> List.of(NAT, NO_ADDRESS, LOCAL_ADDRESS, CLIENTS_ON_NODES, SOURCE_ADDRESSES, TWO_MASTERS);
-            // Weir does not support these features with DSR. SERVER_RESETS is listed for a different reason: a server's
-            // RST bypasses Weir, so Weir would count the connection as open for minutes.
+            // DSR excludes SERVER_RESETS because a server's RST would bypass Weir, which would then count the
+            // connection as open for minutes. The other features in this list are not supported with DSR.
             case DSR -> List.of(NO_ADDRESS, LOCAL_ADDRESS, SNI, RETRIES, PROXY_V1, PROXY_V2, SERVER_RESETS);
-            // TWO_MASTERS excludes clients and servers that run on the nodes. Both VRRP masters have the VIP as a local
-            // address, so a packet sent to the VIP from one node would never reach the other node.
+            // With TWO_MASTERS, both nodes have the VIP as a local address. If a client or server runs on one node, its
+            // packets to the VIP stay on that node, even if the other node handles the connection.
             case TWO_MASTERS -> List.of(SERVERS_ON_NODES, CLIENTS_ON_NODES);
             // These two features together can hang a connection, even without Weir. A server with a full backlog may
             // drop the final ACK of a SYN cookie handshake. The client would then wait forever for the server to send

@@ -148,9 +148,9 @@ record Judge(History history) {
     /**
      * Checks session persistence: a client must reach the same server as last time, unless the targets have changed.
      *
-     * <p>With BGP, several nodes are active, and they need up to {@code REPLICATION_SECONDS} to share a client's
-     * server. During that time, one node may send the client to server A and another to server B. The check then
-     * accepts both A and B.
+     * <p>With BGP, several nodes are active. When one node chooses a server for a client, the others learn of the
+     * choice up to {@code REPLICATION_SECONDS} later. Until then, another node may choose a different server, so the
+     * check accepts either one.
      */
     private boolean follows(List<Connection> earlier, Connection one) {
         double delay = one.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
@@ -172,8 +172,8 @@ record Judge(History history) {
 
     private static boolean isPersistent(Connection one) {
         Service service = one.plan.service();
-        // Table-based persistence applies only after Weir has stored a client's server. LISTED_CLIENTS may open several
-        // connections before that, and these can reach different servers. So exempt these clients.
+        // Do not expect table-based persistence for LISTED_CLIENTS. Such a client may open several connections at once,
+        // before Weir has stored a server for it. Those connections can reach different servers.
         if (Address.LISTED_CLIENTS.contains(one.plan.client()) && !service.has(HASHED_PERSISTENCE)) {
             return false;
         }
@@ -192,11 +192,11 @@ record Judge(History history) {
     }
 
     /**
-     * Whether the set of targets changed while a client was opening these two connections. If so, the connections may
-     * reach different servers despite session persistence.
+     * Whether a client's two connections may reach different servers despite session persistence. That is allowed if
+     * the set of targets changed after the first connection began, and before both had reached a server.
      *
-     * <p>The checked period lasts until both connections have reached a server. The older connection can get there
-     * last, because SNI routing holds it back while waiting for a ClientHello.
+     * <p>Either connection can be the last to reach a server, because SNI routing delays a connection until its
+     * ClientHello arrives.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -24,8 +24,9 @@ class JudgeTest {
     private final History history = new History();
 
     /**
-     * One client opens two connections and gets two different servers. That is an error only if both connections were
-     * served before the drain began. Times are in seconds, and the drain begins at 0.
+     * With session persistence, a client must keep its server, but a drain may move it to another. Here, a client's two
+     * connections reach different servers. The judge must report a violation only if both were served before the drain.
+     * Times are in seconds, relative to the start of the drain.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")
     @CsvSource({"-0.9, -0.6, true", "-0.9, 0.5, false", "2.0, -0.6, false"})

@@ -260,9 +260,10 @@ final class Network {
     }
 
     /**
-     * Fills the queue of the slow link to the clients, to delay the SYN-ACKs by 0.4 s. All SYNs then reach the server
-     * before any handshake completes. Without the delay, completed handshakes would fill the server's backlog, and the
-     * server would drop the later SYNs.
+     * Delays the server's SYN-ACKs by 0.4 s, by filling the queue of the slow link to the clients.
+     *
+     * <p>The delay lets a whole burst of SYNs reach the server while its accept queue is still empty. Otherwise the
+     * first connections would complete and fill the accept queue, and the server would drop the remaining SYNs.
      */
     private static Void fillQueue() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {

@@ -103,8 +103,8 @@ final class Node {
         lab.write(
                 this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
-        // Use 127.0.0.1 as the name server, so that lookups of unknown names fail at once. Either nothing listens
-        // there, or the test's own DNS server answers without asking other servers.
+        // Lookups of unknown names must fail at once, so use 127.0.0.1 as the name server. If the test runs a DNS
+        // server there, it answers without asking other servers. If not, the query is refused immediately.
         lab.write(this + "-resolv.conf", "nameserver 127.0.0.1\n");
         writeHosts(configuration);
     }
@@ -128,9 +128,10 @@ final class Node {
     }
 
     /**
-     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir. The command runs
-     * under setsid, because the scheduler gives each session its own fair share of CPU time. On a busy machine, this
-     * approximates a real host with its own CPUs.
+     * Returns a weir command line that uses the node's own /etc/hosts, /etc/resolv.conf and /run/weir.
+     *
+     * <p>Other processes on a busy test machine must not starve the node of CPU time. Linux divides CPU time fairly
+     * among sessions, so setsid gives the command a session of its own.
      */
     private String[] words(String... arguments) {
         List<String> words = new ArrayList<>(List.of(

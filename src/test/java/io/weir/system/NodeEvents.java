@@ -129,8 +129,7 @@ record NodeEvents(Site site, History history) {
     /**
      * Cuts one node off from the cluster, and waits until that node declares a peer dead.
      *
-     * <p>If {@code twoMasters} is true, the VRRP backup takes the VIPs too, so that two nodes hold them (split brain).
-     * The test then flushes the neighbour tables of some hosts, so that these hosts resolve the VIPs again.
+     * @param twoMasters whether to also make the VRRP backup take the VIPs, so that two nodes hold them (split brain)
      */
     void split(boolean twoMasters) {
         Node node = site.steering.active();
@@ -145,9 +144,9 @@ record NodeEvents(Site site, History history) {
             Node second = vrrp.backup();
             vrrp.claim(second);
             history.log(second + " takes the VIPs too");
-            // Try to provoke asymmetric routing, where clients and servers use different VRRP masters. At this point
-            // they all use the second master, because it announced the VIPs last. Make either the clients or the
-            // servers repeat ARP, which may move them to the first master.
+            // Two nodes are now VRRP master. All hosts send to the second one, because it announced the VIPs last. To
+            // provoke asymmetric routing, expire the ARP entries on one side only: the clients or the servers. That
+            // side repeats ARP, and may get its answer from the first master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
                     .forEach(host -> vrrp.expireNeighbourEntries(host, second));

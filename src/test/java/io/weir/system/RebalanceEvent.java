@@ -204,11 +204,10 @@ final class RebalanceEvent {
     }
 
     /**
-     * Returns this event's connections to {@code proxy} that have stayed open since {@code time}, and are known to pass
-     * through the VRRP master.
+     * Returns the connections to {@code proxy} that this test step opened before {@code time} and that are still open.
      *
-     * <p>A client that runs on a node may bypass the master, so its connections are left out. With BGP there is no
-     * master, so the list is empty.
+     * <p>Only connections that are sure to pass through the VRRP master count. This excludes clients that run on a load
+     * balancer node, as they may bypass the master. In a BGP scenario there is no master, so the result is empty.
      */
     private List<Connection> keptSince(double time, String proxy) {
         return extra.stream()

@@ -75,8 +75,9 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     }
 
     /**
-     * Whether the rebalance report accounts for all these connections. For each server, the report's {@code field} must
-     * be at least the number of connections to that server.
+     * Whether the rebalance report has counted at least these connections, for every server.
+     *
+     * @param field the name of the per-target counter to read from the report
      */
     private boolean includes(List<Connection> connections, String field) {
         return Service.SERVERS.stream()

@@ -59,14 +59,17 @@ record Scenario(
     }
 
     /**
-     * Randomly enables options that were added since the last Weir release. They are chosen after the older options, so
-     * they cannot displace any. The same scenario can then run on the last release, just without the new options.
+     * Randomly adds options that the last Weir release does not have yet.
+     *
+     * <p>A scenario must also run on that release, with only these options missing. So they are chosen last, when they
+     * can no longer affect the choice of the other options.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
         Set<Feature> own = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
-            // A seed must keep producing the same choices when someone adds an option to this test. So later additions
-            // (those after SOURCE_NETWORKS) each use a separate generator, and leave the shared one untouched.
+            // Adding an option to this test must not change the other choices that a seed produces. An extra draw from
+            // the shared generator would shift all later draws. So each option declared after SOURCE_NETWORKS gets its
+            // own generator.
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
@@ -78,8 +81,8 @@ record Scenario(
     }
 
     /**
-     * Inserts random faults between the scenario's events, normally zero or one. Few scenarios use configuration
-     * revisions, so those get up to four faults to be tested often enough.
+     * Inserts random faults between the scenario's events. Most scenarios get at most one. Scenarios with configuration
+     * revisions get up to four, because they are rare and their faults would otherwise seldom be tested.
      *
      * <p>Adding faults must not change the rest of the scenario that a seed produces. So this method uses a separate
      * random generator, and skips faults that would need extra features.

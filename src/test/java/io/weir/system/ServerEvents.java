@@ -72,8 +72,8 @@ record ServerEvents(Site site, History history, int server) {
 
     private static boolean isRetried(Connection connection) {
         Service service = connection.plan.service();
-        // A retry needs a second primary server, because Weir does not retry on inactive backups. Server 0 is always a
-        // primary, so the result depends on server 1.
+        // Weir can retry only if the service has at least two servers that are not backups. Server 0 is never a backup,
+        // so it is enough to check server 1.
         boolean hasOtherServer = !service.isBackup(1);
         return service.has(RETRIES) && hasOtherServer && connection.plan.kind() != Connection.Kind.UDP;
     }

@@ -161,8 +161,9 @@ record Service(int number, Set<Feature> features) {
     /**
      * Whether the proxy's configuration lists NAT source addresses explicitly.
      *
-     * <p>IPv4/IPv6 translation in the ONE_SWITCH topology needs such a list if the proxy has no VIP of the targets'
-     * address family. Without the list, Weir would use the node's own address, which cannot fail over.
+     * <p>The feature SOURCE_ADDRESSES asks for such a list. A proxy that translates between IPv4 and IPv6 in the
+     * ONE_SWITCH topology may need one too. It normally uses a VIP of the targets' address family as the source. If it
+     * has no such VIP and no list, it uses the node's own address, which cannot fail over.
      */
     boolean listsSourceAddresses() {
         return has(SOURCE_ADDRESSES) || has(CROSS_FAMILY) && has(ONE_SWITCH) && !(has(DUAL_STACK) && listsVips());

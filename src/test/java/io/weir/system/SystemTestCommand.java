@@ -86,9 +86,9 @@ public final class SystemTestCommand implements Callable<Integer> {
     /**
      * Generates the scenario for a seed.
      *
-     * <p>With {@code --against}, the scenario must run on an older Weir version, so it uses no new configuration keys.
-     * It also omits "accidents" (injected faults such as damaged files), because they need new commands. Pass {@code
-     * --accidents} to include them anyway.
+     * <p>The option {@code --against} tests an older Weir version, which lacks the newer configuration keys and
+     * commands. The scenario then avoids those keys. By default it also skips fault injection, which needs those
+     * commands; {@code --accidents} turns fault injection back on.
      */
     private Scenario whole(long number) {
         Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);

@@ -86,14 +86,16 @@ record TargetFiles(Site site) {
     }
 
     /**
-     * Checks that the nodes remember their targets while the files that list the targets are missing:
+     * Checks that the nodes remember their latest target lists while the files with those lists are missing:
      * <ol>
-     * <li>Removes one server from the files. It must keep its connections and get no new ones. Services with
-     *     backup servers are left unchanged, because the test does not expect a backup to become active.
+     * <li>Removes one server from the files. That server must keep its connections and get no new ones.
      * <li>Deletes the files.
-     * <li>Runs {@code event}. If the event restarts a node, the node must use its saved target list.
+     * <li>Runs {@code event}. If the event restarts a node, the node must use its saved target lists.
      * <li>Restores the files with all servers.
      * </ol>
+     *
+     * <p>Step 1 skips services that have backup servers. Removing a server could activate a backup, which the test
+     * would report as an error.
      */
     void changeAround(Runnable event) {
         if (services().isEmpty()) {

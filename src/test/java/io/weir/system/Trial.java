@@ -72,9 +72,8 @@ final class Trial {
     }
 
     /**
-     * Lets traffic run between two disruptions. The test tolerates the loss of connections that are younger than {@code
-     * History.LEAD_SECONDS} when a disruption begins. This wait is longer, so that some connections are old enough to
-     * be checked.
+     * Waits between two disruptions, so that the next disruption hits connections that must survive it. A connection
+     * must survive only if it is at least {@code History.LEAD_SECONDS} old, so the wait is longer than that.
      */
     static void letTrafficRun() {
         LockSupport.parkNanos(CALM.toNanos());
@@ -158,8 +157,8 @@ final class Trial {
      */
     private void burst(List<Service> services) {
         history.log("a burst of clients for busy servers");
-        // If a busy server does not answer a SYN, Weir retries on another server. So the test must tolerate breaks of
-        // session persistence during the burst.
+        // If a busy server does not answer a SYN, Weir retries on another server. So during the burst, allow clients to
+        // change servers despite session persistence.
         History.Period retries =
                 history.begin(Rule.POOL_CHANGES, one -> one.plan.service().has(Feature.RETRIES));
         List<Traffic.Prepared> clients = services.stream()

@@ -56,8 +56,8 @@ final class Violation extends RuntimeException {
         void await(Duration timeout, Supplier<Optional<String>> problem) {
             long deadline = System.nanoTime() + timeout.toNanos();
             while (true) {
-                // Read the clock before polling, so that a slow poll cannot cause a timeout based on an outdated
-                // result.
+                // Check the deadline before polling, not after. This way, the test fails only if a poll that began
+                // after the deadline still finds the problem.
                 boolean isLast = System.nanoTime() > deadline;
                 Optional<String> found = problem.get();
                 if (found.isEmpty()) {

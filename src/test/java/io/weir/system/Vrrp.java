@@ -84,13 +84,14 @@ final class Vrrp implements Steering {
     }
 
     /**
-     * Makes a host resolve the VRRP addresses again while two nodes are master. Waits until the host has learned the
-     * MAC address of {@code announcer}, and then deletes the host's neighbour entries for these addresses.
+     * Makes a host resolve the VRRP addresses again during a split brain, by deleting its neighbour entries.
      *
-     * <p>The host must send just one ARP request per address, because both masters would answer a repeated request.
-     * That rules out "ip neighbour flush": it deletes in several passes, so it could make the host ask twice.
+     * <p>In a split brain, Weir lets only one of the two masters answer a host's first ARP request. If the host asks
+     * again, both masters answer, and the host may keep the wrong MAC. So avoid "ip neighbour flush" here: it can
+     * delete an entry twice, which would make the host ask twice.
      *
-     * @param announcer the node that has just claimed the addresses
+     * @param announcer the node that has just claimed the addresses. This method first waits until the host has learned
+     *     that node's MAC
      */
     void expireNeighbourEntries(Host host, Node announcer) {
         String links = announcer.host().ip("link show");

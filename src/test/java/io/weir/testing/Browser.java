@@ -113,8 +113,8 @@ public final class Browser implements AutoCloseable {
     /**
      * Speeds up JavaScript timers by the given factor, in pages opened from now on.
      *
-     * <p>The page's clock only jumps ahead when a timer fires. If the clock always ran fast, the page would mistake a
-     * slow response from Weir for a timeout.
+     * <p>When a timer fires early, the page's clock jumps ahead by the time saved. Between timers, the clock runs at
+     * normal speed. Otherwise Weir's responses would seem slower than they are, and the page could report a timeout.
      */
     public void hasten(int times) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """

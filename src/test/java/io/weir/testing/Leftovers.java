@@ -50,8 +50,8 @@ public final class Leftovers {
         for (Path directory : List.of(BPF, FILES)) {
             children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
         }
-        // Also remove the test's files in /run/weir. Their names are derived from the test's BPF pin path, so the
-        // test's name can be in the middle of a file name.
+        // Also remove the test's files in /run/weir. They are named after the whole BPF pin path, which contains the
+        // test's name. So look for the test's name anywhere in a file name.
         tree(RUN.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);

@@ -16,7 +16,7 @@ public final class CheckLatencies {
 
     private static final List<Duration> BOUNDS = Stream.of(1, 2, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000)
             .map(Duration::ofMillis)
-            .collect(Collectors.toUnmodifiableList()); // unlike toList(), lets List.copyOf() skip the copy
+            .collect(Collectors.toUnmodifiableList()); // with toList(), each Histogram would copy the list
 
     private final Map<ProxyTarget, Histogram> targets = new ConcurrentHashMap<>();
 

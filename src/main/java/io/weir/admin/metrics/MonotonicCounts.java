@@ -20,8 +20,8 @@ final class MonotonicCounts<K, S> {
     private static final int REMEMBERED = 16_384;
 
     /**
-     * How many discovered targets (from files or SRV records) keep their counts after they are removed. Configured
-     * targets have a separate limit, so that discovered targets cannot evict their counts.
+     * After a target disappears from its file or SRV records, its counts are remembered, for up to this many targets.
+     * They are stored separately, so that they cannot evict the remembered counts of statically configured targets.
      */
     private static final int REMEMBERED_DISCOVERED = 1_024;
 
@@ -85,7 +85,7 @@ final class MonotonicCounts<K, S> {
     /**
      * Converts the data path's current counter values into values that never decrease.
      *
-     * @param now the current counters of each target or proxy, by their array slot in the data path
+     * @param now the current counters, keyed first by target or proxy, and then by slot in the data path's array
      * @param isConfigured returns false for a target that was discovered from a file or DNS
      */
     Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
@@ -105,7 +105,7 @@ final class MonotonicCounts<K, S> {
         }
         keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
         account.lastScrape = currentScrape;
-        // The flag stays set, so that endScrape() does not mistake a removed static target for a discovered one.
+        // Never clear this flag: endScrape() still needs it after the target has left the configuration.
         account.wasConfigured |= isConfigured;
         return account.update(rows);
     }

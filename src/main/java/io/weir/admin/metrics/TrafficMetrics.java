@@ -39,7 +39,7 @@ final class TrafficMetrics {
         this.latencies = latencies;
     }
 
-    /** The engine's state before and after reading the counters, to detect targets that changed in between. */
+    /** Snapshots from before and after the counters were read. Comparing them shows which targets changed meanwhile. */
     private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
         /** Returns false if the target lost its BPF map index while the counters were being read. */
         boolean hasKept(int index, Endpoint target) {
@@ -152,7 +152,7 @@ final class TrafficMetrics {
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // The remaining rows belong to removed targets. Publish their counters too.
+        // The loop took the current targets out of "rows". Also publish the rest, which belong to removed targets.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }

@@ -43,8 +43,8 @@ public record ConnectionRoutes(ManagedNode node) {
     private static final int PAGE = 100;
 
     /**
-     * The cursor for the first page; it sorts before all connections. Passing a cursor makes the node cache its scan of
-     * the flow table, so that later pages can reuse the scan.
+     * The cursor for the first page; it sorts before all connections. Even the first page needs a cursor, because only
+     * then does the node cache its scan of the flow table for the later pages.
      */
     private static final Cursor START = Cursor.parse("0.0.0.0:0,0.0.0.0:0,tcp");
 

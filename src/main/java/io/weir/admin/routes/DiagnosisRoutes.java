@@ -75,7 +75,7 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
         }
     }
 
-    /** The number of packets that a trace has skipped so far. Empty if parsed from another type of trace event. */
+    /** The trace event that counts the packets skipped so far. Parsing any other event leaves the count empty. */
     public record OmittedView(Optional<Long> omitted) {}
 
     List<Route> routes() {

@@ -124,7 +124,7 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<NameStatus> names;
         private final Subscription<Sourced<FlowEvent>> flows;
 
-        /** Notices that wait for pending route changes to be sent first. Those changes may have caused the notices. */
+        /** Notices are held here until all route changes are sent, so that clients see a cause before its effect. */
         private final List<Notice> held = new ArrayList<>();
 
         Sources(List<String> kinds) {

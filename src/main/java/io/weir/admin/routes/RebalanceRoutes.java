@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 /**
  * HTTP routes that plan and run a rebalance, which moves connections from overloaded to underloaded targets.
  *
- * <p>A rebalance runs on the thread of its HTTP request, and stops when the client disconnects. If the client hangs
- * instead, new connections keep going to the underloaded targets until the request times out after 30 s.
+ * <p>While a rebalance runs, new connections go to the underloaded targets. It runs on the HTTP request's thread, and
+ * stops early if the HTTP client disconnects or hangs for 30 s.
  */
 record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
@@ -54,8 +54,8 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
     private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
         BooleanSupplier isAuthorized = events.admitted();
         while (true) {
-            // Stop rebalancing if the HTTP client has disconnected. It takes two writes to detect a closed socket, so
-            // send this keepalive in addition to each progress event.
+            // The rebalance must stop if the HTTP client disconnects. The first write after a disconnect still
+            // succeeds, and only the second throws. So write twice per step: this keepalive, and the progress event.
             EventStreams.send(out, ": alive\n\n");
             long began = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()

@@ -27,8 +27,8 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     public static final int MAX_BODY = 4 << 20;
 
     /**
-     * The size limit for a body that holds a whole configuration: 16 MiB of text, plus room for JSON escapes. It is
-     * lower on a small heap, because parsing needs several times the body's size.
+     * The size limit for a body that holds a whole configuration. 24 MiB fits a 16 MiB configuration after JSON
+     * escaping. A small heap lowers the limit, because parsing needs several times the body's size.
      */
     static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
 

@@ -13,9 +13,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Decides who may call the API. If no key is configured, only callers on this host are allowed. Binding to loopback is
- * not enough for this, because the sysctl {@code route_localnet} lets other hosts on the LAN reach 127.0.0.1. This
- * class also blocks cross-origin and DNS rebinding requests from untrusted web pages in the operator's browser.
+ * Decides who may call the API, and blocks cross-origin and DNS rebinding requests from untrusted web pages.
+ *
+ * <p>If no API key is configured, the caller's address must belong to this host. This is checked even if the API
+ * listens on 127.0.0.1, because the sysctl {@code route_localnet} lets other hosts on the LAN reach that address.
  */
 final class Authenticator {
 

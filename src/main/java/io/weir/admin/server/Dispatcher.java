@@ -62,7 +62,7 @@ final class Dispatcher {
 
     private void dispatch(Context context) {
         Caller caller = Caller.of(context);
-        // Javalin lets this header change the HTTP method, but Weir authorizes only the original method.
+        // Refuse this header: it would let Javalin use a different HTTP method from the one that Weir authorized.
         if (caller.header(Header.X_HTTP_METHOD_OVERRIDE).isPresent()) {
             String message = "the header " + Header.X_HTTP_METHOD_OVERRIDE
                     + " is not supported; send the request with the intended method";

@@ -68,8 +68,8 @@ public final class ClusterViews {
      * @param self whether the member is the local node
      * @param inSync whether the local node has received the member's target states and connections
      * @param shadows how many of the member's connections are replicated to the local node
-     * @param peerRoles a live peer's distinct VRRP roles, such as {@code master}. Empty for all other members, and if
-     *     the peer has no VRRP or is too old to report roles
+     * @param peerRoles the VRRP roles that the member reports, such as {@code master}, without duplicates. Filled in
+     *     only for live peers. Older Weir versions report no roles
      */
     public record ClusterNodeView(
             String name,

@@ -89,8 +89,8 @@ public record NodeAddress(
      * still reach the running node.
      *
      * @param isExplicit whether the user also gave the node's URL
-     * @throws CommandFailure if the file does not exist, because a mistyped path could select the wrong node. Not
-     *     thrown if the user gave a URL, or if a node was started with this path
+     * @throws CommandFailure if the file does not exist and nothing else identifies the node. The path may be mistyped,
+     *     so falling back to a default could select the wrong node
      */
     public static Optional<NodeLocation> locate(
             Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {

@@ -20,7 +20,7 @@ public final class NodeOrPins extends NodeOptions {
             description = "Use the data path pinned in this directory instead of the admin API")
     private @Nullable Path pins;
 
-    /** Whether the command validates a configuration file. If so, the file's :pin-path may differ from --pin-path. */
+    /** True if the command validates a configuration file. Skips the check that its :pin-path equals --pin-path. */
     private boolean checksFile;
 
     public void config(FileArgument argument) {

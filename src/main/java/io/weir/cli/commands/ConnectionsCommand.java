@@ -168,8 +168,8 @@ final class ConnectionsCommand extends PrintingCommand {
     }
 
     /**
-     * Prints the connections. An error after the first row is rethrown as fatal. Otherwise the caller could fall back
-     * to reading the BPF flow table directly, and would print the same rows again.
+     * Prints the connections. If this fails, the caller may start over by reading the BPF flow table directly. That
+     * would repeat any rows already printed, so a failure after the first row is rethrown as fatal.
      */
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {

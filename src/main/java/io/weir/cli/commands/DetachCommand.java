@@ -55,8 +55,8 @@ final class DetachCommand extends CliCommand {
     }
 
     /**
-     * Reads the pin path from a configuration file. Never returns the default path for a file with errors: the key
-     * {@code :pin-path} may just be misspelled, and the default path may belong to another node on this host.
+     * Reads the pin path from a configuration file. If the file has errors, this method throws rather than fall back to
+     * the default path. Otherwise a misspelled {@code :pin-path} key could detach another node on this host.
      */
     private Path pinPath(Path file) {
         List<String> errors = new ArrayList<>();

@@ -97,7 +97,10 @@ final class ReloadCommand extends PrintingCommand {
         return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
     }
 
-    /** A node reloads the file it was started with, not the one given with -c. Warns if their settings differ. */
+    /**
+     * A node always reloads the file that it was started with. A user who passes another file with -c may expect that
+     * file to be loaded instead. So warn if its contents differ from the running configuration.
+     */
     private void noteIfOtherFile(Path file, NodeClient client) {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // the file may be a pipe, which cannot be read a second time

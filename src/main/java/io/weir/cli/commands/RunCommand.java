@@ -99,7 +99,7 @@ final class RunCommand extends CliCommand {
         try {
             Class<?> signal = Class.forName("sun.misc.Signal");
             Class<?> handler = Class.forName("sun.misc.SignalHandler");
-            InvocationHandler handle = (_, _, _) -> { // the JVM calls only SignalHandler.handle()
+            InvocationHandler handle = (_, _, _) -> { // no need to check the method: only handle() is called
                 action.run();
                 return 0; // the value is ignored, because SignalHandler.handle returns void
             };

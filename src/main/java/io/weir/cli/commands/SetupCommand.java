@@ -287,8 +287,8 @@ final class SetupCommand extends CliCommand {
     }
 
     /**
-     * Builds the setup of a joining node from the {@code weir setup} options of an existing node. Returns empty if the
-     * cluster uses VRRP and has more than two nodes. The operator must then configure keepalived.
+     * Builds the setup of a joining node from the {@code weir setup} options of an existing node. Setup can configure
+     * VRRP for only two nodes, so this returns empty for a larger VRRP cluster.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
         SetupCommand first = new SetupCommand();

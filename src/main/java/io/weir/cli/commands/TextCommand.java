@@ -51,8 +51,8 @@ abstract class TextCommand extends NodeCommand {
     private @Nullable Integer confirm;
 
     /**
-     * Returns a revision's configuration and access lists as EDN, for a backup. Control characters between tokens
-     * become spaces. Otherwise the CLI would print them as escape sequences, and the backup would not parse.
+     * Returns a revision's configuration and access lists as EDN, for a backup. The CLI escapes control characters in
+     * its output, but an escape sequence between tokens is invalid EDN. So control characters there become spaces.
      */
     static String markedWithLists(RevisionTextView revision) {
         return CONTROL_AS_BLANK

@@ -133,9 +133,9 @@ final class TraceCommand extends NodeCommand {
     private static String line(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
-        // A packet forwarded with unchanged addresses normally uses direct server return, so show which target got it.
-        // There are two exceptions. An ICMP error may be going to the client. A packet that Weir fragments only looks
-        // unchanged, because its fragments are translated afterwards.
+        // Direct server return leaves a packet's addresses unchanged, so they do not show its target. Name the target.
+        // Skip two other kinds of packet that can look unchanged: ICMP errors, which may be going to the client, and
+        // packets that Weir fragments first and translates later.
         if (out.equals(in)
                 && packet.verdict().equals(Reason.Verdict.FORWARDED.text())
                 && !packet.reason().equals(Optional.of(Reason.FRAGMENTED.text()))

@@ -74,7 +74,7 @@ public final class HostRequirements {
                 .toList();
     }
 
-    /** Returns errors that would stop Weir from starting. Omits those that depend on user or working directory. */
+    /** Returns errors that would stop Weir from starting, regardless of its user and working directory. */
     public static List<String> startupErrors(Desired desired) {
         List<String> errors = new ArrayList<>(unusableLocations(desired.settings()));
         List<String> listening = listeningInterfaces(desired).distinct().toList();

@@ -25,14 +25,14 @@ record KeepalivedHostChecks(Path root) {
     private static final String MODULE = "weir-keepalived";
 
     /**
-     * Under SELinux, a keepalived script can read the BPF file system only if it is in /usr/libexec/keepalived and is
-     * executed as a program. This pattern matches such commands: "sh -c SCRIPT" qualifies, but "sh SCRIPT" does not.
+     * Matches the keepalived script commands that SELinux allows to read the BPF file system. The script must be in
+     * /usr/libexec/keepalived and be started with exec(). "sh -c SCRIPT" does that; "sh SCRIPT" only reads the file.
      */
     private static final Pattern UNCONFINED = Pattern.compile("(\\S+sh -c '?|\\S+/env )?/usr/libexec/keepalived/.*");
 
     private static final Pattern SCRIPT_PATH = Pattern.compile("(?<![^\\s'])/[^\\s']*/weir-(ready|vips)(?![^\\s'])");
 
-    /** Reports Weir scripts that keepalived.conf needs but this host lacks. Only Weir's packages install them. */
+    /** Reports missing Weir scripts that keepalived.conf needs, as when Weir was not installed from a package. */
     List<Finding> missingScripts(KeepalivedFile file) {
         return file.weirScripts().stream()
                 .flatMap(command -> SCRIPT_PATH.matcher(command).results())

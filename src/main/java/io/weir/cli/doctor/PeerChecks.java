@@ -17,8 +17,8 @@ import io.weir.node.host.Finding;
 import java.util.List;
 
 /**
- * Checks that the nodes of a cluster reach each other and have the same keys. The check completes the same handshake as
- * a real node. Otherwise the peer would count each check as a refused connection.
+ * Checks that the nodes of a cluster reach each other and have the same keys. The check goes through the whole cluster
+ * handshake, because a peer would count an unfinished handshake as a refused connection.
  */
 public final class PeerChecks {
 

@@ -118,17 +118,17 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
                 + " its default gateway; 'ip route get " + clients.getFirst() + "' on the backend shows the route";
-        // The routing may be intended in each of these cases, so report only a warning:
-        // - Replies to some clients do come back through this host.
-        // - Only the simulated clients behind routers are affected, and the service may have no such clients.
+        // The backend's replies bypass this host. That is only a warning if it may be intended:
+        // - Its replies to other clients do pass through this host.
+        // - Only clients behind routers are affected, and the service may have no such clients.
         // - The node has peers and uses no VRRP, so ECMP may route the replies through a peer.
         boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
     /**
-     * Whether a backend's reply arrived on an interface where Weir can translate it. The interface that leads to the
-     * backend always qualifies. Any other interface qualifies unless the proxy listens on it.
+     * Whether a backend's reply came back on an interface where Weir can translate it. That is either the interface
+     * that leads to the backend, or any interface on which the proxy does not listen for clients.
      */
     private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
         var listening = trial.backend().proxy().listen().interfaces();

@@ -66,7 +66,7 @@ public final class ServiceChecks {
                 .distinct();
     }
 
-    /** Lists the configured files and ports that the systemd service cannot use, even if it can start anyway. */
+    /** Lists the configured files and ports that the systemd service cannot use. Not all of them prevent startup. */
     public List<String> obstacles(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
@@ -77,8 +77,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // If keepalived's notify FIFO is missing, check that the service is allowed to create it. Do not check an
-        // existing FIFO, because keepalived may own it.
+        // Weir creates keepalived's notify FIFO if it is missing. So check for write access only in that case.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

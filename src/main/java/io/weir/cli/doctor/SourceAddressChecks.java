@@ -97,7 +97,10 @@ final class SourceAddressChecks {
         return Optional.empty();
     }
 
-    /** Whether Weir listens on this address and port. If so, it would intercept replies to a test socket there. */
+    /**
+     * Whether a proxy listens on this address and port. The doctor must not send a test connection from such a port,
+     * because Weir would intercept the replies.
+     */
     private boolean hasListener(IpAddress address, int port) {
         return desired.proxies().stream()
                 .map(Proxy::listen)

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A TCP SYN from a simulated client, which tests a backend's return route. An RST from a closed port counts as a reply
- * too, so the probe also works for UDP backends.
+ * Tests whether a backend routes its replies through this host, by sending it a TCP SYN from a simulated client. This
+ * also works for a UDP backend, because its closed TCP port replies with an RST.
  *
  * @param port the client's port, which identifies the reply
  */

@@ -48,7 +48,7 @@ final class UnhealthyTargets {
         return findings;
     }
 
-    /** One unhealthy target is only a warning. If no target is usable, DataPathChecks reports that separately. */
+    /** Only a warning, because other targets may still work. DataPathChecks reports the case that none does. */
     private static Finding finding(String proxy, TargetHealthView target) {
         return warning("the backend " + target.targetId() + " of " + proxy + " fails its health check ("
                 + target.lastError() + "): fix the backend, or correct its :health-check");

@@ -61,8 +61,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
             if (held.isPresent()) {
                 String link = held.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
-                // Check whether systemd-networkd would remove the VIP. On a host with a VRRP notify FIFO, the method
-                // keepalived() already checks this.
+                // Check whether systemd-networkd would remove the VIP. Skip this if keepalived's notify FIFO is
+                // configured, because keepalived() then runs the same check.
                 if (fifo().isEmpty()) {
                     NETWORKD.of(vip, link, HeldVips.hasVrrpSocket()).ifPresent(findings::add);
                 }
@@ -181,7 +181,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return findings;
     }
 
-    /** Checks keepalived.conf for a node without :vrrp-notify-fifo, a setting that manual setups often forget. */
+    /** Checks keepalived.conf when Weir's :vrrp-notify-fifo is not set. Warns if that setting is needed. */
     List<Finding> compareWithoutFifo(KeepalivedFile file) {
         boolean hasWildcardListener = desired.proxies().stream()
                 .anyMatch(proxy -> proxy.listen().address().isEmpty());

@@ -69,8 +69,8 @@ record LocalPins(Path pinPath) implements PinnedNode {
     @Override
     public List<String> detach(boolean force) {
         return Failures.of(() -> {
-            // The operator must first move the VIPs away, and then stop the node. Report errors in that order: check
-            // the VIPs here, before acquire() can complain about a running node.
+            // If the node is running, acquire() fails, and the operator will stop the node. But the VIPs must be moved
+            // away before the node stops, so report any VIPs first.
             if (!force && PinLock.holder(pinPath).isPresent()) {
                 requireNoVips();
             }

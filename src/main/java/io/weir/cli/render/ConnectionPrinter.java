@@ -12,8 +12,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Prints connections as a table or as one JSON array, a page at a time, so that memory use stays constant. A column is
- * as wide as its longest cell so far. The heading is repeated when a page adds a column.
+ * Prints connections as a table or as one JSON array, a page at a time, so that memory use stays constant. A later page
+ * can therefore widen a column, or need an optional column for the first time. A new column causes a new heading.
  */
 public final class ConnectionPrinter {
 

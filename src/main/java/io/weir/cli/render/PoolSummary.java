@@ -26,7 +26,7 @@ final class PoolSummary {
             try {
                 return pools.get();
             } catch (CommandFailure refused) {
-                // An older node answers 404. To detect that, ask again with find(), which returns empty on a 404.
+                // Older nodes lack this endpoint. To test for that, repeat the request: find() is empty on a 404.
                 if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
                     throw refused;
                 }

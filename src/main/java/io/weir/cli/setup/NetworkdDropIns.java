@@ -18,9 +18,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Generates drop-in files for systemd-networkd. Without them, networkd removes Weir's addresses and routes when it
- * restarts, for example after an upgrade or {@code netplan apply}. networkd reads the files when it restarts, so there
- * is no need to reload it after writing them.
+ * Generates drop-in files that stop systemd-networkd from removing Weir's addresses and routes when networkd restarts,
+ * for example after an upgrade or {@code netplan apply}. Writing the files is enough: they matter only at a restart,
+ * and networkd reads them then.
  */
 final class NetworkdDropIns {
 
@@ -35,7 +35,7 @@ final class NetworkdDropIns {
     private final NetworkdChecks networkd;
     private final Map<Path, String> files = new TreeMap<>();
 
-    /** Plans to empty all drop-in files from an earlier setup, so that networkd stops adding their addresses. */
+    /** Finds the drop-in files of an earlier setup. They will be emptied, so networkd stops adding old addresses. */
     NetworkdDropIns(Path etc) {
         this.etc = etc;
         this.networkd = new NetworkdChecks(etc.toAbsolutePath().resolveSibling(""), NetworkInterfaces::index);

@@ -165,7 +165,7 @@ public final class SetupFiles {
                 .map(address -> "--source-address: " + address + " belongs to a backend: name a free address");
     }
 
-    /** Whether Weir will run an imported configuration. False if this node joins a cluster, which has its own. */
+    /** Whether Weir will run an imported configuration. A node that joins a cluster runs the cluster's instead. */
     private boolean servesImportedFile() {
         return replacedProgram.isPresent() && keys.isEmpty();
     }

@@ -133,7 +133,7 @@ public final class SetupQuestions {
             if (suspects.isEmpty()) {
                 throw new CommandFailure(ExitCode.USAGE, refusal.lines());
             }
-            // We cannot tell which answer caused the error. While it persists, ask the related questions in turn.
+            // Several answers could have caused this error. Each time the error repeats, ask for the next one again.
             repeats = refusal.equals(last) ? repeats + 1 : 0;
             last = refusal;
             refusal.lines().forEach(out::println);
@@ -163,8 +163,8 @@ public final class SetupQuestions {
     }
 
     /**
-     * Whether setup may ask the user to correct an invalid value. It may do so for answers typed at a prompt. In an
-     * interactive run, it may also ask about the auto-detected interface.
+     * Whether setup may prompt the user to correct an invalid value. This is allowed if the user typed the value at a
+     * prompt, or if the value is an interface that was auto-detected during an interactive run.
      */
     private boolean mayCorrect(Part part) {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());

@@ -146,8 +146,8 @@ public final class SetupUndo {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
         Path keepalived = fileOf("keepalived");
-        // A keepalived.conf that the operator wrote stays active after the undo. Weir may then have no proxies, but it
-        // still tells keepalived that it is ready. So warn that this host could take VIPs that it does not serve.
+        // The undo does not touch a keepalived.conf that the operator wrote. keepalived can thus still move the VIPs
+        // here, because Weir reports ready even if the undo has removed all its proxies.
         if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
@@ -167,8 +167,7 @@ public final class SetupUndo {
     /**
      * Undoes the setup. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands whether to run service commands and rename state files, besides restoring the configuration.
-     *     Pass false if the setup wrote to a directory other than /etc, and so affected no service
+     * @param runsCommands false to restore only the configuration files, and leave services and state files alone
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
@@ -199,8 +198,8 @@ public final class SetupUndo {
     }
 
     /**
-     * Restores a file by renaming its backup, which keeps the owner and permissions. Copying would be unsafe: the BIRD
-     * daemon's user could replace its configuration file with a symlink, and so make root overwrite any file.
+     * Restores a file by renaming its backup, which keeps the owner and permissions. Do not copy instead: a non-root
+     * user such as "bird" could swap the file for a symlink, and root would then overwrite the link's destination.
      */
     private static void restore(Path file, Optional<Path> copy) {
         try {

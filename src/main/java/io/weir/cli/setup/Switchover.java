@@ -107,10 +107,10 @@ public final class Switchover {
     }
 
     /**
-     * Checks that a source address can move with the VIPs in a failover. It can move in two ways: keepalived.conf lists
-     * the address, or the script {@code weir-vips} adds it to the master.
+     * Throws unless a NAT source address would move with the VIPs in a failover. To move, the address must be listed in
+     * keepalived.conf, or be one that the script {@code weir-vips} can add on the new master.
      *
-     * <p>A single host without keepalived has no failover, so it may use any of its own addresses.
+     * <p>Exception: a single host without keepalived never fails over, so it may use any of its own addresses.
      */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
         if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.holds(source))) {
@@ -131,7 +131,7 @@ public final class Switchover {
                         + " cannot move with the VIPs: name a free address in this host's subnet towards the servers");
     }
 
-    /** Returns this host's addresses, except keepalived's VIPs and the source address for traffic to the peer. */
+    /** Returns this host's addresses. Omits keepalived's VIPs, and also omits the address used to reach the peer. */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
         Optional<IpAddress> inCluster = network.addressTowards(peer, vrrpAddresses);
         return network.addresses().stream()

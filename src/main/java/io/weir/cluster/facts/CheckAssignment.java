@@ -123,7 +123,7 @@ final class CheckAssignment {
         if (check == null) {
             return 0;
         }
-        // Checks never overlap, so one slow check can occupy several intervals.
+        // In the worst case, each check runs until its timeout, and the next one waits for the following interval.
         long intervals = Math.ceilDiv(
                 check.timeout().toMillis(), Math.max(1, check.interval().toMillis()));
         Duration allChecks = check.interval().multipliedBy(intervals * check.healthyThreshold());

@@ -19,12 +19,11 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes.
+ * Exchanges connection counts with the peers, so that a drain can wait for the connections on all nodes. The total is
+ * too high if two nodes count one connection, as in asymmetric routing or for a few seconds after a failover.
  *
  * <p>When a peer dies or leaves, its connections stay open, but nobody reports them. This class therefore keeps the
  * peer's last count until shortly after other nodes have taken the connections over.
- *
- * <p>A connection is counted twice under asymmetric routing, and for a few seconds after a failover.
  */
 public final class DrainWait {
 
@@ -74,8 +73,8 @@ public final class DrainWait {
     }
 
     /**
-     * Sets how often the nodes count their connections. When a peer dies, its connections go uncounted until other
-     * nodes take them over and count again. So drains then wait at least two intervals before they complete.
+     * Sets how often the nodes count their connections. After a peer dies, drains wait at least two such intervals.
+     * This gives other nodes time to take over the peer's connections and include them in their counts.
      */
     public void drainCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
@@ -115,8 +114,8 @@ public final class DrainWait {
     }
 
     /**
-     * Handles a peer's clean shutdown. Drains keep waiting until other nodes have taken over the peer's flows. That
-     * takeover begins after a delay of {@link Replication#ABSENCE}.
+     * Handles a peer's clean shutdown. The peer's connections may still be open, so drains must wait until other nodes
+     * have taken them over. The takeover starts {@link Replication#ABSENCE} after the shutdown.
      */
     void left(NodeId id, long now) {
         gone(id, now + Replication.ABSENCE.toMillis() + holdMs);

@@ -143,7 +143,7 @@ public final class FactExchange {
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // also queue the overrides for our own engine, so that they win over older queued updates
+        learned(facts); // apply them on this node too, after any older updates that are still queued
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
@@ -151,9 +151,9 @@ public final class FactExchange {
     }
 
     /**
-     * Sends an operator's decision to all nodes. The decision overrides the target's stored state and health checks.
+     * Sends an operator's decision about a target to all nodes. It overrides the stored state and the health checks.
      *
-     * @return false if this kind of state is not shared, or if the store has no room for another unconfigured target
+     * @return false if nothing was sent, because the cluster does not share such decisions or the store is full
      */
     public boolean broadcast(Decision decision, ClockReading clock) {
         FactKey key = new FactKey(decision.target(), decision.kind());
@@ -280,8 +280,8 @@ public final class FactExchange {
             learned(store.configuredFacts(_ -> true));
         }
         if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
-            // This node has just enabled health sharing. The peers ignored its reports of failed checks until they
-            // learned of that change, so send the reports again.
+            // Health sharing was enabled on this node a moment ago. Peers that did not know this yet have ignored the
+            // node's reports of failed checks. By now they all know, so resend the reports.
             repeatFailuresAt = Long.MAX_VALUE;
             decided(conflicts.overruledFailures(), clock);
         }

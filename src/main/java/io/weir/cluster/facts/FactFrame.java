@@ -26,9 +26,9 @@ sealed interface FactFrame {
     record Facts(List<AgedFact> all) implements FactFrame {}
 
     /**
-     * A target's health, circuit or drain state, with an age that lets the state of removed targets expire.
+     * A target's health, circuit or drain state. The state expires some time after all nodes have removed the target.
      *
-     * @param ageMs the time since any node was last known to have the target configured; 0 if the sender has it now
+     * @param ageMs how long ago the target was last seen in any node's configuration; 0 if the sender still has it
      */
     record AgedFact(FactKey key, SharedFact fact, long ageMs) {}
 

@@ -14,12 +14,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores the target state that the nodes share: health, circuit breakers and drains. Each item is called a fact. The
- * store also holds facts about targets that are configured only on peers.
+ * Stores "facts": the health, circuit breaker and drain states that the nodes share. This includes facts about targets
+ * that are configured only on peers.
  *
- * <p>When a target is removed from all nodes, its facts are kept for 12 sync intervals ({@code
- * :push-pull-interval-ms}), in case it is added again. The nodes stop sending these facts halfway through that time.
- * Otherwise, the first node to delete a fact would get it back from a peer.
+ * <p>When a target is removed from all nodes, its facts are kept for a while, in case it is added again. After 6 sync
+ * intervals ({@code :push-pull-interval-ms}), the nodes stop sending these facts. After 12, they delete them. The gap
+ * ensures that a node does not get a deleted fact back from a peer.
  */
 final class FactStore {
 

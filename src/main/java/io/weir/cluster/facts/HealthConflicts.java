@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /**
  * Finds targets that pass their health check on one node but fail it on another. This is only for diagnosis.
  *
- * <p>While a node's check result contradicts the cluster's, the node sends that result to its peers every second.
+ * <p>To reveal such conflicts, nodes report every second where their own results differ from the shared health state.
  */
 final class HealthConflicts {
 

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * <p>A peer may report a target as unhealthy, and then die or stop checking the target. That peer will never report a
  * recovery. So its report is no longer trusted, and a passed check on any node replaces it.
  *
- * <p>Older Weir versions have no such rule: the latest check result always wins. Unlike this version, they also tell
- * their peers when failed checks open a circuit breaker.
+ * <p>In a cluster of mixed versions, older nodes differ in two ways. They always trust the latest check result, and
+ * they also report circuit breakers that were opened by failed checks.
  */
 final class HealthTrust {
 
@@ -96,8 +96,8 @@ final class HealthTrust {
     }
 
     /**
-     * When a peer reports a target as failed, this node forgets its own earlier "healthy" result. It must check the
-     * target again before it may contradict the peer.
+     * When a peer reports a target as failed, discards this node's earlier "healthy" result for that target. Only a new
+     * health check may contradict the peer.
      */
     void changed(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);

@@ -87,8 +87,8 @@ final class LocalDecisions {
     /**
      * Stores a health check result, and returns whether to send it to the peers.
      *
-     * <p>To overrule a trusted "unhealthy" report, this node must see the target recover: a failed check, then a passed
-     * one. Otherwise any newly started node could overrule the report with its first check.
+     * <p>A newly started node must not overrule a trusted peer's "unhealthy" report with its very first check. So if
+     * there is such a report, a passed check is sent only if this node's previous check failed.
      *
      * @param failure the cluster's "unhealthy" report on the target, or null
      */
@@ -174,7 +174,10 @@ final class LocalDecisions {
         return discarded;
     }
 
-    /** Returns this node's failed health checks that override a peer's provisional "healthy" report. */
+    /**
+     * A peer may report a target as healthy without vouching for it, for example because it has stopped checking.
+     * Returns this node's failed checks of such targets, which override the peer's report.
+     */
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {

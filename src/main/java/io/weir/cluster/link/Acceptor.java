@@ -140,8 +140,8 @@ final class Acceptor implements AutoCloseable {
         Slot slot = new Slot(session.peer().boot(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
         Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
-        // The cluster's keys may have changed during the handshake. This connection was not in the map yet, so the key
-        // change could not close it. Check it now.
+        // Removing a cluster key closes the registered connections that use it. This connection was registered only
+        // just now, so check that its key was not removed during the handshake.
         if (!context.security().get().allows(session)) {
             incoming.end();
         }

@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
  *
  * <pre>"WEIR" | 0x01 | link kind (1 byte) | key count (1) | nonce (32) | key ids (8 each, preferred first)</pre>
  *
- * <p>Old nodes would reject any change to this format. So the sender puts its protocol version at the end of the
- * nonce, as the text "version" and one byte. The receiver answers with the newest version that both support.
+ * <p>The nonce ends with the text "version" and one byte: the sender's protocol version. The version is hidden there
+ * because old nodes would reject a new field. The receiver answers with the newest version that both support.
  */
 record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 

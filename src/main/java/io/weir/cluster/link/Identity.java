@@ -54,11 +54,11 @@ public record Identity(
     }
 
     /**
-     * A node's readiness for a VIP failover. The lists identify peers by a {@link #mark hash} of their names.
+     * A node's readiness for a VIP failover.
      *
      * @param isOut whether the node is unable to take a VIP
-     * @param owners the peers from which the node has received flow replicas
-     * @param incomplete the live peers that have not sent all their replicas yet
+     * @param owners the {@link #mark name hashes} of the peers that have replicated flows to the node
+     * @param incomplete the name hashes of the live peers that have not finished replicating their flows to it
      */
     public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
 

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * Sends frames of one kind to one address, without ever blocking the caller. If the connection breaks, queued frames
  * are lost and the link reconnects. The caller learns of the loss from {@link Listener#down} or a missing answer.
  *
- * <p>TCP would take minutes to detect a crashed peer, so the link sends a keepalive request after its frames, at most
- * twice a second. If the peer does not reply within {@link #SILENCE_MILLIS}, the connection is closed.
+ * <p>TCP would take minutes to detect a crashed peer. So while the link has traffic, it also pings the peer, at most
+ * twice a second. It closes the connection if a ping is not answered within {@link #SILENCE_MILLIS}.
  */
 public final class OutgoingLink implements AutoCloseable {
 

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Limits the number of incoming connections that have not completed their handshake. At the limit, the oldest
- * connection is closed, because a real peer finishes quickly. Addresses of known peers have a separate limit, so a
- * flood from other addresses never evicts a peer. Authenticated connections are never evicted.
+ * Limits the number of incoming connections that are still in their handshake. At the limit, it closes the oldest
+ * unauthenticated connection, which is unlikely to be a real peer, as peers finish quickly. Connections from known
+ * peers' addresses are counted separately, so that a flood from other addresses cannot evict them.
  */
 final class PendingHandshakes {
 

@@ -15,7 +15,7 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
         ACCEPTED,
         /** The two nodes have no key in common, or only one of them uses encryption. */
         NO_KEY,
-        /** The connecting node's protocol version is too old. Nodes with version 1 report this as "unknown version". */
+        /** The connecting node's protocol version is too old. Version 1 nodes show this code as "unknown version". */
         TOO_OLD
     }
 

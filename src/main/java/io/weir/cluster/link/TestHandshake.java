@@ -55,7 +55,7 @@ public final class TestHandshake {
 
     static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-        // A node connects back to the address that a caller announces. To prevent that, announce the node's address.
+        // The remote node would connect back to the address that we announce. Prevent that by giving its own address.
         Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
         Handshake.Introduction atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
         var in = new BufferedInputStream(socket.getInputStream());

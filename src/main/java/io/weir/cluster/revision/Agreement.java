@@ -166,7 +166,7 @@ public final class Agreement {
         step(now);
     }
 
-    /** Accepts or refuses a peer's proposed revision. May not reply if this node lacks the preceding revision. */
+    /** Votes on a peer's proposed revision. If its parent revision is unknown here, refuses or does not reply. */
     private void answer(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {

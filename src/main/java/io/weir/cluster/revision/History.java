@@ -93,8 +93,8 @@ public record History(Map<String, Header> all) {
         Set<String> settled = all.values().stream()
                 .flatMap(header -> header.settles().stream())
                 .collect(Collectors.toSet());
-        // Skip conflicting revisions that the operator has acknowledged. A reinstalled node recreates its initial
-        // revision under a new id, so recognize initial revisions by their text.
+        // Do not report conflicts that the operator has already acknowledged ("settled"). Match a node's initial
+        // revision by its text as well as its id, because reinstalling the node gives that revision a new id.
         Set<String> settledFirstTexts = all.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
                 .map(Header::withoutLists)
@@ -114,12 +114,12 @@ public record History(Map<String, Header> all) {
     }
 
     /**
-     * Whether {@code chain} contains the same configuration as {@code first}, a node's initial revision. Access lists
-     * are ignored, because a reinstalled node may have newer lists, and older Weir versions store no lists.
+     * Whether a node's initial revision, {@code first}, equals a revision in {@code chain} apart from its access lists.
+     * Lists can differ harmlessly: a reinstalled node may have newer ones, and older Weir versions store none.
      */
     private static boolean differsOnlyInLists(Header first, List<Header> chain) {
         return chain.stream()
-                // If two initial revisions compete and both store access lists, different lists are a real conflict.
+                // Do not ignore the access lists when comparing two initial revisions that both contain lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
                 .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
     }
@@ -130,8 +130,8 @@ public record History(Map<String, Header> all) {
      */
     private static boolean mayBeAncestor(Header header, List<Header> chain) {
         Header oldest = chain.getLast();
-        // A revision with a lower number is usually an ancestor. But a full chain has been pruned, so the revision may
-        // be on a branch from the pruned part. Assume so if it was created after the chain's oldest revision.
+        // A lower number suggests an ancestor. But once old revisions have been pruned, a conflicting branch can have
+        // low numbers too. The creation time tells them apart: an ancestor cannot be newer than its descendant.
         boolean isNewerChange = chain.size() >= kept(chain.getFirst())
                 && !header.parent().isEmpty()
                 && header.origin().time() > oldest.origin().time();

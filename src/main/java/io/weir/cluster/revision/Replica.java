@@ -156,8 +156,8 @@ public final class Replica {
     }
 
     /**
-     * Lists the configuration revisions that this node may run, newest first. If the operator missed the deadline to
-     * confirm the newest revision, this method excludes that revision and tries to roll it back.
+     * Lists the configuration revisions that this node may run, newest first. The newest may need the operator's
+     * confirmation by a deadline. If the deadline has passed, this method omits the revision and tries to roll it back.
      */
     private List<Header> wanted(long now) {
         if (isOverdue(now) && (runFailure.isEmpty() || now >= retryAt)) {

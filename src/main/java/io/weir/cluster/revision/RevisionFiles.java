@@ -197,7 +197,8 @@ public final class RevisionFiles implements RevisionStore {
                     .toList()) {
                 write(revision);
                 unwritten.remove(revision.id());
-                // Backdate the file to when the revision was added. The automatic rollback timer counts from then.
+                // An unconfirmed revision is rolled back after a timeout, which counts from its file's modification
+                // time. Backdate the file, so that writing it late does not extend the timeout.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
                         FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));

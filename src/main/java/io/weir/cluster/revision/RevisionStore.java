@@ -45,8 +45,8 @@ public interface RevisionStore {
         History history = history();
         Optional<Header> newest = history.head()
                 .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
-        // If the newest revision failed to apply, fallback() names an older revision to start with. That id can be
-        // stale if the disk was full, so replace it with lastRun() if possible.
+        // fallback() is present if the newest revision failed to apply. In that case, prefer the revision that last
+        // ran. Both lastRun() and fallback() record its id, but a full disk can leave fallback() out of date.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
         return Stream.of(fallback.flatMap(history::get), newest, lastRun().flatMap(history::get))
                 .flatMap(Optional::stream)

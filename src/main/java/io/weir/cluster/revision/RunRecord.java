@@ -41,7 +41,7 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     /**
      * @param content the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the serialized revision. The file {@code onDisk} holds only its header, padded with zeros
+     * @param stored the serialized revision, or just its zero-padded header if read from {@link RunRecord#onDisk}
      */
     public record Entry(String id, String content, Set<String> unresolved, String stored) {
 

@@ -31,7 +31,7 @@ public final class EdnReader {
     /** The line number of the first multi-line string, or 0 if there is none. */
     private int openString;
 
-    /** The previous token, if it was a keyword. If it names a secret setting, error messages hide the value. */
+    /** The previous token, if it was a keyword. Used to keep the values of secret settings out of error messages. */
     private String lastKey = "";
 
     /** The most recently read closing bracket, or the end of the input. */
@@ -272,7 +272,7 @@ public final class EdnReader {
         if (text.isBetweenStrings()) {
             return "a quote is missing before " + Excerpt.of(text.word());
         }
-        // The generic message is for words such as "1e+" and "a/b/c/d", where the scanner throws another exception.
+        // For words such as "1e+" and "a/b/c/d", the exception is not an EdnSyntaxException. Use a generic message.
         return SyntaxHints.explain(text.word())
                 .orElseGet(() -> refused instanceof EdnSyntaxException syntax
                         ? sentence(syntax)

@@ -64,8 +64,8 @@ final class EdnText implements Parseable {
     }
 
     /**
-     * Reads the current token if it is a plain keyword, string or integer. Nearly all tokens of a configuration are
-     * plain, and the scanner is much slower. For any other token, reads nothing and returns null.
+     * A fast path that avoids the slow edn-java scanner for nearly all tokens. Reads the current token if it is a plain
+     * keyword, string or integer. Otherwise reads nothing and returns null.
      *
      * <p>A plain keyword has only lower-case letters and hyphens. A plain string has no escape sequences, tabs or line
      * breaks. A plain integer has no sign, suffix or leading zero.

@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 /**
  * The condition of an imported rule.
  *
- * @param keySets the rule's index keys in {@link RuleList}. For example, "server name a or b, and client in 10.0.0.0/8"
- *     gives the sets {a, b} and {10.0.0.0/8}. A connection must match one key in each set
+ * @param keySets lets {@link RuleList} find the rule quickly: a matching connection must match one key in each set. For
+ *     example, "server name a or b, and client in 10.0.0.0/8" gives the sets {a, b} and {10.0.0.0/8}
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 

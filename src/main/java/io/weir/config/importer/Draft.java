@@ -79,8 +79,8 @@ final class Draft {
     }
 
     /**
-     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Two ports can share a
-     * proxy only if these sets are equal, because a proxy serves the same address families on all its ports.
+     * Returns the wildcard addresses (0.0.0.0, :: or both) that are bound on the listener's port. Ports with different
+     * wildcards need separate proxies, because a proxy serves the same address families on all its ports.
      */
     private static Set<Object> wildcards(ImportedListener listener, List<ImportedListener> all) {
         if (!listener.isWildcard()) {

@@ -110,8 +110,8 @@ final class HaproxyCheck {
     }
 
     /**
-     * Makes the imported health check send a PROXY header exactly when HAProxy would. Sets :proxy-protocol only where
-     * Weir's default could differ. That default omits the header if the checked port serves no clients.
+     * Makes the imported check send a PROXY header exactly when HAProxy would. By default, Weir's check sends one if
+     * client traffic to the checked port has one. :proxy-protocol is set only if this default might be wrong.
      */
     private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");

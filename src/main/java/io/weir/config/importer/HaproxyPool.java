@@ -260,7 +260,7 @@ final class HaproxyPool {
                 }
             }
             case "uri", "url_param", "hdr" -> {
-                if (isHttp) { // TCP mode is fine: there, HAProxy treats these algorithms as round robin
+                if (isHttp) { // in TCP mode, HAProxy falls back to round robin, which Weir supports
                     throw new Unsupported(Remarks.NO_HTTP);
                 }
             }

@@ -18,8 +18,8 @@ final class HaproxyRules {
     private final RuleList<String> servers = new RuleList<>();
 
     /**
-     * The "accept" rules that could not be imported, with their errors, by HAProxy phase. An error is reported only if
-     * a "reject" rule follows in the same phase. Otherwise the rule is redundant, as HAProxy accepts by default.
+     * The "accept" rules that could not be imported, with their errors, by HAProxy phase. HAProxy accepts by default,
+     * so losing such a rule is usually harmless. Its error is reported only if a "reject" follows in the same phase.
      */
     private final Map<String, Map<Directive, String>> unconvertedAccepts = new LinkedHashMap<>();
 

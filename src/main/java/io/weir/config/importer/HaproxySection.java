@@ -233,8 +233,8 @@ final class HaproxySection {
     }
 
     /**
-     * Merges the idle timeouts of the HAProxy backends, because a Weir proxy has only one. Uses the longest finite
-     * timeout. If any backend allows unlimited idle time, also stops the proxy from resetting idle connections.
+     * Each HAProxy backend has its own idle timeout, but a Weir proxy has only one, so use the longest. A backend may
+     * also have no timeout at all. In that case, remove :on-idle, so that Weir does not reset idle connections.
      */
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();
@@ -246,8 +246,8 @@ final class HaproxySection {
     }
 
     /**
-     * Returns a backend's idle timeout. In TCP mode, this is "timeout tunnel", which defaults to the shorter of the
-     * client and server timeouts. In HTTP mode, it is the longest timeout, because Weir cannot see a request's phase.
+     * Converts HAProxy's timeouts to Weir's single idle timeout. In HTTP mode, HAProxy has a timeout for each stage of
+     * a request. Weir does not parse HTTP and cannot tell the stages apart, so it takes the longest timeout.
      */
     private long idleMillis(HaproxySection backend) {
         long client = timeoutMillisOr("client", NEVER);

@@ -21,7 +21,7 @@ public final class Import {
     public enum Effect {
         /** The original load balancer answered some clients itself, with a status page or an error page. */
         OWN_PAGE,
-        /** A backend on the balancer's own host used to see a local source address. With Weir, it sees the client's. */
+        /** Backends on the balancer's host see the client's address with Weir, but saw a local address before. */
         CLIENT_ADDRESS,
         /** The original load balancer and Weir may accept, refuse or route IPv4 clients differently. */
         IPV4_CLIENTS,

@@ -58,8 +58,8 @@ final class KeepalivedCheck {
     /**
      * Converts a keepalived health check, such as TCP_CHECK, to Weir's settings. Empty if the server has no check.
      *
-     * @param port the port that keepalived checks by default, from the real_server line; 0 if that line has none
-     * @param served the port that Weir checks by default; 0 if the target serves several ports
+     * @param port the port in keepalived's real_server line; 0 if that line has none
+     * @param served the imported target's port, which Weir checks by default; 0 if the target has several ports
      */
     Map<String, String> of(Directive real, int port, int served) {
         List<Directive> checkers = real.block.stream()

@@ -257,7 +257,7 @@ final class NginxServer {
                 named -> named.pattern.below() ? -named.pattern.domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.pattern), named.server));
-        // nginx checks allow and deny before it reads the SNI name, so it always uses the default server's rules.
+        // Always apply the default server's allow/deny rules: nginx checks access before it selects a server by SNI.
         Routing.Rules dispatch = connection ->
                 servers.first(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
         return Routing.of(listener, keys, dispatch, pass);

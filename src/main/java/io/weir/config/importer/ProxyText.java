@@ -177,8 +177,8 @@ final class ProxyText {
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
             return denied;
         }
-        // The imported listener served only one IP version, but Weir's wildcard listener serves both. So deny the
-        // clients of the other version, except those that an :allow list already keeps out.
+        // The imported listener served only one IP version, but Weir's wildcard listener serves both. So deny the other
+        // version. If there is an :allow list, it is enough to deny that list's prefixes of the other version.
         List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
@@ -213,8 +213,8 @@ final class ProxyText {
             leading.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
-        // Without a persistence table, or with SNI routes (which cannot use one), persistence must use a hash. The
-        // proxy-level option applies only to the default pool, so set it according to that pool.
+        // Table-based persistence was not requested, or SNI routes rule it out. Use hash-based persistence if the
+        // default pool needs it. The other pools do not matter, because this option does not affect them.
         if (!isStored(leading) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();

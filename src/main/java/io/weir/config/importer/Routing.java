@@ -115,8 +115,8 @@ record Routing(
                 }
             }
             Map<String, Optional<Pool>> byName = byName();
-            // An :allow list blocks all unlisted clients, so use one only if :deny cannot express the rules. That
-            // happens when an allowed prefix lies inside a denied one, such as 10.1.0.0/16 inside 10.0.0.0/8.
+            // A :deny list is usually enough. An :allow list is needed too if an allowed prefix lies inside a denied
+            // one, such as 10.1.0.0/16 in 10.0.0.0/8. Avoid it otherwise, as it blocks all unlisted clients.
             boolean hasAllow = !served.stream()
                     .flatMap(prefix -> parent(prefix, clients).stream())
                     .allMatch(served::contains);

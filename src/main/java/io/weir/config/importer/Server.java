@@ -43,7 +43,7 @@ final class Server {
         }
     }
 
-    /** Takes this entry's servers from SRV records. The entry's weight then scales the SRV weights, in percent. */
+    /** Takes the servers from SRV records. The weight becomes a percentage: 100 keeps the records' own weights. */
     void useSrv(String records) {
         setHost(records);
         isSrv = true;

@@ -39,14 +39,14 @@ final class TargetsText {
     private static Map<String, String> common(List<Map<String, String>> checks) {
         Map<String, String> common = new LinkedHashMap<>(checks.getFirst());
         checks.forEach(check -> common.entrySet().retainAll(check.entrySet()));
-        // If the targets use different kinds of checks, put only the timing settings in the proxy's default check. Each
-        // target then sets its own :type, which stops it from inheriting :send, :expect, :steps and :command.
+        // If the targets use different kinds of checks, share only the timing settings. Even :type is not shared,
+        // because a target needs its own :type to avoid inheriting :send, :expect, :steps and :command.
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
             common.keySet().retainAll(TIMING);
         }
-        // The proxy's default check gets :interval-ms and :timeout-ms only if all targets agree on both.
+        // Treat :interval-ms and :timeout-ms as a pair: keep both in the targets' common settings, or neither.
         if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
             common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
         }

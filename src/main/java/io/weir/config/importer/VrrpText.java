@@ -156,11 +156,11 @@ final class VrrpText {
     }
 
     /**
-     * Adds the weir-vips script to keepalived's configuration. The script provides failover for future VIPs that
-     * keepalived does not know about: it keeps them on the same host as keepalived's first virtual address.
+     * Adds the weir-vips script to keepalived's configuration. VIPs that are later added to Weir are unknown to
+     * keepalived, so the script fails them over: it keeps them on the host that has keepalived's first virtual address.
      *
-     * <p>The script runs every second, and whenever the VRRP state changes. Exception: a state that already has a
-     * notify script keeps it, because keepalived allows only one per state.
+     * <p>The script runs every second. It also becomes the notify script of each VRRP state that has none yet
+     * (keepalived allows only one per state).
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */

@@ -26,7 +26,7 @@ import java.util.function.Function;
 /** Reads and writes the targets of a group: a string or a map for one target, a vector for several. */
 public final class GroupKind implements Kind<Group> {
 
-    /** Writes target lists and their JSON schema. Do not parse with it, because it lacks the proxy's defaults. */
+    /** An instance only for writing target lists and their JSON schema. Parsing needs a specific proxy's defaults. */
     public static final GroupKind ANY = new GroupKind(HealthCheck.DEFAULT, Optional.empty());
 
     private static final Function<Member, Map<String, Object>> WRITER = TargetKeys.STRUCTURE::write;
@@ -120,10 +120,7 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /**
-     * Returns a key for detecting duplicate targets. An IP target's key is its endpoint object, which avoids slow
-     * formatting. Other targets use their text, which is never an IP address.
-     */
+    /** Returns a key for detecting duplicate targets. Avoids converting IP addresses to text, which is slow. */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

@@ -49,7 +49,7 @@ public final class HealthCheckKeys {
                 keys.key("port", "port to check").inherited(Kind.PORT, "the target's port", HealthCheck::port),
                 keys.key("verify-tls", "verify the target's certificate").flag(HealthCheck::verifyTls));
         check = check.with(CheckOptionKeys.read(keys.part(HealthCheck::options), check.type()));
-        // :proxy-protocol is only a boolean here. The check uses its proxy's PROXY version, or else version 1.
+        // This key selects no PROXY version. A check uses its proxy's version, or version 1 if the proxy sets none.
         check = check.withProxyProtocol(keys.key("proxy-protocol", "start each check with a PROXY protocol header")
                 .maybe(
                         Kind.FLAG,

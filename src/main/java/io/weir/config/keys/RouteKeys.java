@@ -25,7 +25,7 @@ public final class RouteKeys {
 
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
-    /** A source route's format, for output and the JSON schema. Do not parse with it: it ignores proxy defaults. */
+    /** For printing source routes and for the JSON schema. Unfit for parsing, as it lacks the proxy's defaults. */
     public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
 
     public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);

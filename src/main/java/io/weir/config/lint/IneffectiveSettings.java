@@ -91,7 +91,7 @@ public final class IneffectiveSettings {
 
     /**
      * Reports weights that add up to nearly 100, because they may be mistyped percentages. Skips groups with :srv or
-     * :file targets, where a configured weight only scales the weights of the discovered servers.
+     * :file targets, whose weights are scaling factors and are not meant to add up to 100.
      */
     public static Stream<String> weightNotes(Desired desired) {
         return desired.proxies().stream()
@@ -268,7 +268,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    /** Whether the proxies are defined in configuration revisions instead of this file, as after joining a cluster. */
+    /** Whether this file leaves the proxies to the cluster's shared configuration, as it does on a joined node. */
     private boolean proxiesAreInRevisions() {
         return settings.revisions() && desired.proxies().isEmpty();
     }

@@ -120,8 +120,8 @@ public final class Keys<R> {
     }
 
     /**
-     * Whether the caller can skip an absent optional key, and use its default. A skipped key is still registered as a
-     * valid name. Always false while {@link #declaredBy} is listing the keys, so that its list is complete.
+     * Whether an optional key is absent, so that the caller can use its default without reading it. Registers an absent
+     * key's name as valid. Returns false during {@link #declaredBy}, which must visit every key.
      */
     public boolean skipIfMissing(String name) {
         if (declared != null || has(name)) {
@@ -159,7 +159,7 @@ public final class Keys<R> {
         section.isClosed = true;
     }
 
-    /** Declares and parses one configuration key. Its methods take a getter, used to write the key back to a file. */
+    /** Declares and parses one configuration key. The getter arguments supply its value when a file is written. */
     public final class Declaration {
 
         private final String name;
@@ -176,7 +176,7 @@ public final class Keys<R> {
             }
         }
 
-        /** Makes a getter return an Optional. Parsing never calls getters, so a dummy then saves an allocation. */
+        /** Wraps a getter's result in an Optional. During parsing, getters are unused, so this returns a cheap stub. */
         private <T> Function<R, Optional<T>> always(Function<R, T> value) {
             return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }
@@ -220,8 +220,9 @@ public final class Keys<R> {
         }
 
         /**
-         * Reads a key that inherits its value from another section if it is missing. An explicit nil means "no value"
-         * instead of "inherit". The key is therefore always written out, even if it is nil.
+         * Reads a key whose default is inherited from another section. Omitting the key means "inherit", and nil means
+         * "no value". So when the configuration is written out, an empty value must appear as nil rather than be
+         * omitted.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

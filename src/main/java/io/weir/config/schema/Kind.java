@@ -165,7 +165,7 @@ public interface Kind<T> extends Reader<T> {
                 () -> Map.of("anyOf", List.of(JsonSchema.type("string", "enum", List.of(auto.name())), kind.schema())));
     }
 
-    /** Wraps a kind so that an empty Optional is written as nil. Reading nil is left to {@link Keys}. */
+    /** Makes a setting's type optional: an empty value is written as nil. On input, {@link Keys} handles nil. */
     static <T> Kind<Optional<T>> orNil(Kind<T> kind) {
         return of(
                 value -> kind.read(value).map(Optional::of),
@@ -234,7 +234,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
-        Function<T, Object> writer = kind::write; // created once, as MappedList compares its functions by identity
+        Function<T, Object> writer = kind::write; // MappedLists compare faster if they share one writer object
         return of(
                 value -> readItems(value, kind, allowed),
                 items -> MappedList.of(items, writer),

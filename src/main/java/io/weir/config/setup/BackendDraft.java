@@ -58,9 +58,9 @@ public record BackendDraft(
     }
 
     /**
-     * Returns the shell commands in a safe order. Firewall rules precede the tunnel, so that the tunnel is never
-     * unprotected. ARP sysctls precede the VIP, so that the server never answers ARP for it. IPv6 needs no sysctl,
-     * because an interface answers NDP only for its own addresses.
+     * Returns the shell commands in a safe order. Firewall rules are added before the tunnel that they protect. ARP
+     * replies for an IPv4 VIP are disabled before the VIP is added. An IPv6 VIP needs no such step: it is on loopback,
+     * and other interfaces do not answer NDP for it.
      */
     public List<String> commands() {
         List<String> rules = tunnels.isEmpty() ? List.of() : TunnelRules.commands(this);
@@ -99,8 +99,8 @@ public record BackendDraft(
             commands.add("modprobe " + (outerIsV4 ? "fou" : "fou6"));
             commands.add("ip fou show | grep -qx \"" + port + " *\" || ip fou add " + port);
         }
-        // Give the device an address, or even a loose rp_filter (2) drops its packets. The device's 2 overrides
-        // all/rp_filter, because the kernel uses the higher value.
+        // Strict reverse path filtering would drop the tunnel's packets, so use loose mode (2). This overrides a strict
+        // all/rp_filter, because the higher value wins. Loose mode works only if the device has an address.
         if (isV4) {
             commands.addAll(List.of(sysctl(device.name() + "/rp_filter", 2), address(vip, device.name())));
         }

@@ -125,8 +125,8 @@ final class InterfacePlacement {
     }
 
     /**
-     * Finds the interface for a NAT source address that is outside this host's subnets. This case is allowed only with
-     * --address-hook, which is meant for clouds, where a host may have just a /32.
+     * Finds the interface for a NAT source address outside this host's subnets. Such an address needs --address-hook,
+     * which makes a cloud provider route it here. It is normal in clouds, where a host's subnet may be just a /32.
      */
     private Optional<String> routedByHook(IpAddress source) {
         Optional<String> holder = network.find(source).map(Held::interfaceName);

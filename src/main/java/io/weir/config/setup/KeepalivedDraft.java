@@ -79,7 +79,7 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
                 .filter(held -> held.address().family() == Family.V4)
                 .findFirst()
                 .orElse(addresses.getFirst());
-        // Send unicast VRRP adverts from the interface that reaches the peer's only known address.
+        // Unicast VRRP adverts must leave through the interface that leads to the peer's address.
         Held sender = request.unicast() ? network.find(own).orElseThrow() : first;
         Predicate<Held> isOfFamily =
                 held -> held.address().family() == sender.address().family();

@@ -46,7 +46,7 @@ public final class Setup {
         return new ConfigurationDraft(request, place).ownSources();
     }
 
-    /** Replaces :source-addresses in a configuration that was copied from a peer, unless {@code own} is empty. */
+    /** Puts this node's own :source-addresses, if it has any, into a configuration that was copied from a peer. */
     public static String withSources(String ofPeer, List<IpAddress> own) {
         String key = ConfigurationDraft.vector(":source-addresses", own);
         return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
@@ -104,9 +104,9 @@ public final class Setup {
 
     /**
      * Returns the on-link VIPs and source addresses that Weir's systemd service must assign at each start, as {@code
-     * ADDRESS/BITS dev INTERFACE}. Omits addresses that something else has already assigned to this host.
+     * ADDRESS/BITS dev INTERFACE}. Omits addresses that this host already gets from elsewhere.
      *
-     * @param added the addresses that the service itself has assigned
+     * @param added the addresses that this host has only because the service assigned them; they stay in the result
      */
     public List<String> addressesToAdd(List<String> added) {
         return ownAddresses()

@@ -57,8 +57,8 @@ public record SetupRequest(
      *
      * @param routers this host's BGP neighbours
      * @param as this host's AS number
-     * @param routerAs the routers' AS number; empty to accept any other AS
-     * @param morePeers the addresses of the third and further load balancers
+     * @param routerAs the routers' AS number; empty to accept any AS except this host's
+     * @param morePeers the addresses of the other load balancers, in addition to {@link SetupRequest#peer}
      * @param sourceNetworks the prefixes that contain the nodes' NAT source addresses; every node announces them
      */
     public record Peering(
@@ -96,8 +96,8 @@ public record SetupRequest(
     }
 
     /**
-     * Whether the two nodes of a VRRP pair can also be backends. A backend on the standby node works only in full NAT.
-     * In plain NAT, its replies would bypass the active node. In DSR, it would need the active node's VIP.
+     * Whether the two nodes of a VRRP pair can also be backends. This needs full NAT. In plain NAT, replies from a
+     * backend on the standby node would bypass the active node. In DSR, both nodes would have to hold the VIP at once.
      */
     boolean allowsNodesAsBackends() {
         return isPair() && mode == Mode.FULL_NAT;
@@ -111,7 +111,7 @@ public record SetupRequest(
         return crossesFamilies ? targets.getFirst().address().family() : vip.family();
     }
 
-    /** Finds a VIP with the same address family as the backends of {@code vip}. Prefers {@code vip} itself. */
+    /** Returns {@code vip} if its backends have the same IP version, or else another VIP of the backends' version. */
     Optional<IpAddress> vipForBackends(IpAddress vip) {
         return Stream.concat(Stream.of(vip), vips.stream())
                 .filter(other -> other.family() == backendFamily(vip))

@@ -48,8 +48,8 @@ public final class SourceWarnings {
     }
 
     /**
-     * Warns if the NAT source address is not in the server's subnet. For a server behind a router, checks the address
-     * against the subnets of the interface that leads to that router instead.
+     * Warns if the NAT source address is outside the subnet that leads to the server, because replies might not come
+     * back. If the server is behind a router, any subnet of the outgoing interface is accepted.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
         Optional<Held> own = network.subnetOf(server.address());

@@ -39,8 +39,8 @@ final class TunnelRules {
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
-                // Filter only the kinds of tunnel packet that Weir's tunnel devices accept; other software may use the
-                // rest. Over IPv6, they accept both inner IP versions. Over IPv4, they accept those of the VIPs.
+                // Filter only the kinds of tunnel that Weir uses, because other software may need the rest. Weir's IPv6
+                // tunnel accepts both IP versions inside. Its IPv4 tunnels accept only the VIPs' IP versions.
                 if (outer == Family.V6 || draft.vips().stream().anyMatch(vip -> vip.family() == inner)) {
                     int protocol = inner == Family.V4 ? IPV4_IN_IP : IPV6_IN_IP;
                     commands.add(onlyFromSenders(outer, "protocol_" + protocol, "meta l4proto " + protocol));

@@ -8,8 +8,8 @@ import java.util.Optional;
  * Sizes the BPF maps. The flow table gets about three 64-byte slots for each allowed connection. An IPv4 flow uses one
  * slot, and an IPv6 flow uses two. The spare slots hold half-open flows and keep lookups short.
  *
- * @param totals true to reserve traffic counters for every flow. False reserves at most 65,536, in case statistics are
- *     enabled later. A flow that gets no counter is reported as {@code no_memory}
+ * @param totals whether to reserve traffic counters for all flows. If false, there is still room for up to 65,536
+ *     flows, in case statistics are enabled later. Running out of counters is reported as {@code no_memory}
  * @param shadows the maximum number of flows replicated from peers
  */
 public record Sizes(int maxConnections, boolean totals, int shadows) {
@@ -52,14 +52,14 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
     }
 
     /**
-     * Returns the number of buckets in the map of NAT source ports. The number is proportional to the flow table's
-     * size, because both maps are resized together. MIN_PORT_SETS gives small setups room for ports in TIME-WAIT.
+     * Returns the number of buckets in the map of NAT source ports, which is resized along with the flow table. The map
+     * has a minimum size, because even a node with few open connections can have many ports in TIME-WAIT.
      */
     public int portSets() {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** UDP and DSR flows are easy to spoof. So once the table holds this many flows, new ones can be evicted. */
+    /** The flow count above which new UDP and DSR flows stay evictable, because such flows are easy to spoof. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

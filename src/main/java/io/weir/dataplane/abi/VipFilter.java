@@ -6,9 +6,8 @@ import java.util.Collection;
 import java.util.Optional;
 
 /**
- * An inverted Bloom filter that lets the data path quickly skip traffic that is not for a VIP. Each VIP hashes to one
- * bit and clears it, so a set bit means "not a VIP". Removed VIPs stay in the filter. A wildcard listener clears all
- * bits.
+ * A Bloom filter of the VIPs, which lets the data path quickly skip other traffic. The bits are inverted: if an address
+ * hashes to a 1 bit, it is certainly not a VIP. VIPs can be added to the filter, but not removed.
  */
 public final class VipFilter {
 

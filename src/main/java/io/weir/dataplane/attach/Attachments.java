@@ -117,13 +117,13 @@ public final class Attachments {
     }
 
     /**
-     * Replaces the attached BPF programs one by one, each atomically. An old program may not recognize the replies
-     * of a flow that a new program has created. So the hooks are upgraded in this order:
+     * Replaces the attached BPF programs one by one, each atomically. If a new program creates a flow, an old
+     * program may not recognize the flow's replies. So the programs that receive replies are replaced first:
      *
      * <ol>
      * <li>Target-facing interfaces, which receive replies.
      * <li>Client-facing interfaces, which create flows.
-     * <li>Egress hooks. They can wait, because they are only a fallback for replies that ingress missed.
+     * <li>Egress hooks, which are only a fallback for the ingress hooks above.
      * </ol>
      *
      * @param listening the names of the client-facing interfaces
@@ -234,9 +234,9 @@ public final class Attachments {
     }
 
     /**
-     * Reattaches the data path to NICs whose settings have changed. A driver checks only at attach time whether its
-     * settings allow XDP. Without a new check, a raised MTU could make the driver silently drop large packets.
-     * Reattaching also enables XDP on a NIC whose old settings ruled it out.
+     * Reattaches the data path to NICs whose settings have changed, because a driver checks only at attach time whether
+     * its settings allow XDP. For example, if the MTU is now too large for XDP, staying attached could silently drop
+     * large packets. Conversely, the new settings may allow XDP where the old ones did not.
      *
      * @param beforeDetach called with the interface's name before XDP is detached
      */
@@ -258,8 +258,8 @@ public final class Attachments {
     }
 
     /**
-     * Whether XDP must be attached again after a NIC change. A new MTU can break a running XDP program. If XDP is not
-     * running, any change is worth another attempt.
+     * Whether to attach XDP again after a NIC's settings have changed. If XDP is running, only a new MTU matters, as it
+     * can break the program. If XDP is not running, any change matters, as it may have made XDP possible.
      */
     private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();

@@ -55,8 +55,8 @@ public final class Detach {
     }
 
     /**
-     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries, unless another Weir data path is attached
-     * on this host. That data path may need the entries, and may have no running daemon to add them again.
+     * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. All Weir data paths on a host share these
+     * entries, so only the last one to detach does this. The others may have no running daemon to restore them.
      */
     private static void releaseNextHops(HostRecord record, List<String> done) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the frames lost in failed XDP redirects, and stops further redirects to the affected NIC. This works only
- * while the Weir process runs. Without the process, the data path trusts every driver that claims to support redirects.
+ * Detects NICs whose driver claims to support XDP redirects but drops the frames. Counts the lost frames, and stops
+ * further redirects to such a NIC. This protection works only while the Weir process runs.
  */
 public final class LostFrames implements AutoCloseable {
 

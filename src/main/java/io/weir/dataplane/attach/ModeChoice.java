@@ -49,7 +49,7 @@ public final class ModeChoice {
                             + "): the data path cannot parse its packets; listen on another interface",
                     0);
         }
-        // Loopback uses TC even if the user did not ask for it, so do not give :xdp-mode as the reason.
+        // On loopback, TC mode is forced by Weir, so the message must not attribute it to the user's :xdp-mode.
         if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
             return new Attachment(wanted, "loopback has no native XDP");
         }

@@ -27,10 +27,10 @@ public final class PacketDelayLoop {
     public enum Use {
         /**
          * Holds back packets that arrive too early. IP fragments wait for their first fragment. TCP segments wait for
-         * the target to acknowledge the PROXY header.
+         * the target to acknowledge the PROXY header. See {@code bpf/output/fragment_queue.h}.
          *
-         * <p>The packets loop through a veth pair. A higher loop rate shortens the delay, but each pass costs about 2
-         * µs of CPU time. See {@code bpf/output/fragment_queue.h}.
+         * <p>Packets wait by looping through a veth pair, at 20,000 rounds per second. A higher rate would release them
+         * sooner, but each round costs about 2 µs of CPU time.
          */
         FRAGMENTS(
                 DelayInterfaces.FRAGMENTS,

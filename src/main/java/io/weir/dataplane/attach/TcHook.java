@@ -45,8 +45,8 @@ public final class TcHook {
         this.pins = record.pins();
         this.record = record;
         this.owned = new OwnedInterfaces(record);
-        // If Weir is already attached through clsact filters, keep using them: adding a TCX link would run the program
-        // twice. This happens after an upgrade from a version that did not detect a kernel's backported TCX support.
+        // An older Weir version may have attached clsact filters, because it did not detect the kernel's backported TCX
+        // support. Keep using those filters: adding a TCX link would run the program twice.
         this.kind = kind == Kind.LINK && hasFilters() ? Kind.FILTER : kind;
     }
 
@@ -105,7 +105,7 @@ public final class TcHook {
             }
         }
         if (kind == Kind.FILTER) {
-            // Record that TC filters are attached. Do so for existing filters too, as older Weir versions did not.
+            // Set the marker even if the filter was already attached, because older Weir versions set no marker.
             pins.markFilters(true);
         }
     }

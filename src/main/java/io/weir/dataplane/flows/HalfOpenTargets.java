@@ -15,12 +15,11 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Counts each target's half-open flows, so that a drain can wait for them. The active count omits these flows, but they
- * can be long-lived. For example, a one-way UDP stream can stay half-open. So can a TCP connection, if the flow table
- * is full. Not thread-safe.
+ * Counts each target's half-open flows, so that a drain can wait for them too. Such flows can carry real traffic: a
+ * one-way UDP stream can stay half-open, and so can a TCP connection if the flow table is full. Not thread-safe.
  *
- * <p>Per-proxy counts need a blocking scan of the flow table. The scan therefore runs at most once a second, and less
- * often for a large table.
+ * <p>The data path keeps one counter per target. To split that count by proxy, this class must scan the flow table. A
+ * scan blocks the caller, so it runs at most once a second, and less often for a large table.
  */
 public final class HalfOpenTargets {
 
@@ -32,7 +31,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** How long a drain waits for an idle flow whose PROXY header the target has not acknowledged. */
+    /** A drain stops waiting for a half-open PROXY protocol flow once the flow has been idle this long. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;

@@ -31,7 +31,7 @@ import java.util.function.LongSupplier;
  * @param clock the BPF clock, in jiffies
  */
 public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock) implements PersistenceTable {
-    /** Recently changed entries are sent to peers. Received entries are backdated this much to avoid an echo. */
+    /** New entries from peers are backdated by this much, or they would look like local changes and be sent back. */
     private static final int BACKDATE_JIFFIES = 1 << 24;
 
     @Override

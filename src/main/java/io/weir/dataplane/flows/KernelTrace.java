@@ -136,7 +136,7 @@ final class KernelTrace implements Inspection.Trace {
         if (action == DiagnosisAbi.TRACE_DROPPED) {
             return Verdict.DROPPED;
         }
-        // A packet counts as forwarded if it was sent out (even back to its sender), or has passed the egress hook.
+        // A packet that passes the egress hook is on its way out, so it counts as forwarded too.
         return isSent || hook == DiagnosisAbi.TRACE_EGRESS ? Verdict.FORWARDED : Verdict.PASSED;
     }
 

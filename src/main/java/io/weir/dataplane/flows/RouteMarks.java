@@ -58,7 +58,7 @@ public final class RouteMarks {
             FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {
                 place.set(JAVA_INT, 0, flow.place());
                 if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
-                    // Find this flow in the new table. Ports can be reused, so compare the TCP sequence offsets too.
+                    // Find the flow's copy. A newer connection may have the same ports, but not the same TCP offsets.
                     Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
                     table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy).ifPresent(copy -> {
                         place.set(JAVA_INT, 0, copy.place());

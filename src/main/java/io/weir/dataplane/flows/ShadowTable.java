@@ -104,7 +104,7 @@ public final class ShadowTable implements Shadows {
             switch (result) {
                 case FlowCommandAbi.ORDER_KEPT -> kept.add(flow);
                 case FlowCommandAbi.ORDER_REFUSED -> refused.add(flow);
-                // Skip an outdated flow. Another peer already has a newer flow from the same client port.
+                // Skip this flow: the table has a newer one for the same client socket, sent by a different peer.
                 case FlowCommandAbi.ORDER_OUTDATED -> {}
                 default -> {
                     stored[0]++;

@@ -31,8 +31,8 @@ public final class ShadowTargets implements AutoCloseable {
     private final TargetTable targets;
 
     /**
-     * The configured targets that had no replicated flows in the last scan. We store the idle targets rather than the
-     * busy ones to limit memory use: peers' flows may use any number of targets that are not configured here.
+     * The configured targets that had no replicated flows in the last scan. The opposite set (targets with flows) could
+     * grow without limit, because peers may use targets that are not configured here.
      */
     private Optional<Set<Endpoint>> idle = Optional.empty();
 

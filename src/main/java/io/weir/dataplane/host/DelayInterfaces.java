@@ -24,7 +24,7 @@ public enum DelayInterfaces {
     /** The entry type under which {@link HostRecord} lists these interfaces. */
     static final String KIND = "waiting-line";
 
-    /** The veth's queue limit. It is twice the most that Weir ever queues: 512 fragments of 64 KiB. */
+    /** The veth's queue limit. Weir queues at most 32 MiB (512 fragments of 64 KiB); this is doubled for safety. */
     private static final int QUEUE_BYTES = 64 << 20;
 
     /** The names of the veth pair's two interfaces end in {@code number} and {@code number + 1}. */

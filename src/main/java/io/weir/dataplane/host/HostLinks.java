@@ -135,9 +135,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /**
-     * Finds out which interfaces accept frames redirected by XDP. Any other interface would drop them silently. Linux
-     * 6.3 and later report this feature. On older kernels, the driver is looked up in a built-in list. Most of the
-     * listed drivers accept redirected frames only while an XDP program is attached.
+     * Finds the interfaces that can transmit frames redirected by XDP. Other interfaces drop such frames silently.
+     * Linux reports this feature since 6.3. On older kernels, Weir infers it from the interface's driver and XDP mode.
      */
     private static Map<Integer, XdpFeatures> redirectSupport(List<NetworkLink> links) {
         return XdpFeatures.all().orElseGet(() -> byDriver(links));

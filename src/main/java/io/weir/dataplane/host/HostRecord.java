@@ -18,11 +18,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that lists the interfaces and sysctls that a data path has changed, so that {@code weir detach} can undo the
- * changes even after a crash. Each line is an {@link Entry} with tab-separated fields, written before the change.
+ * A file that records each change to an interface or sysctl before Weir makes it, so that {@code weir detach} can undo
+ * the change even after a crash. Each line is a tab-separated {@link Entry}. The file is in {@code /run}, because a
+ * reboot undoes the changes anyway.
  *
- * <p>The file is named after the pin path. It is in {@code /run}, because the changes do not survive a reboot. Data
- * paths read each other's files, so that only the last one to detach restores a shared sysctl.
+ * <p>A host can run several data paths, each with a file named after its pin path. They read each other's files, so
+ * that only the last one to detach restores a shared sysctl.
  */
 public final class HostRecord {
 
@@ -82,7 +83,7 @@ public final class HostRecord {
                 entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
             case CLSACT -> entry.subject().matches(INTERFACE);
             case DelayInterfaces.KIND -> DelayInterfaces.isValid(this, entry);
-            default -> true; // written by another Weir version; harmless, because this version never uses it
+            default -> true; // an unknown kind of entry, from another Weir version; this version never acts on it
         };
         if (!isValid) {
             LOG.warn("{}: ignoring the invalid '{}' entry for '{}'", file.path(), entry.kind(), entry.subject());

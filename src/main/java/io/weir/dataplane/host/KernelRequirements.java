@@ -41,8 +41,8 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
     }
 
     /**
-     * Returns the error message for a BPF program that this kernel cannot load. Returns empty if this process lacks a
-     * capability, because the kernel may then not be at fault.
+     * Returns an error message that blames the kernel for refusing a BPF program. Returns empty if this process lacks a
+     * required Linux capability, because the missing capability may be the real cause.
      */
     private Optional<String> refusedProgram(KernelException refused) {
         return refused.program()

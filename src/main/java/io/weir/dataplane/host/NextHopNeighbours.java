@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * A neighbour is probed if its MAC address has not been confirmed for this long. The value is just under the 15 s
-     * polling interval, so that Weir notices a changed MAC address within two polls.
+     * Weir probes a neighbour whose MAC address was last confirmed longer ago than this. The limit is just under the 15
+     * s polling interval, so that a neighbour that was probed in one poll is due again in the next.
      */
     private static final int MAX_AGE_SECONDS = 12;
 
@@ -46,8 +46,8 @@ public final class NextHopNeighbours {
     }
 
     /**
-     * Keeps these next hops resolved in the kernel's neighbour table, and releases those no longer needed. The first
-     * call also releases leftovers from before a restart, unless another Weir instance shares the host.
+     * Keeps these next hops resolved in the kernel's neighbour table, and releases those no longer needed. If this is
+     * the host's only Weir instance, the first call also releases the entries that an earlier process left behind.
      */
     public void keep(Set<NextHop> wanted) {
         try (Neighbours table = new Neighbours()) {

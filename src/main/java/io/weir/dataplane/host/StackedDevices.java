@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Sets the forwarding and route_localnet sysctls on macvlans, VLANs and bridges that are stacked on Weir's interfaces.
- * When the data path passes a packet to the kernel, one of these devices may receive it. New devices can appear at any
- * time; for example, keepalived creates macvlans whenever it starts.
+ * Sets the forwarding and route_localnet sysctls on macvlans, VLANs and bridges on top of Weir's interfaces. These
+ * devices need the sysctls too, because they may receive packets that the data path passes to the kernel. Call {@link
+ * #prepare} again when devices appear; for example, keepalived creates macvlans whenever it starts.
  */
 public final class StackedDevices {
 
@@ -57,8 +57,8 @@ public final class StackedDevices {
     }
 
     /**
-     * Restores {@code route_localnet} on keepalived's macvlans of this interface. That sysctl lets other hosts reach
-     * 127.0.0.0/8, and only the data path blocks them. So call this before detaching the data path.
+     * Undoes Weir's {@code route_localnet} setting on keepalived's macvlans of this interface. Call this before
+     * detaching the data path: without its filtering, the setting would let other hosts reach 127.0.0.0/8.
      */
     public void closeLocalnet(String name) {
         above(Set.of(name))
@@ -72,9 +72,9 @@ public final class StackedDevices {
     }
 
     /**
-     * Whether the device is one of keepalived's macvlans. Enabling {@code route_localnet} on these is safe: they are in
-     * private mode, so all their packets pass through the data path, which drops spoofed loopback packets. On bridges
-     * and other macvlans, such packets could bypass the data path.
+     * Whether the device is one of keepalived's macvlans, on which {@code route_localnet} is safe. That sysctl admits
+     * packets with forged loopback addresses, so the data path must see and filter all of a device's packets. This
+     * holds for keepalived's macvlans, which are in private mode, but not for bridges or other macvlans.
      */
     private static boolean isVrrpDevice(NetworkLink device) {
         return device.isKind("macvlan") && VRRP_PREFIXES.contains(device.mac() & PREFIX_MASK);

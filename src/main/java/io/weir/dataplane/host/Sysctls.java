@@ -62,9 +62,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Enables IPv6 forwarding on an interface. This needs {@code conf/all/forwarding}, which enables forwarding on
-     * every interface. So each interface's old setting is first saved, to be restored later. Note that an interface
-     * with forwarding enabled ignores router advertisements, unless its {@code accept_ra} is 2.
+     * Enables IPv6 forwarding on an interface. Linux also requires {@code conf/all/forwarding}, and writing that
+     * overwrites every interface's setting. So the old settings are saved first, to be restored later. As a side effect
+     * of forwarding, interfaces ignore router advertisements unless their {@code accept_ra} is 2.
      */
     public void forwardIpv6(String interfaceName) {
         if (!Files.isDirectory(ROOT.resolve("ipv6"))) {
@@ -101,8 +101,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Allows packets from this interface to reach loopback addresses. Also sets {@code arp_announce}, so that the
-     * kernel never uses 127.0.0.1 as the sender of an ARP request. Neighbours would ignore such a request.
+     * Allows packets from this interface to reach loopback addresses. As a side effect, the kernel could send ARP
+     * requests from 127.0.0.1, which neighbours ignore. To prevent that, this method also sets {@code arp_announce}.
      */
     public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
@@ -123,8 +123,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Lets this host connect to its own VIPs, by setting two sysctls on lo. Without {@code accept_local}, the kernel
-     * drops redirected packets that have a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
+     * Lets this host connect to its own VIPs, by setting two sysctls on lo. {@code accept_local} makes the kernel
+     * accept redirected packets with a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
      */
     public void acceptLocal() {
         set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
@@ -138,9 +138,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /**
-     * Creates an interface with forwarding enabled. IPv6 forwarding cannot safely be enabled afterwards: the kernel
-     * would drop all default routes learned from router advertisements. So this method briefly enables it in {@code
-     * conf/default}, and the new interface inherits it.
+     * Creates an interface with forwarding enabled. Turning on IPv6 forwarding for an existing interface makes the
+     * kernel drop all default routes learned from router advertisements. To avoid that, this method briefly turns on
+     * forwarding in {@code conf/default}, so that the new interface inherits the setting.
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {

@@ -53,8 +53,8 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of existing flows when the Bloom filter of VIPs is rebuilt. The listeners' VIPs are
-     *     not enough, because a flow can outlive its listener
+     * @param addFlows adds the VIPs of all existing flows to a Bloom filter. The data path must still recognize these
+     *     VIPs, even if their listeners have been removed
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());

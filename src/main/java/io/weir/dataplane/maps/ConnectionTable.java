@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 
 /**
- * Cleans up the maps {@code connections} and {@code failure_counts}, which hold counters for each proxy and target. The
- * counters of removed proxies and targets are deleted in batches, and always before a target index is reused.
+ * Deletes the counters of removed proxies and targets from the maps {@code connections} and {@code failure_counts}.
+ * Deletion is batched, but a removed target's counters are always gone before a new target gets its index.
  */
 final class ConnectionTable {
 
-    /** The number of removals that triggers a cleanup. Cleanups are batched, as one can take tens of milliseconds. */
+    /** Deleting stale counters takes up to tens of ms, so wait until this many targets or listeners were removed. */
     private static final int REMOVALS_PER_CLEANUP = 256;
 
     private final BpfMap connections;

@@ -19,9 +19,9 @@ public final class DelayedBinding {
      * Loads the SNI program with its maps, and enables the main program's tail call to it. An existing SYN cookie
      * secret is kept, because clients may hold cookies that were made with it.
      *
-     * <p>If the kernel refuses the program, packets that need SNI routing are dropped rather than misrouted. In an
-     * upgrade, Weir cannot fall back to the old SNI program, because it and the new main program may disagree on the
-     * layout of their shared scratch memory.
+     * <p>If the kernel refuses the program, the tail call is disabled, and packets that need SNI routing are dropped.
+     * Keeping the previous Weir version's SNI program would be unsafe: it shares scratch memory with the main program,
+     * and the layout of that memory may have changed.
      *
      * @return the reason if the kernel refuses the program
      * @throws io.weir.linux.KernelException if loading fails for another reason

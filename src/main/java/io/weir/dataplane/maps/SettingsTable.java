@@ -57,8 +57,8 @@ public final class SettingsTable implements AutoCloseable {
     /**
      * Writes the settings that the data path needs before its first packet.
      *
-     * @param buckets the flow table's actual bucket count. An existing table may not have the size that {@code sizes}
-     *     asks for; its flow limits are then left unchanged
+     * @param buckets the flow table's actual bucket count. If it differs from the count in {@code sizes}, the
+     *     configured flow limit is meant for another table size, so the previous limit stays in effect
      */
     public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());

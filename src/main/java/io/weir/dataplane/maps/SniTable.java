@@ -44,8 +44,8 @@ final class SniTable {
     }
 
     /**
-     * Notes that a removed listener may have left SNI counters behind. They are not deleted until the next change to an
-     * SNI route, so that a reload that removes many listeners needs only one cleanup.
+     * Schedules a cleanup of the SNI counters, because a listener was removed. The cleanup runs at the next change to
+     * an SNI route. Deferring it avoids one cleanup per listener when a reload removes many listeners.
      */
     void noteListenerRemoved() {
         mayHaveOrphans = true;

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  */
 public final class SourceTable {
 
-    /** A number is not reused for this long after it is handed out, so the caller has time to store it in a map. */
+    /** How long an address's number stays reserved for a caller that has yet to store it in a BPF map. */
     private static final long GRACE_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final BpfMap sources;

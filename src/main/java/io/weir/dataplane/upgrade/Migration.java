@@ -30,14 +30,14 @@ import java.util.function.Predicate;
  * <ol>
  *   <li>A first pass copies everything. It hands each flow to the new BPF programs, which insert it.
  *   <li>The new programs replace the old ones (the "switch").
- *   <li>A second pass copies the flows that began or closed since the first pass.
+ *   <li>A second pass copies only the flows that began or closed since the first pass.
  * </ol>
  *
- * <p>The second pass skips all other flows, so their latest changes may be lost. Copying such a flow again
- * would be unsafe: if it has just ended in the new maps, it would come back to life.
+ * <p>Other changes to a flow between steps 1 and 2 may be lost. This is safer than copying all flows again,
+ * which would revive any flow that has ended since the switch.
  *
- * <p>Flow expiry is normally paused during the copy. This is impossible if the old maps belong to another
- * Weir version. A flow can then expire after it was copied, and {@link #closeEnded} closes the copy.
+ * <p>Flow expiry is paused meanwhile, except in maps of another Weir version, where that is impossible. If
+ * a flow expires there after it was copied, {@link #closeEnded} closes it in the new maps too.
  */
 final class Migration {
 
@@ -182,8 +182,8 @@ final class Migration {
     }
 
     /**
-     * Corrects the owners of flows in the new flow table. This node may take over a peer's flow just after the upgrade
-     * has copied it. The copy then still names the peer as owner, so this method claims all recently active flows.
+     * Marks this node as the owner of the flows that it has forwarded since the upgrade began copying them. If it took
+     * such a flow over from a peer in that time, the copy in the new table may still name the peer as owner.
      *
      * @param since a time just before the copying began, in jiffies
      */
@@ -202,7 +202,7 @@ final class Migration {
         batch.run();
     }
 
-    /** Copies the counters. Call this before BPF programs use the new maps, or their counts would be overwritten. */
+    /** Copies the counters to the new maps, overwriting their values. So call this before BPF programs count there. */
     void copyCounts() {
         counterCopies.forEach(MapCopy::copyCounts);
     }
@@ -254,8 +254,8 @@ final class Migration {
      * An upgrade copies flows to a new table while traffic continues, so a flow can end after it was copied. This
      * method closes each copy whose original is gone. Call {@link #complete} on all migrations first.
      *
-     * <p>Does nothing if the new table was already in use before the copying. Flows that began in that table have no
-     * original, and would be closed by mistake.
+     * <p>If the new table was already in use before the copying, some of its flows never had an original. To avoid
+     * closing those by mistake, the method then does nothing.
      *
      * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
      * @param switched the time when the new programs began to replace the old ones, in jiffies

@@ -27,8 +27,8 @@ import java.util.function.ObjIntConsumer;
 final class PairedFlows implements EarlierFlows {
 
     /**
-     * If an established flow's client has sent a packet within this many seconds, the flow is clearly active. We then
-     * save time by not looking up when the target last replied.
+     * Finding a flow's exact idle time takes a second lookup, for the target's last reply. That lookup is skipped for
+     * an established flow whose client has sent a packet within this many seconds.
      */
     private static final long BUSY_SECONDS = 10;
 

@@ -29,8 +29,8 @@ final class RecordedFlows implements EarlierFlows {
 
     /**
      * Matches the flow record layout of Weir's second release, written as "name:size" pairs. An upgrade can read such
-     * records directly, because the fields that it needs have not moved. The last field is "scales" in builds with SNI
-     * routing, and zero padding in other builds.
+     * records with the current field offsets. The pattern allows two names for the last byte, which was zero padding
+     * until SNI routing was added.
      */
     private static final Pattern SECOND_RELEASE = Pattern.compile(
             "client:4 client_port:2 state:1 flags:1 vip:4 vip_port:2 protocol:1 family:1 address:4 port:2 target:2 seen:4"
@@ -62,8 +62,8 @@ final class RecordedFlows implements EarlierFlows {
     }
 
     /**
-     * Whether an older version's flow records can be read with the current struct layout. This includes the records of
-     * Weir's third release. They lack only the field {@code probes}, which an upgrade never reads.
+     * Whether an older version's flow records can be read with the current struct layout. The layouts must be equal,
+     * except that the field {@code probes} may be missing, as in Weir's third release. An upgrade never reads it.
      */
     private static boolean isCurrentLayout(Layout record) {
         List<Field> thirdRelease = new ArrayList<>(FlowAbi.Flow.LAYOUT.fields());

@@ -46,8 +46,8 @@ record StructCopy(List<Piece> pieces) {
     }
 
     /**
-     * Whether an old integer field can be copied to an integer or byte array of another width. The copy keeps the
-     * leading bytes, which preserves the value only in little-endian order.
+     * Whether an integer field can still be copied after its width has changed, or after it has become a byte array.
+     * The copy adds or drops bytes at the end, so the field must be little-endian to keep its value.
      */
     private static boolean isResized(Btf.Field old, Field field) {
         return old.struct().isEmpty()

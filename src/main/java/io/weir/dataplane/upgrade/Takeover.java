@@ -53,17 +53,17 @@ import java.util.stream.Stream;
  *   <li>After a later crash, it removes the old maps.
  * </ul>
  *
- * <p>Flow expiry is paused until RETIRED. Otherwise a flow and its copy could both expire and be counted twice.
- * After a crash, expiry resumes by itself within 60 seconds.
+ * <p>No flow expires before RETIRED, even though the timer runs. Otherwise a flow and its copy could both
+ * expire and be counted twice. After a crash, this pause ends by itself within 60 seconds.
  *
- * <p>A flow that begins just after COPIED is missing from the new maps until COMPLETED. It still works if its
- * listener has a VIP: the listener accepts packets in mid-connection, and the hash selects the same target.
+ * <p>Until COMPLETED, the new programs do not know the flows that began after the first copy. A listener with a
+ * VIP still forwards their packets: it selects a target by hash again, which gives the same target as before.
  */
 public final class Takeover implements AutoCloseable {
 
     /**
-     * A {@link Migration} copies all flows, and then makes a second pass for those created in the meantime. The second
-     * pass looks back this many extra seconds, because the BPF clock that timestamps flows can lag.
+     * A {@link Migration} copies flows in two passes. The second pass copies those created since the first pass began.
+     * That cutoff is moved this many seconds earlier, because the BPF clock that timestamps flows can lag.
      */
     private static final int OVERLAP_SECONDS = 2;
 
@@ -128,8 +128,8 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Load the SNI program now, to create its maps. refusal() does the loading and returns any error. Ignore
-            // the error, because everything except SNI routing still works.
+            // Despite its name, refusal() loads the SNI program, which creates the SNI maps. Ignore any error that it
+            // returns: a failure affects only SNI routing.
             objects.refusal(BpfObjects.HELLO);
         }
         if (isNew) {
@@ -284,9 +284,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Frees deleted and timed-out flows now, so that the live flows fit into a smaller table. Normally the expiry timer
-     * frees them early only when the table is at least half full. To trigger that cleanup, this method briefly sets the
-     * table's high watermark to 0.
+     * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer lets such
+     * flows linger unless space is short. So this method fakes a shortage by briefly setting the high watermark to 0.
      */
     private static void evictSilentFlows(MapSets.Opened source, int room) {
         Counters counters = new Counters(source::map);
@@ -305,8 +304,8 @@ public final class Takeover implements AutoCloseable {
     }
 
     /**
-     * Estimates the kernel memory of the BPF maps. The constants are the kernel's overhead in a hash map. LIST_BYTES is
-     * an extra cost per element in maps that are not preallocated.
+     * Estimates the kernel memory of the BPF maps. A hash map has an overhead of BUCKET_BYTES per bucket and
+     * ELEMENT_BYTES per element. If the map is not preallocated, each element needs LIST_BYTES more.
      */
     private static final class MemoryEstimate {
 

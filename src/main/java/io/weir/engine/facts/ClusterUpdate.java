@@ -18,8 +18,7 @@ import java.util.function.Function;
  * @param self this node's id, to recognize its own reports in the update
  * @param counts each peer's remaining connections to each drained target
  * @param draining the peers that a drain must wait for; empty if unchanged
- * @param unshared the kinds of state, such as health, for which sharing was turned off. The engine discards the peers'
- *     reports of these kinds before it applies the update
+ * @param unshared the kinds of state that are no longer shared; the engine discards the peers' earlier reports of them
  * @param names returns a node's display name
  */
 public record ClusterUpdate(

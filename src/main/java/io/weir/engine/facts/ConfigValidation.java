@@ -52,8 +52,8 @@ final class ConfigValidation {
     }
 
     /**
-     * Fills in the prefixes of file-based access lists. The prefixes are copied from a running proxy that uses the same
-     * file. The file is never opened here, so that API callers cannot make the node read arbitrary files.
+     * Fills in the access lists that an API caller gave as file names. Opening those files would let the caller make
+     * the node read any file. So each list is copied from a running proxy that already uses the same file.
      */
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;

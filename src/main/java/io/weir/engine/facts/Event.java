@@ -225,8 +225,8 @@ public sealed interface Event {
     record Discovered(Map<String, Listing> sources) implements Fact {}
 
     /**
-     * Reports that this node has stored replicas of a peer's TCP connections. The engine then adds their targets to the
-     * BPF target map. This node can take over a connection only if the connection's target is in that map.
+     * Reports that this node has stored replicas of a peer's TCP connections. To take those connections over later,
+     * this node needs their targets in its BPF target map, so the engine adds them.
      *
      * @param targets the targets that are missing from the map
      */

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
 /**
  * Implements {@code :failback false}, which keeps traffic on a backup even after the primary target recovers.
  *
- * <p>It works by draining the primary when the primary fails. Drains already survive restarts and reach all nodes, even
- * older Weir versions. The drain ends when the operator cancels it or no backup is available.
+ * <p>When the primary fails, this class drains it until the operator cancels the drain or no backup is left. A drain is
+ * used because drains survive restarts and are shared with all nodes, even those that run older Weir versions.
  *
- * <p>Limitation: if service discovery removes the primary and adds it back, the primary can get traffic again.
+ * <p>Limitation: if service discovery removes the primary and adds it back, the drain can be lost.
  */
 public final class Failovers {
     private final State state;
@@ -43,10 +43,11 @@ public final class Failovers {
     }
 
     /**
-     * Implements {@code :failback false}: once a backup replaces a failed target, drains that target so that traffic
-     * does not return to it. Undrains it when it is needed again. Returns the same instance if nothing changes.
+     * Implements {@code :failback false}. A failed target that a backup has replaced is drained, so that it gets no
+     * traffic after it recovers. The drain ends when the group needs the target again.
      *
      * @param planned the proxies, with the weights computed for this state
+     * @return the same State instance if nothing changes
      */
     public static State settled(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
@@ -69,8 +70,8 @@ public final class Failovers {
         Set<ProxyTarget> needed = new HashSet<>();
         Set<ProxyTarget> replaced = new HashSet<>();
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
-        // Undrain the targets that a group needs again, and drain the failed targets that a backup has replaced. A
-        // drain affects all groups, so if two groups disagree about a target, the target stays drained.
+        // Drain failed targets that a backup has replaced, and undrain targets that are needed again. A target can be
+        // replaced in one group but needed in another. It then stays drained, because drains are not per group.
         needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
         replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
     }

@@ -33,8 +33,8 @@ final class HealthFold {
         changed.targets().forEach((target, change) -> {
             boolean isUnchecked = before.is(target, Status.UNKNOWN);
             Event.HealthChanged.Checked result = change.orElse(null);
-            // A null result means that the target is no longer checked, so forget its status. The exception is UNKNOWN:
-            // that target may just have been added again, and must keep waiting for its first check.
+            // A null result means that checks of the target have stopped, so forget its status. But keep the status
+            // UNKNOWN: the target may have been added again since then, and must still wait for its first check.
             if (result == null && !isUnchecked) {
                 own.remove(target);
                 localFaults.remove(target);
@@ -153,8 +153,8 @@ final class HealthFold {
     }
 
     /**
-     * Whether the target is confirmed unhealthy. A peer's unverified report is not enough, because it may be wrong. The
-     * next successful check would then look like a recovery, and put a healthy target into slow start.
+     * Whether the target is confirmed unhealthy, and so needs a slow start when it recovers. A peer's unverified report
+     * does not count, or a false report would put a healthy target into slow start.
      */
     private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
         return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;

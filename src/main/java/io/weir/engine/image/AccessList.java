@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * The {@code :allow} and {@code :deny} lists of a proxy. {@code equals} compares only the checksum, so that the
- * prefixes never have to be read back from the kernel.
+ * The {@code :allow} and {@code :deny} lists of a proxy. {@code equals} compares only {@code id}. The engine can
+ * therefore check whether the kernel's lists are current without reading all their entries.
  *
  * @param id a checksum of both lists, or 0 if there are none
  */

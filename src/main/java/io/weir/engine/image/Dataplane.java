@@ -24,8 +24,8 @@ public interface Dataplane extends AutoCloseable {
     void tidy();
 
     /**
-     * Loads the BPF programs for SNI routing, if necessary. Without these programs, listeners with SNI routes accept no
-     * connections. Writing the routes to the maps works either way.
+     * Loads the BPF programs for SNI routing, if necessary. SNI routes can be written to the maps before that, but
+     * their listeners accept no connections until the programs are loaded.
      *
      * @return an error message with advice if the kernel rejects the programs; empty on success
      * @throws DataplaneException if loading fails for another reason

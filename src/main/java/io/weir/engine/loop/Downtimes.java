@@ -54,8 +54,8 @@ final class Downtimes {
         }
         boolean mayHaveRemovals =
                 before.desired().orElse(null) != after.desired().orElse(null) || before.observed() != after.observed();
-        // Forget the downtimes of removed targets. Finding them is slow, so do a quick check first: a target that still
-        // has a health result has not been removed.
+        // Forget the downtimes of removed targets. The search for them is slow, so skip it if every tracked target
+        // still has a health result: removing a target also removes its result.
         if (mayHaveRemovals && !conditions.health().keySet().containsAll(periods.keySet())) {
             after.unconfigured(periods.keySet()).forEach(periods::remove);
         }

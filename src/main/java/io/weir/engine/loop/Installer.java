@@ -50,8 +50,8 @@ final class Installer {
     }
 
     /**
-     * Refuses to enable SNI routing if the kernel cannot load the SNI programs. Without them, the proxy could not
-     * accept connections. Startup skips this check, so that the other proxies can still run.
+     * Refuses a configuration change that enables SNI routing if the kernel cannot load the SNI programs. The initial
+     * configuration is not checked, so that one unusable proxy does not keep all the others from starting.
      */
     void requireServable(State before, State after) {
         Set<String> gaining = withSniRoutes(after);
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // After a failed attach or detach, detach nothing more, because the change may be rolled back.
+                // Skip the detach after any failure: a rollback to the old configuration would need this interface.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

@@ -88,8 +88,8 @@ final class PeerUpdates {
         boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
             boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
-            // Do not tell the peers if the circuit opened because of a local fault, such as a missing route. The same
-            // goes for failed health checks: the peers get those results separately, and can verify them.
+            // Two causes of an open circuit are not reported to the peers. A local fault, such as a missing route, does
+            // not affect them. A failed health check is sent to them separately, so that they can verify it.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));

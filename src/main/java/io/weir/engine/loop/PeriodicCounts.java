@@ -30,7 +30,7 @@ import java.util.function.Predicate;
 /** Periodically reads the data path's counters, for circuit breakers and for targets that are being drained. */
 final class PeriodicCounts {
 
-    /** How often to read the counters for circuit breakers. The interval must not exceed one second. */
+    /** How often to read the counters for circuit breakers, which need a new sample at least once a second. */
     private static final long CIRCUIT_INTERVAL_MS = 500;
 
     private final TargetCounters tallies;
@@ -102,8 +102,8 @@ final class PeriodicCounts {
     }
 
     /**
-     * Counts the connections that each target's drain must wait for. A proxy can get a new id when its listener
-     * changes, so connections that carry an obsolete proxy id are counted too.
+     * Counts the connections that each target's drain must wait for. A listener change can give a proxy a new id, while
+     * its open connections keep the old one. So the count includes connections whose proxy id no longer exists.
      */
     private Map<ProxyTarget, Long> connections(Collection<ProxyTarget> targets, Ids ids) {
         if (targets.isEmpty()) {

@@ -115,8 +115,8 @@ final class Reconciliation {
     }
 
     /**
-     * Applies events to the state, external events first. Peers must be sent only the changes that local events cause.
-     * So the second call of {@code peerUpdates.begin()} discards the changes tracked up to that point.
+     * Applies events to the state. Changes from external events, such as a peer's update, must not be sent to peers. So
+     * this method applies those events first, then resets {@code peerUpdates}, and then applies the local events.
      */
     private void fold(List<Fact> facts, long now) {
         peerUpdates.begin(state.conditions());
@@ -308,8 +308,8 @@ final class Reconciliation {
     }
 
     /**
-     * Combines the attach and detach errors into one exception for the pending commands. Errors on auto-detected reply
-     * interfaces are ignored, because the egress hook can still translate the targets' replies.
+     * Combines the attach and detach errors into one exception for the pending commands. Ignores interfaces that Weir
+     * added by itself to receive the targets' replies. They are optional, as the egress hook also translates replies.
      */
     private Optional<DataplaneException> commandFailure(Map<String, String> hookErrors) {
         return hookErrors.entrySet().stream()

@@ -102,8 +102,8 @@ final class SnapshotPublisher {
     }
 
     /**
-     * Whether service discovery has removed the target. Such a target can seem to recover, because the peers stop
-     * reporting it as failed. So its health changes are not published.
+     * Whether service discovery has removed the target. When a failed target is removed, the peers stop reporting its
+     * failure, which looks like a recovery. The caller uses this check to avoid publishing that false recovery.
      */
     private static boolean isRemoved(ProxyTarget target, Snapshot snapshot, State state) {
         return state.observed().sources().values().stream()

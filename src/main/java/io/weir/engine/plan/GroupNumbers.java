@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Numbers the target groups. Listeners and routes refer to a group by its number. Equal groups share a number.
  *
- * <p>If group B replaces group A everywhere, B reuses A's number. A single map write then switches all listeners and
- * routes to B. Otherwise B gets a new number.
+ * <p>A new group normally gets a new number. But if it replaces an old group everywhere, it inherits the old group's
+ * number, so that a single map write switches all listeners and routes.
  */
 final class GroupNumbers {
 
@@ -42,8 +42,8 @@ final class GroupNumbers {
 
     /**
      * @param inMaps the group numbers that are still in the BPF maps; they cannot be reused yet
-     * @param isRecovered true if {@code before} was read from the maps after a restart. Each group then counts as
-     *     unused until {@link #claim} is called for it
+     * @param isRecovered true if {@code before} was read from the maps after a restart. The caller must then {@link
+     *     #claim} every group that it wants to keep
      */
     GroupNumbers(Ids.Groups before, Set<Integer> inMaps, boolean isRecovered, TableNumbers tables, long now) {
         this.inMaps = inMaps;

@@ -182,8 +182,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     /**
      * Whether a target that takes no new clients still serves its existing UDP flows and sticky clients.
      *
-     * <p>Sticky clients (those in the persistence table) stay even after the target's drain has finished. FTP needs
-     * this, because a new data connection must reach the server that has the control connection.
+     * <p>A sticky client (one in the persistence table) may open new connections even to a fully drained target. FTP
+     * needs this, because each data connection must reach the server that has the control connection.
      */
     private static boolean keepsClients(Place place, WeightInputs inputs) {
         List<Exclusion> exclusions = place.member().candidate().exclusions();

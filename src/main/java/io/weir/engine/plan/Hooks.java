@@ -20,8 +20,8 @@ import java.util.TreeMap;
 /**
  * Decides which interfaces Weir attaches to, and why.
  *
- * @param replies the names of the interfaces that lead to targets. For a target such as 127.0.0.1, the set holds the
- *     placeholder {@link #LOOPBACK_ADDRESS}
+ * @param replies the interfaces on which the targets' replies arrive. A target on 127.0.0.1 or ::1 does not always need
+ *     a hook on "lo", so it adds the placeholder {@link #LOOPBACK_ADDRESS} instead
  */
 public record Hooks(Set<String> replies) {
 
@@ -80,11 +80,11 @@ public record Hooks(Set<String> replies) {
     /**
      * Returns the interfaces on which Weir must receive the targets' replies.
      *
-     * <p>A target on this host replies through lo if its flow uses source NAT. That happens if the flow is translated
-     * between IPv4 and IPv6, or was taken over from a peer. So lo is included only if such flows are possible.
+     * <p>The loopback interface is needed only for source NAT flows to a target on this host. Such flows arise in two
+     * ways: a proxy translates between IPv4 and IPv6 ({@code :cross-family}), or this node takes over a peer's flows.
      *
-     * <p>Limitation: if a reload turns {@code :cross-family} off in all proxies, Weir detaches from lo. Translated
-     * connections to targets on this host then hang.
+     * <p>Limitation: the result ignores open connections. If a reload turns {@code :cross-family} off everywhere, Weir
+     * may detach from loopback, and the connections that still need it hang.
      */
     private List<String> replyInterfaces(State state) {
         Set<String> names = new HashSet<>(replies);
@@ -92,8 +92,8 @@ public record Hooks(Set<String> replies) {
         if (state.proxies().stream().noneMatch(sharesFlows ? Proxy::translatesSource : Proxy::crossesFamilies)) {
             names.remove(LOOPBACK);
         }
-        // A target at 127.0.0.1 or ::1 never serves flows from a peer. So for such a target, Weir needs to attach to lo
-        // only if a proxy translates between IPv4 and IPv6.
+        // A target at 127.0.0.1 or ::1 replies through lo only on flows that are translated between IPv4 and IPv6. The
+        // check above also allows for flows taken over from a peer, but those never go to a loopback address.
         if (names.remove(LOOPBACK_ADDRESS) && state.proxies().stream().anyMatch(Proxy::crossesFamilies)) {
             names.add(LOOPBACK);
         }

@@ -74,7 +74,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
-        // A changed proxy appears as both removed and added. Update its listeners in place, which avoids copying.
+        // Remove only the listeners that are gone for good. Removing and re-adding one would copy part of the map.
         Set<ServiceKey> gone = new HashSet<>();
         parts.removed.proxies().forEach(part -> gone.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {

@@ -42,7 +42,7 @@ public record ImagePlan(
         return basis == State.UNKNOWN;
     }
 
-    /** Whether this plan has been written to the BPF maps, so that {@link #ids} covers every id in those maps. */
+    /** Whether this plan has been written to the BPF maps. If so, {@link #ids} has every id that the maps use. */
     boolean isInstalled(Image installed) {
         return !isRecovered()
                 && installed.targets() == image.targets()

@@ -132,7 +132,7 @@ public final class ImagePlanner {
         for (RoutePart<?> route : proxyParts.removed.routes()) {
             route.keys().forEach(key -> groups.switches(groups.of(route.kind()), routes.get(key)));
         }
-        if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so take old groups from both
+        if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so search both for old groups
             for (Image image : List.of(previous.image(), installed.image())) {
                 image.services().forEach((key, service) -> groups.switches(service.group(), listeners.get(key)));
                 image.routes().forEach((key, route) -> groups.switches(route.group(), routes.get(key)));

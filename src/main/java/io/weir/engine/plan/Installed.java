@@ -12,9 +12,9 @@ import java.util.function.Supplier;
  *
  * @param image the contents of the BPF maps. Ids in these maps must not be reused
  * @param idleTargets the indices of targets without flows
- * @param replicaTargets the targets of TCP connections replicated from peers. These targets need an index too
+ * @param replicaTargets the targets that need an index because TCP connections replicated from peers use them
  * @param oldestFlows scans the flow table, and returns the age of the oldest flow for each proxy id
- * @param checksRetiring true if it is time to check whether interfaces that lost their listeners still have flows
+ * @param checksRetiring whether to check now for interfaces that have neither listeners nor flows left
  */
 public record Installed(
         Image image,

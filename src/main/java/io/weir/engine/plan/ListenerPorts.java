@@ -68,8 +68,8 @@ final class ListenerPorts {
     }
 
     /**
-     * Returns the targets that must be idle before a removed listener's port is released. Besides the listener's own
-     * {@code targets}, these are all removed targets still in the BPF maps: a failover may bring flows to them.
+     * Returns {@code targets} plus all targets that are no longer configured but still in the BPF maps. A failover may
+     * bring flows to any of them, so a removed listener's port must stay active until they are all idle.
      */
     private Set<Integer> withUnconfigured(Set<Integer> targets) {
         Set<Integer> all = new HashSet<>(targets);
@@ -116,7 +116,8 @@ final class ListenerPorts {
 
     /**
      * Reads the listeners' ports back from the BPF map after a restart. The map lists single ports, so port ranges must
-     * be guessed. Adjacent ports with equal flags become one range if the saved {@link #ranges} mask allows it.
+     * be guessed. The saved {@link #ranges} mask shows roughly where ranges were. In those places, adjacent ports with
+     * equal flags are merged into one range.
      */
     static SharedMap<PortRange, ListenerPort> recovered(Image image, long now) {
         Map<PortRange, ListenerPort> found = new HashMap<>();

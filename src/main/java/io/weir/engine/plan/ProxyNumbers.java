@@ -19,8 +19,8 @@ import java.util.TreeSet;
 /**
  * Gives each proxy a numeric id, which is the key of its routes in the BPF maps.
  *
- * <p>A proxy keeps its id until its listener changes. During such a change, the old and the new listener are both in
- * the maps. The new listener gets a new id, so that each has its own routes.
+ * <p>A proxy gets a new id when its listener changes. The old and the new listener briefly coexist in the maps, and
+ * different ids keep their routes apart.
  *
  * <p>If a proxy's interface disappears and returns, the proxy regains its old id if that id is free.
  */

@@ -54,12 +54,12 @@ final class ProxyParts {
     final Changes removed = new Changes(new ArrayList<>(), new ArrayList<>());
     final List<GroupPart> removedGroups = new ArrayList<>();
 
-    /** For each listener port range, the indices of the targets that serve it. Covers only new or changed groups. */
+    /** The target indices that new or changed target groups use, keyed by the listener's port range. */
     final Map<PortRange, Set<Integer>> claimed = new HashMap<>();
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /** Visits every reference to a target group. A proxy has one, and a route has one per BPF map entry. */
+        /** Visits the target group of each proxy, and of each BPF map entry of a route. Groups may repeat. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
@@ -135,8 +135,8 @@ final class ProxyParts {
             defaultGroup.addLimits(limits);
             routes.forEach(route -> route.group().addLimits(limits));
             sniRoutes.forEach(route -> route.group().addLimits(limits));
-            // A proxy can have thousands of routes. So reuse the old list if the routes are unchanged, which makes
-            // later comparisons fast. Otherwise create a view instead of a copy.
+            // A proxy can have thousands of routes, so use a view of them instead of a copy. If the routes are
+            // unchanged, reuse the previous view, because comparing a list with itself is fast.
             List<RouteStatus> routeStatus = before != null && before.routes() == routes
                     ? before.status().routes()
                     : MappedList.of(routes, RoutePart::status);

@@ -16,27 +16,28 @@ import java.util.stream.Stream;
 /**
  * Tracks <em>retiring</em> interfaces, which have no listeners left but stay attached for their open connections.
  *
- * <p>Flows do not record their interface, so Weir waits for every flow that might use it. A flow counts if it began
- * before the interface lost its last listener, and its proxy either listened there or has been deleted.
+ * <p>Flows do not record their interface, so Weir must guess which flows to wait for before it detaches one. It waits
+ * for the flows of the proxies that listened there, and for those of all deleted proxies. It ignores flows that began
+ * after the interface lost its last listener.
  *
  * @param listeners for each interface index, the ids of the existing proxies that have ever listened there
  * @param since for each interface index, the time when it lost its last listener
- * @param inherited the interfaces that were attached before this process started. Any proxy that still has a flow from
- *     that time is assumed to have listened on them
+ * @param inherited the interfaces that an earlier Weir process attached. Any proxy that still has a flow from that
+ *     process is assumed to have listened on them
  * @param startedAt when this process first computed the contents of the BPF maps
  */
 public record Retirements(
         Map<Integer, Set<Integer>> listeners, Map<Integer, Long> since, Set<Integer> inherited, long startedAt) {
 
     /**
-     * The safety margin for deciding whether a flow began before its listener was removed. Flow ages are rounded to
-     * seconds, and a flow can begin while the removal is in progress.
+     * A flow that seems to have begun up to this long after its listener's removal may still belong to that listener.
+     * This is because flow ages are rounded to seconds, and the removal itself takes time.
      */
     private static final long MARGIN_MS = 2_000;
 
     /**
-     * After a restart, reads which interfaces are waiting to be detached. Their waiting times restart at {@code now},
-     * because the BPF maps do not store them. So an interface may be detached late, but never early.
+     * After a restart, recovers the interfaces that have no listeners left and are waiting to be detached. The BPF maps
+     * do not store when the wait began, so assume {@code now}. At worst, this delays the detaching.
      */
     static Retirements recovered(Image image, long now) {
         Map<Integer, Set<Integer>> retiring = image.parameters().retiring();
@@ -113,8 +114,8 @@ public record Retirements(
     }
 
     /**
-     * Returns the attachments of interfaces that have no listeners left. Such an interface must not make a reload fail.
-     * So if a reload changes :xdp-mode to a mode that a driver could refuse, the interface keeps its current mode.
+     * Returns the attachments of interfaces that stay attached only until their last flows end. They do not switch to a
+     * new :xdp-mode that a driver might refuse, because a reload should not fail for an obsolete interface.
      */
     Map<String, Hook> hooks(State state, Image installed) {
         XdpMode configured = state.settings().xdpMode();

@@ -48,8 +48,8 @@ public final class ReuseDelay {
     }
 
     /**
-     * Returns the indices of the targets that are due to be checked for remaining flows. These are removed targets, and
-     * the targets of removed listeners. They become due {@link #targetMs} ms after the removal.
+     * Returns the indices of the targets that the engine should now check for remaining flows. A target is included
+     * once {@link #targetMs} ms have passed since the target or its listener was removed.
      */
     public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);

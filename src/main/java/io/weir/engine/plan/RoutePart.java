@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * The computed map entries and status of a source route or SNI route.
  *
- * @param keys the route's BPF map keys; none if the proxy has no listener. If routes share a key, the first gets it
+ * @param keys the route's BPF map keys, except those that an earlier route uses; empty if the proxy has no listener
  */
 record RoutePart<S>(GroupPart group, List<Match> keys, S status) {
 

@@ -12,7 +12,7 @@ final class SliceSpace {
 
     static final int CAPACITY = MapLimits.WEIR_SLOTS;
 
-    /** A large Maglev table is refused if the array would become over half full. This saves room for small ones. */
+    /** All Maglev tables share one array. Large tables may fill it only this far, to leave room for small tables. */
     private static final int FOR_ANY = CAPACITY / 2;
 
     private static final int FOR_SMALL = CAPACITY / 4 * 3;

@@ -41,8 +41,8 @@ final class TableNumbers {
 
     /**
      * @param inMaps all Maglev tables that the BPF maps currently hold
-     * @param isRecovered true if {@code before} was read from the BPF maps after a restart. In that case, Maglev tables
-     *     that no group uses any more are freed
+     * @param isRecovered true if {@code before} was read from the BPF maps after a restart. The configuration may have
+     *     changed in the meantime, so every table is then checked, and freed if no group uses it
      */
     TableNumbers(Ids.Tables before, Collection<Slice> inMaps, boolean isRecovered, TargetNumbers indices, long now) {
         this.indices = indices;

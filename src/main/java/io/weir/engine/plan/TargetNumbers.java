@@ -15,7 +15,10 @@ import java.util.Set;
 /** Assigns each target an index in the BPF target map. Each update of the maps uses a new instance. */
 final class TargetNumbers {
 
-    /** This many indices are reserved for this node's own targets, so that peers' targets cannot fill the map. */
+    /**
+     * A flow replicated from a peer needs a target index, even if its target is not configured here. Such flows must
+     * leave this many indices free for the targets that are configured on this node.
+     */
     private static final int RESERVED = 1_024;
 
     private final SharedMap.Edit<Endpoint, TargetId> targets;
@@ -58,8 +61,8 @@ final class TargetNumbers {
     }
 
     /**
-     * Allocates an index for the target of a replicated TCP connection, even if the target is not configured here. It
-     * is safe to release the index at once, because a released index stays allocated while any flow uses it.
+     * Gives an index to the target of a replicated TCP connection, even if the target is not configured here. The call
+     * to {@code release} only drops a reference count. The index is not freed while any flow uses it.
      */
     void retain(Endpoint endpoint, long now) {
         if (isKnown(endpoint) || pool.nextFree(inMaps::get) < State.TARGET_CAPACITY - RESERVED) {

@@ -17,9 +17,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Checks whether a configuration fits into the BPF maps. It computes the map contents for an empty data path, as if all
- * configured interfaces existed. Simply adding up sizes would not work, because Maglev tables are shared, and shrink
- * when space is short.
+ * Checks whether a configuration fits into the BPF maps, with a dry run of the planner. The run starts from empty maps,
+ * and assumes that all configured interfaces exist. Adding up sizes would overestimate the need, because the planner
+ * shares Maglev tables between groups, and shrinks the tables when space is short.
  */
 public final class TrialPlan {
 

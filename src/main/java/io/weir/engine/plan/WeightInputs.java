@@ -32,8 +32,8 @@ record WeightInputs(
     }
 
     /**
-     * Whether to hash only the client's address when selecting a target. This also helps a proxy that stores each
-     * client's target in a table: a new client's parallel connections reach one target even before it is stored.
+     * Whether to select targets by hashing only the client's address. Table-based session persistence uses this too: a
+     * new client may open several connections before it has a table entry, and they should all reach one target.
      */
     boolean isByClient(boolean isPersistent) {
         return isPersistent || storesClients && algorithm.hashes();

@@ -20,8 +20,8 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
     public record Key(int group, Cidr client) {}
 
     /**
-     * Merges two entries for one client, by keeping the newer entry. The result gets the longer of the two lifetimes if
-     * both entries name the same server address, or if the newer entry has no server (an operator cleared it).
+     * Merges two entries for one client. The newer entry wins. It also inherits the older entry's lifetime, if that is
+     * longer, in two cases: both name the same server address, or the newer entry records an operator's deletion.
      */
     public PersistenceEntry merged(PersistenceEntry other) {
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;

@@ -29,7 +29,10 @@ public final class BpfObject implements AutoCloseable {
     private static final int LOG_BUFFER = 56;
     private static final int LOG_SIZE = 64;
 
-    /** The verifier log is as large as Linux 5.1 allows, because kernels before 6.4 cut off the end on overflow. */
+    /**
+     * The size of the verifier log: the most that Linux 5.1 accepts. It is this large because kernels before 6.4 drop
+     * the end of a log that does not fit, and the error message is at the end.
+     */
     private static final int LOG_BYTES = (1 << 24) - 1;
 
     private static final NativeFunction OPEN =
@@ -61,7 +64,7 @@ public final class BpfObject implements AutoCloseable {
                 (MemorySegment) OPEN.checkErrno("opening the BPF object " + name, bytes, (long) elf.length, options);
     }
 
-    /** Opens a compiled BPF object. Messages show the full name, but the kernel keeps only its first 15 characters. */
+    /** Opens a compiled BPF object file and gives it a name. The kernel truncates the name to 15 characters. */
     public static BpfObject open(String name, byte[] elf) {
         return open(name, elf, Optional.empty());
     }

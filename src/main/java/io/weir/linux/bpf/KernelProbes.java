@@ -42,8 +42,8 @@ public final class KernelProbes {
         if (result >= 0) {
             new BpfProgram(result).close();
         }
-        // Assume that any error means "permission denied", except for EINVAL (the kernel has no TC programs) and ENOSYS
-        // (the kernel has no BPF).
+        // EINVAL and ENOSYS mean that the kernel lacks TC programs or BPF, which is not a permission problem. Treat
+        // every other error as "permission denied".
         boolean isPermitted = result >= 0 || result == -Errno.EINVAL || result == -Errno.ENOSYS;
         return isPermitted ? Optional.of(new KernelProbes()) : Optional.empty();
     }

@@ -15,8 +15,9 @@ import java.util.stream.Stream;
 /**
  * Provides locks between processes. Each lock covers one byte of a private file, and ends when the process exits.
  *
- * <p>Older Weir versions write-lock a different file, {@code legacy}. This class keeps them out by read-locking that
- * file. It avoids a write lock there, because the file is world-readable, so any user could block such a lock.
+ * <p>Older Weir versions take a write lock on another file, {@code legacy}. To exclude them, this class also takes a
+ * read lock on that file. A write lock would be unsafe: the file is world-readable, so any user could block Weir by
+ * holding a read lock.
  */
 public final class LockFile {
 
@@ -106,8 +107,8 @@ public final class LockFile {
      * Finds the lock holder's pid in /proc/locks. Each line ends with the pid, device:inode, first byte and last byte:
      * {@code 1: POSIX ADVISORY WRITE 4711 00:1a:123 99 99}.
      *
-     * <p>Ignores untrusted users, who could fake a match by locking a file with the same inode number on another
-     * device.
+     * <p>The device is not compared, so any user could fake a match by locking a file with the same inode number on
+     * another device. Processes of untrusted users are therefore ignored.
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))

@@ -255,7 +255,7 @@ public final class OwnFiles {
         SafePath.resolve(path);
     }
 
-    /** Creates a directory if it is missing. Then sets its permissions, if this user owns it and it is not sticky. */
+    /** Creates a directory if needed, and sets its permissions. Leaves sticky and other users' directories alone. */
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
         Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);

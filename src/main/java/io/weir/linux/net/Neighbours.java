@@ -104,8 +104,8 @@ public final class Neighbours implements AutoCloseable {
     }
 
     /**
-     * Asks the kernel to resolve a neighbour's MAC address and keep it resolved (NTF_EXT_MANAGED). Kernels before 5.16
-     * resolve it only once. NTF_EXT_LEARNED prevents the entry's eviction from a full table.
+     * Asks the kernel to resolve a neighbour's MAC address and keep it up to date. Kernels before 5.16 resolve it only
+     * once. The entry gets the flag NTF_EXT_LEARNED, so that it is not evicted when the neighbour table is full.
      *
      * @param protocol the routing protocol id (RTPROT_*) that marks the entry as ours
      */

@@ -17,8 +17,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A filtered packet(7) socket; needs CAP_NET_RAW. It captures packets sent to this host's MAC addresses, before TC, the
- * firewall and routing see them. A packet appears once per interface, for example on a NIC and on its VLAN.
+ * A packet(7) socket that captures incoming packets for this host, before TC, the firewall and routing see them. Needs
+ * CAP_NET_RAW. A packet that passes both a NIC and its VLAN device is captured twice.
  */
 public final class PacketTap implements AutoCloseable {
 

@@ -28,8 +28,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A client for the control socket of BIRD 2 or 3. Each line of a response starts with a four-digit code or a space. The
- * last line starts with a code followed by a space.
+ * A client for the control socket of BIRD 2 or 3. A response ends with a line such as "0000 text", where 0000 is a
+ * reply code. The lines before it start with a code and a hyphen ("1002-text"), or with a space.
  */
 public final class Bird {
 
@@ -75,8 +75,8 @@ public final class Bird {
     }
 
     /**
-     * Returns each neighbour's BFD state in lower case, under the keys {@code ADDRESS} and {@code ADDRESS%INTERFACE}.
-     * BFD needs its own query, because a BGP session stays up even if the router has never answered BFD.
+     * Returns each neighbour's BFD state in lower case, keyed by both {@code ADDRESS} and {@code ADDRESS%INTERFACE}.
+     * The BGP state does not show whether BFD works: a session stays up even if the router has never answered BFD.
      *
      * @throws IOException if BIRD cannot be queried; the message includes advice
      */

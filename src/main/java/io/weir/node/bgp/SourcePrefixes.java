@@ -12,9 +12,9 @@ import java.util.stream.Stream;
  * The BGP routes that bring full NAT replies back to this node. The node announces each of its NAT source addresses. It
  * also announces the enclosing networks, so that it can receive the replies for a peer that has failed.
  *
- * <p>Limitation: a failed peer's PROXY protocol connections can stall if their target runs on this node. The target
- * still replies to the peer's address, so the replies leave this node and may return through the router. Weir does not
- * expect a local target's packets from there, so its TCP state tracking ignores them as forged.
+ * <p>Limitation: a PROXY protocol connection taken over from a failed peer can stall if its target runs on this node.
+ * The target still replies to the peer's NAT address, so the replies go out to the router, which may send them back.
+ * They then arrive from outside with a local source address, so Weir's TCP state tracking ignores them as forged.
  */
 public final class SourcePrefixes {
 

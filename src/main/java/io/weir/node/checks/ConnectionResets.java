@@ -89,8 +89,8 @@ public final class ConnectionResets {
         if (!resetting.isEmpty()) {
             countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
         }
-        // Reset a target's connections when it fails, and again if it gains more (for example from a peer). Postpone
-        // the repeated reset while Weir is using the failed target as a last resort.
+        // Reset a target's connections when it fails. It may get more later, for example from a peer. Reset those too,
+        // but not while Weir deliberately uses the failed target because no healthy one is left.
         Set<Place> due = new HashSet<>();
         failed.forEach((place, count) -> {
             Long before = countsAtLastScan.get(place);

@@ -51,8 +51,8 @@ final class EngineReporter implements HealthProber.Sink {
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
         }
-        // The engine records whether a failure is this host's fault, such as a missing route. That record can be
-        // outdated after a restart, or if the cause has changed. Correct it by reporting the failure again.
+        // The engine remembers whether a target is down through this host's own fault, such as a missing route. If this
+        // check disagrees, as it can after a restart or when the cause changes, send the engine an update.
         if (reportedUnhealthy.contains(target)
                 && failure.isLocalFault()
                         != engine.state().checks().localFaults().contains(target)) {

@@ -42,7 +42,7 @@ public final class HealthNotifier {
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**
-     * Create the notifier only after the first configuration has been applied.
+     * Apply the first configuration before calling this constructor, which reads the targets' initial health.
      *
      * @param started the process's start time on the engine's clock. Earlier failures trigger no notification
      */

@@ -102,8 +102,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Schedules periodic DNS lookups for the targets' host names. Routes that match clients by host name get no
-     * periodic lookups. This method just saves their known addresses in the DNS cache file.
+     * Schedules periodic DNS lookups for the targets' host names. Also saves the addresses of client host names, which
+     * source routes use, in the DNS cache file. Client host names are not looked up periodically.
      */
     void update(Snapshot snapshot) {
         Desired desired = snapshot.desired().orElseThrow();
@@ -129,8 +129,8 @@ final class NameLookups implements AutoCloseable {
     }
 
     /**
-     * Sends a host name's known addresses to the engine, even if the lookup failed. In that case the addresses may come
-     * from the DNS cache file, and the engine has no other way to learn them.
+     * Sends a host name's known addresses to the engine. This is needed even after a failed DNS lookup, because it is
+     * the only way for the engine to get addresses that were loaded from the DNS cache file.
      */
     private void report(NameStatus name) {
         if (!name.isUnresolved()) {

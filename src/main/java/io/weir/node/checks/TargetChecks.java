@@ -94,7 +94,7 @@ final class TargetChecks implements AutoCloseable {
         }
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
-        // Skip the targets that peers check for this node, as long as all nodes consider those targets healthy.
+        // Peers check the "shared" targets on this node's behalf. Check those here only if their health is in doubt.
         Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
         shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
         if (!remaining.equals(local) || !absent.equals(former)) {
@@ -121,8 +121,8 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * Whether a proxy can keep its existing health checks. A proxy with host names keeps them only if its whole status
-     * is unchanged, because a name may have resolved to new addresses.
+     * Whether a proxy's health checks are certain to be unaffected by a status change. If the proxy has targets with
+     * host names, any change may mean new addresses to check.
      */
     private static boolean hasSameChecks(ProxyStatus before, ProxyStatus after, Settings settings) {
         Proxy old = before.proxy();

@@ -106,8 +106,8 @@ public final class AddressHook {
     }
 
     /**
-     * Returns whether the hook program succeeded. If this node loses one of the addresses meanwhile, the program is
-     * killed, so that it cannot compete with the new master. No child process of the program outlives this method.
+     * Runs the hook program, and returns whether it succeeded. If this node stops being master for one of the job's
+     * addresses, the program is killed, so that it cannot fight the new master. Leftover children are always killed.
      */
     private boolean run(Job job, Call call) throws InterruptedException {
         List<String> words = new ArrayList<>(job.command());

@@ -42,7 +42,7 @@ final class HookSchedule {
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
-    /** How often the address hook was asked to move the addresses here. Reset when it confirms that they are here. */
+    /** The number of attempts to move the addresses to this host. Reset once a status call confirms the move. */
     private int takes;
 
     private boolean hasTakeFailed;
@@ -57,8 +57,8 @@ final class HookSchedule {
     }
 
     /**
-     * Returns the current error of the hook, the command that routes addresses to this host. A failed {@code status}
-     * call is reported only after a successful {@code take} call. Until then, such failures are normal.
+     * Returns the address hook's current error. The hook's {@code take} call moves addresses to this host, and {@code
+     * status} checks that they are here. So a failed {@code status} is an error only after a successful {@code take}.
      */
     Optional<String> failure() {
         return failure;

@@ -67,8 +67,8 @@ public final class MasterAddresses {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
         Collection<VipRole> all = roles.get().values();
-        // A stored VRRP role may be stale, because keepalived may have been killed while Weir was down. So trust a
-        // stored role only if keepalived is running now.
+        // A role from before Weir's start may be stale, because keepalived may have been killed while Weir was down. So
+        // trust such a role only if keepalived is running now.
         long masters = all.stream()
                 .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
                 .count();

@@ -34,12 +34,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Discovers targets by watching their sources, which are SRV records and files. {@link TargetSource#text} identifies a
- * source. Threads start when the first source is added.
+ * Discovers targets by watching their sources, which are SRV records and files. Sources are keyed by {@link
+ * TargetSource#text}. No thread runs until the first source is added.
  *
  * <p>Files are read on separate threads without a lock, so a hung file system cannot delay other sources or a reload.
  *
- * <p>A configuration rollback may restore a source that is no longer readable. Its target list may then be empty.
+ * <p>A source can have an empty target list, for example if a configuration rollback refers to a deleted file.
  */
 public final class Discovery implements AutoCloseable {
 

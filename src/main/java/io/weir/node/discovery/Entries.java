@@ -52,8 +52,8 @@ final class Entries {
             int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
-                // An SRV answer may include the host's addresses, but they can be incomplete. If IPv4 or IPv6 was in
-                // the last answer and is now missing, use an empty list, which forces a DNS lookup of the host.
+                // An SRV answer may list only some of a host's addresses. Suspect this if all of the host's IPv4 or
+                // IPv6 addresses have vanished. Then pass an empty list, which forces a DNS lookup of the host.
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();

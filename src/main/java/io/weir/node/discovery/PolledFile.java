@@ -12,11 +12,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Polls a file for changes. Unlike inotify, polling follows every symlink on the path and works on network file
- * systems. Not thread-safe.
+ * Polls a file for changes. Unlike inotify, this follows all symlinks and works on network mounts. Not thread-safe.
  *
- * <p>A changed file may be half-written, so it is read only when its attributes are stable for two polls. Exception: a
- * file that is constantly replaced by renaming is read at once, because a rename is atomic.
+ * <p>To avoid reading a half-written file, this class waits until two polls see the same file attributes. It skips the
+ * wait if the file keeps being replaced by renaming, because a rename is atomic.
  */
 final class PolledFile {
 
@@ -35,10 +34,10 @@ final class PolledFile {
     }
 
     /**
-     * Reads the file if necessary. Blocks while the file system does not respond.
+     * Reads the file once it has changed and its writer seems to have finished. Blocks if the file system hangs.
      *
-     * @param isUrgent whether to read the file even if it has just changed
-     * @param isDue whether to read it even if it has not changed
+     * @param isUrgent true to read the file without waiting for the writer to finish
+     * @param isDue true to read the file even if it has not changed
      */
     Reading poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = attributesAtPoll;

@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
  * with a wrong sequence number. The receiver answers with an ACK if it has the connection, and otherwise with an RST
  * (RFC 9293, section 3.10.7.4). {@code bpf/flow/probe.h} and {@code bpf/deleted.h} handle the answers.
  *
- * <p>The probe to the client is a SYN-ACK. NATs and firewalls let it pass as a retransmission, but would drop a plain
- * ACK with a wrong sequence number.
+ * <p>The client is probed with a SYN-ACK, which NATs and firewalls take for a retransmission and let through. They
+ * would drop a plain ACK with a wrong sequence number.
  *
- * <p>The probe to the target is an ACK, or a SYN if Weir is aborting the connection. A SYN is unsafe for routine
- * probes: if the target has already closed the connection, the SYN could open a new one that lacks a PROXY header.
+ * <p>The target is normally probed with an ACK, because a SYN could open a new connection that lacks a PROXY header. A
+ * SYN is used only when Weir is aborting the connection anyway.
  */
 public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);

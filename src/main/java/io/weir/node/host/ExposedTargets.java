@@ -20,10 +20,10 @@ import java.util.stream.Collectors;
 
 /**
  * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
- * forwarding. If the firewall's rules are unreadable, this check stays silent or marks its warning as uncertain.
+ * forwarding, so the host routes such packets unless its firewall blocks them.
  *
  * @param passes tests whether the firewall lets a packet through
- * @param caveat the prefix that marks a warning as uncertain
+ * @param caveat text that starts the warning if the firewall's rules could not be read
  * @param interfaces tests whether this host has an interface with a given name
  */
 record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {

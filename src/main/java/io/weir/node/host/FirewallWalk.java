@@ -95,9 +95,8 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>The caller wants to prove that a packet has the outcome {@code wanted}. If it is unknown whether a rule
-     * matches, both cases must lead to that outcome. So this method checks the verdict, and then continues as if
-     * nothing matched.
+     * <p>The caller is trying to prove that a packet gets the outcome {@code wanted}. A rule that may or may not match
+     * can be skipped if it would give that same outcome. If it would give another, the result is UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {
         if (matches == FirewallMatch.NO) {

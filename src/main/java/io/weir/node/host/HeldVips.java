@@ -38,8 +38,8 @@ public final class HeldVips {
     /**
      * Describes each VIP that this host holds, as in "192.0.2.1 on eth0".
      *
-     * <p>The VIPs are unknown if the BPF maps are unreadable or a listener has a wildcard address. The result then
-     * names the VRRP instances for which this host is master.
+     * <p>The VIPs are read from the listeners in the BPF maps. This fails for unreadable maps and wildcard listeners.
+     * As a fallback, the result names the VRRP instances for which this host is master.
      */
     public static List<String> under(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
@@ -61,8 +61,7 @@ public final class HeldVips {
      * Describes the VIPs that this host holds.
      *
      * @param roles this host's last reported role in each VRRP instance
-     * @param listeners the listeners' VIPs. An empty Optional stands for a wildcard listener. If the BPF maps are
-     *     unreadable, the set has no elements
+     * @param listeners the VIP of each known listener; {@code Optional.empty()} stands for a wildcard listener
      * @param addresses maps this host's addresses to their interfaces
      */
     static List<String> of(

@@ -104,8 +104,8 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     /**
-     * Whether a caller's source address belongs to this host. The address can be trusted, because the kernel drops
-     * incoming packets with a local source address. Other containers and network namespaces do not count as this host.
+     * Whether a caller's source address belongs to this host's network namespace. A remote caller cannot fake this,
+     * because the kernel drops incoming packets that have a local source address.
      *
      * @return false if the kernel cannot be queried
      */

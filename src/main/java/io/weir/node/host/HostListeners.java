@@ -50,8 +50,8 @@ public final class HostListeners {
     }
 
     /**
-     * {@link #resolved} splits each proxy into one copy per VIP. This method undoes that for proxies that translate
-     * between IPv4 and IPv6. Their VIPs belong together: an IPv4 VIP can be the NAT source for IPv6 clients.
+     * Merges the per-VIP copies that {@link #resolved} made of a proxy, if the proxy translates between IPv4 and IPv6.
+     * Such a proxy must be seen whole, because its IPv4 VIP can be the NAT source for clients of its IPv6 VIP.
      */
     static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
         Map<String, List<Proxy>> byName =

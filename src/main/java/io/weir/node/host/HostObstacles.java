@@ -135,8 +135,8 @@ public final class HostObstacles {
     }
 
     /**
-     * Returns the warnings about this host for {@code weir setup --from}. Setup will add the source NAT addresses to
-     * keepalived's configuration, so this method treats them as already added.
+     * Returns the warnings about this host for {@code weir setup --from}. Assumes that keepalived manages the source
+     * NAT addresses, because setup is about to configure it that way.
      */
     public static List<String> exposures(Desired desired) {
         List<IpAddress> sources = desired.settings().sourceAddresses();

@@ -28,8 +28,8 @@ public final class HostWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HostWatch.class);
 
     /**
-     * How often to check for new targets, which may be behind an interface that Weir is not attached to yet. Such a
-     * target works in the meantime, because Weir also translates replies as they leave the host.
+     * How often to check whether a new target requires attaching to another interface. The delay is harmless: until
+     * Weir attaches there, the egress hook on the client side translates the target's replies.
      */
     private static final int TARGET_POLL_SECONDS = 1;
 
@@ -138,8 +138,8 @@ public final class HostWatch implements AutoCloseable {
     /**
      * Returns the interface on which each target's replies arrive.
      *
-     * <p>A target on one of this host's addresses is mapped to "lo", so that this node can take over a peer's flows to
-     * it. Addresses such as 127.0.0.1 are an exception, because a peer cannot have flows to them.
+     * <p>Targets on this host are mapped to "lo", where Weir must handle their replies if it takes over a peer's flows.
+     * That is not needed for loopback addresses such as 127.0.0.1, which no peer can reach.
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));

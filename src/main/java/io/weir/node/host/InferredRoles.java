@@ -15,11 +15,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Infers the VRRP roles from keepalived's configuration. This host is the master of a VRRP instance if it has one of
- * the instance's addresses. FAULT is reported as BACKUP.
+ * Infers this host's VRRP roles when Weir lacks permission to read keepalived's notify FIFO. Needs no privileges.
  *
- * <p>Weir uses this class when it lacks permission to read keepalived's notify FIFO, so the class must work without
- * privileges.
+ * <p>keepalived.conf lists the addresses of each VRRP instance. If this host has one of them, its role is MASTER.
+ * Otherwise the role is reported as BACKUP, although it could also be FAULT.
  */
 public final class InferredRoles implements VipWatch.Inference {
 

@@ -15,12 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the MAC addresses of all next hops resolved: on-link targets, and the gateways to targets and clients. Reads
- * the routes at the start, after changes, and every 15 seconds.
+ * Keeps the kernel's ARP and NDP entries fresh for all next hops: on-link targets, and the gateways to targets and
+ * clients. A changed MAC address is noticed within half a minute.
  *
- * <p>While this process runs, a changed MAC address is noticed within half a minute. After the process stops, Linux
- * 5.16 or newer keeps refreshing the neighbour entries, and notices a change within a minute. Older kernels cannot
- * refresh the entries on their own.
+ * <p>If this process stops, Linux 5.16 or newer continues to refresh the entries by itself, but can take a minute to
+ * notice a change. Older kernels do not refresh them.
  */
 public final class NextHopWatch implements AutoCloseable {
 

@@ -139,8 +139,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Returns advice if the firewall would drop a target's replies. The client's packets bypass conntrack, because Weir
-     * forwards them. So conntrack knows no connection for a TCP reply, and classifies it as "invalid".
+     * Returns advice if the firewall would drop a target's replies. Conntrack never sees the client's packets, because
+     * Weir forwards them in BPF. So the firewall sees a TCP reply as "invalid", and a UDP reply as "new".
      */
     private Optional<String> droppedReplies(Listen listen, String via, String to, Endpoint target) {
         Family family = target.address().family();
@@ -188,8 +188,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
 
     private String firewalldRemedy(FirewallPacket packet, String ports) {
         if (packet.to().isPresent()) {
-            // Opening a port would not help: conntrack marks the replies as invalid, and firewalld drops them before
-            // any zone rule. With :reply-interfaces, the data path handles the replies ahead of the firewall.
+            // The packet is a target's reply. Conntrack marks it as invalid, so firewalld drops it even if the port is
+            // open. With :reply-interfaces, the data path forwards the reply before the firewall sees it.
             return "add " + packet.from() + " to :reply-interfaces";
         }
         String options = Stream.of(ports.split(","))
@@ -202,8 +202,8 @@ public record Obstacles(Optional<Firewall> firewall, List<Held> addresses, Forwa
     }
 
     /**
-     * Warns if {@code arp_ignore} hides a VIP from clients in the VIP's subnet. For example, the VIP is assigned to lo,
-     * so the kernel ignores ARP requests for it on eth0.
+     * Warns if the sysctl {@code arp_ignore} keeps this host from answering ARP requests for a VIP. This can happen if
+     * the requests arrive on one interface, such as eth0, but the VIP is assigned to another, such as lo.
      */
     private Optional<String> arpIgnored(IpAddress vip, String name) {
         List<String> holders = interfacesWith(held -> held.address().equals(vip));

@@ -17,9 +17,8 @@ import org.slf4j.LoggerFactory;
  * not-ready} and the reason. The daemon reads it every second with the script {@code weir-ready}, which needs no JVM.
  * The file stays when the Java process exits, because the BPF data path keeps forwarding.
  *
- * <p>The host becomes ready once the data path is attached to every listening interface. A newly loaded data path must
- * also receive the peers' connections first. However, the host is never ready while it is in standby or cannot serve
- * any client (for example, because IP forwarding is off).
+ * <p>To be ready, the host must be out of standby and able to serve clients (for example, IP forwarding must be on).
+ * Its data path must be attached to every listening interface and, if newly loaded, must have the peers' connections.
  */
 public final class ReadyFile implements AutoCloseable {
 
@@ -68,8 +67,8 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     /**
-     * Removes the ready file unless a data path is attached. An earlier run without proxies, as after installing the
-     * Debian package, leaves the file behind. Call this before attaching, or the host would look ready too early.
+     * Removes a stale ready file, which would make the host look ready too early. The file is stale if no data path is
+     * attached, so call this before attaching. A run without proxies, as on a new installation, leaves such a file.
      */
     public static void removeUnlessAttached(Path pinPath) {
         if (!new PinDirectory(pinPath).hasLinks()) {

@@ -165,8 +165,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if the address lies in a {@code :source-networks} prefix that overlaps a local subnet. Targets in that
-     * subnet would try to reply directly instead of through the router.
+     * Warns if a NAT source address comes from a {@code :source-networks} prefix that overlaps a local subnet. Replies
+     * to the address must go through the router, but targets in that subnet would treat the address as on-link.
      */
     private Optional<String> overlap(IpAddress address) {
         return host.networks().stream()
@@ -180,8 +180,8 @@ record SourceObstacles(
     }
 
     /**
-     * Warns if a target runs on this host, but this host does not have the source NAT address. The target's replies to
-     * that address would go out to the router, while the data path expects them on the loopback interface.
+     * Warns if the replies of a target on this host would bypass the data path, which expects them on "lo". The target
+     * replies to the source NAT address. Unless this host has that address, the replies go to the router instead.
      */
     private Stream<String> repliesLeaveHost() {
         Set<IpAddress.Family> crossed = SourceUses.crossedFamilies(proxy, targets);

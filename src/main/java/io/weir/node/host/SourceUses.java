@@ -53,8 +53,8 @@ public record SourceUses(
     }
 
     /**
-     * Returns the VIPs and configured addresses that this host can now use as the NAT source for this target. An
-     * address counts only while it is assigned to an Ethernet interface here, so a VRRP backup has none.
+     * Returns the NAT source addresses for this target that are currently on an Ethernet interface of this host. Only
+     * VIPs and explicitly configured addresses are considered. A VRRP backup holds none of them.
      */
     public static List<IpAddress> heldAddresses(Proxy proxy, Settings settings, Endpoint target) {
         HostAddresses host = HostAddresses.read();
@@ -118,8 +118,8 @@ public record SourceUses(
         Optional<IpAddress> vip = vips.stream().filter(route.get()::isInNetwork).findFirst();
         SourceUse asVip = new SourceUse(proxy.name(), vip, Origin.VIP, 1);
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
-        // A VIP in the target's subnet is used as the NAT source address. Without one, this host's address is used. On
-        // a wildcard listener, the choice depends on which address the client connects to, so return both.
+        // The NAT source address is the VIP if the VIP is in the target's subnet, and otherwise this host's address. A
+        // wildcard listener has no fixed VIP, so either case can occur.
         Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);

@@ -47,8 +47,8 @@ public final class VipFile {
             return List.of();
         }
         HostAddresses host = HostAddresses.read();
-        // Ignore /32 and /128 networks when looking up each address's interface. They may be VIPs, which only the VRRP
-        // master has, and the master and the backup must write identical files.
+        // The VRRP master and the backup must compute the same lines. Only the master has the VIPs, which appear as /32
+        // or /128 networks. So ignore all networks of these sizes.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
         return floating(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))

@@ -24,7 +24,7 @@ record Commands(Engine engine, Runnable store) {
         return done;
     }
 
-    /** Runs the command and waits until it takes effect. Retries once if a full BPF map will soon have room. */
+    /** Runs the command and waits until it takes effect. Retries once if a BPF map is temporarily full. */
     Snapshot execute(Event.Command command) {
         try {
             try {

@@ -16,12 +16,11 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Sorts cursors with little heap memory. A cursor is a connection's sort key: its client, VIP and protocol. This class
- * keeps small sorted batches in native memory, and {@link #take} merges them. Add all cursors before taking any. Not
- * thread-safe.
+ * Sorts connection keys ("cursors": client, VIP and protocol) in native memory, to save heap. First add all cursors,
+ * and then read them in order with {@link #take}. Not thread-safe.
  *
- * <p>When it is full, this class keeps only the half of the cursors that sort first. The caller must scan the flow
- * table again to get the rest.
+ * <p>If the capacity is reached, the upper half of the sorted cursors is discarded. To get those cursors, the caller
+ * must scan the flow table again.
  */
 final class SortedCursors implements AutoCloseable {
 
@@ -51,7 +50,7 @@ final class SortedCursors implements AutoCloseable {
     /** The number of cursors in memory, including those that {@link #take} has already returned. */
     private int stored;
 
-    /** After an overflow, the buffer keeps only the cursors below this bound. Empty until the first overflow. */
+    /** Cursors from this value upwards are discarded for lack of room. Empty while all cursors fit. */
     private Optional<Cursor> bound = Optional.empty();
 
     /**
@@ -147,8 +146,8 @@ final class SortedCursors implements AutoCloseable {
     }
 
     /**
-     * Packs a client into a 49-bit number for rough sorting. An IPv4 client uses 48 bits for its address and port. An
-     * IPv6 client uses the first 48 bits of its address, and sets bit 48 to sort after IPv4.
+     * Returns a 49-bit key that sorts clients approximately. The top bit is set for IPv6, so IPv4 sorts first. The
+     * other 48 bits hold an IPv4 address and port, or the start of an IPv6 address.
      */
     private static long prefix(Flow.Peer client) {
         IpAddress address = client.address();

@@ -25,11 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Lists, counts and ends the connections in the flow table. Only {@link #end} includes timed-out flows.
+ * Lists, counts and ends the connections in the flow table. Lists and counts omit flows that have timed out.
  *
- * <p>Lists are sorted and paged. One table scan per page would take quadratic time, so all pages after the first use a
- * cache of sorted keys ({@link Listing}). The cache takes up to 250 MB outside the heap. The pages may omit connections
- * that are newer than the cache.
+ * <p>Lists are sorted and paged. Scanning the table for every page would be too slow, so later pages come from a
+ * snapshot of the sorted keys ({@link Listing}), and may miss new connections. Snapshots take up to 250 MB off-heap.
  */
 public final class TrackedConnections implements Connections {
 
@@ -212,7 +211,7 @@ public final class TrackedConnections implements Connections {
                     ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
             while (positions.size() < wanted && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
-                // Skip duplicates from the scan. compareTo() is faster than equals() when the C2 JIT compiler is off.
+                // The scan can return a flow twice. Use compareTo(), as equals() is slower without the C2 JIT compiler.
                 if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
                     positions.add(position.get());
                 }
@@ -223,8 +222,8 @@ public final class TrackedConnections implements Connections {
 
         private SortedCursors walk() {
             close();
-            // Without a filter, reading just the flows' keys is faster. The catch is that expired flows then take up
-            // room in the result buffer. So do this only with a large buffer, or we may have to scan again.
+            // If there is no filter, we can save time by reading only the flows' keys. But keys do not show which flows
+            // have expired, so those could fill a small buffer and force another scan. So this needs a large buffer.
             boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
             ahead = Optional.of(sorted);

@@ -189,7 +189,7 @@ public final class ClusterService implements AutoCloseable {
         return PeerReadiness.ask(membership, settings.bindAddress());
     }
 
-    /** Tells peers that this node cannot take a VIP whenever the callback returns true. The callback must not block. */
+    /** Sets a callback, which must not block. While it returns true, peers learn that this node cannot take a VIP. */
     public void reportOutWhen(BooleanSupplier out) {
         isOut = out;
     }
@@ -284,7 +284,7 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // orphans.obstacle() may start a resync with the peers, so check for missing connections again after it.
+        // Check twice: orphans.obstacle() may resync with the peers, which can reveal more missing connections.
         return missingConnections().or(orphans::obstacle).or(this::missingConnections);
     }
 
@@ -304,7 +304,7 @@ public final class ClusterService implements AutoCloseable {
         if (holder.isPresent()) {
             initialSync.awaitOrphans();
         } else {
-            // A peer may have just taken over an absent node's connections. Resync, so that we get copies of them.
+            // No orphaned connections are left, but a peer may have taken some over just now. Resync to get those.
             flows.ifPresent(thread -> thread.compareNow().join());
         }
         return holder.map(peer ->
@@ -337,8 +337,8 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /**
-     * Divides the source NAT ports among the nodes, in node id order. Called when a node joins, but not when one fails:
-     * the failed node's ports may still be in use by connections that were never replicated.
+     * Divides the NAT source ports among the nodes, in node id order, when a node joins. A node's failure causes no new
+     * division, because its ports may still be in use by connections that the other nodes do not know about.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
         SortedSet<NodeId> nodes = new TreeSet<>(membership.present());

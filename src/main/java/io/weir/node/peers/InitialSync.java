@@ -9,11 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a starting node wait for its peers' state and connections before it takes a VIP. The node waits only once.
+ * Makes a starting node wait for its peers' state and connections before it first takes a VIP. A node that is excluded
+ * from the cluster waits indefinitely. Any other node gives up after {@link #STALL_TIMEOUT} without progress.
  *
- * <p>The node stops waiting after {@link #STALL_TIMEOUT} without progress. This can cut short a working transfer from
- * an older Weir version, which does not report its progress. The timeout does not apply while the node is excluded from
- * the cluster.
+ * <p>Limitation: older Weir versions do not report progress, so a long transfer from such a peer looks stalled.
  */
 public final class InitialSync {
 
@@ -22,8 +21,8 @@ public final class InitialSync {
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * How long to wait for the peers to take over an absent node's connections. Each peer first takes its own share,
-     * and later any connections that are left. Each of these two rounds can wait for {@link Replication#ABSENCE}.
+     * How long to wait for the peers to take over an absent node's connections. The takeover has two rounds, the second
+     * for connections that nobody took in the first. Each round can be delayed by {@link Replication#ABSENCE}.
      */
     private static final Duration ORPHAN_TIMEOUT =
             Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);
@@ -33,7 +32,7 @@ public final class InitialSync {
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
-    /** The last polled value of {@code progress}. Starts at -1, so that the first poll counts as progress. */
+    /** The last polled value of {@code progress}. Starts at -1, so that the first poll starts the stall timeout. */
     private long progressSeen = -1;
 
     private long progressAt;
@@ -60,7 +59,7 @@ public final class InitialSync {
         this.progress = progress;
     }
 
-    /** Extends the sync timeout, to give the peers time to take over the connections of a node that is gone. */
+    /** Lets this node wait longer for its initial sync, while peers take over an absent node's connections. */
     void awaitOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }

@@ -24,16 +24,16 @@ import java.util.stream.Collectors;
  * of the list, the file is ignored and the cluster's copy stays in use.
  *
  * @param changed the new content of each changed file
- * @param ignored warnings about ignored files. Only the node that supplied a list warns if its file is missing
+ * @param ignored warnings about ignored files. A missing file causes no warning if its list came from another node
  */
 public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
 
-    /** An empty update. Applying it saves the current access lists in the cluster's configuration, unchanged. */
+    /** An update that changes nothing. It is used to save the current access lists for a later rollback. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
 
     /**
-     * Rereads this node's allow and deny list files, and finds the lists that have changed. Skips an outdated file,
-     * meaning that the cluster already uses a newer copy from another node.
+     * Rereads this node's allow and deny list files, and finds the lists that have changed. Skips a file if the cluster
+     * already uses a newer copy from another node.
      *
      * @param text the cluster's running configuration; it records when and by which node each list was loaded
      * @param directory the only directory from which files may be read

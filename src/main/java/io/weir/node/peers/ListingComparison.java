@@ -14,11 +14,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds peers whose discovered targets differ from this node's. Times are in milliseconds.
+ * Finds peers that get different targets than this node from an SRV name or a target file. Times are in milliseconds.
  *
- * <p>Nodes read a source at different times, so their target lists may never be equal at the same moment. This class
- * therefore remembers each node's recent lists, for twice the refresh interval. It reports a peer only if none of the
- * peer's recent lists equals one of this node's.
+ * <p>Nodes refresh their target lists at different times, so comparing only the current lists would raise false alarms.
+ * Instead, this class keeps each node's lists from the last two refresh intervals. It reports a peer only if that peer
+ * and this node have no list in common.
  */
 final class ListingComparison {
 

@@ -23,7 +23,7 @@ final class OrphanWait {
     private CompletableFuture<Optional<String>> pendingQuery = CompletableFuture.completedFuture(NOT_QUERIED);
     private Optional<String> lastResult = NOT_QUERIED;
 
-    /** @param query polls the peers, and returns the reason why startup must still wait, if any. May take seconds */
+    /** @param query returns why startup must still wait, or empty. It asks the peers, which can take seconds */
     OrphanWait(Supplier<Optional<String>> query) {
         this.query = query;
     }

@@ -22,18 +22,17 @@ import java.util.function.UnaryOperator;
 /**
  * Prepares for a failover by adding the targets of the peers' TCP connections to this node's BPF target map.
  * This node can take over a connection only if its target is in that map. A target may be missing because this
- * node has removed it, or has not discovered it yet. UDP flows need no help: they can move to another target.
+ * node has removed it, or has not discovered it yet. UDP flows are skipped, as they can move to another target.
  *
  * <p>In the following cases a missing target is not added, and its connections hang after a failover:
  * <ul>
  * <li>The connection's proxy is not configured on this node.
  * <li>The proxy has {@code :on-unhealthy :reset}.
  * <li>The target has a loopback or link-local address.
- * <li>This node already has 15,359 targets.
+ * <li>The map is nearly full (15,359 targets).
  * </ul>
  *
- * <p>{@code weir standby} checks for such connections before it moves traffic to a peer. They are not counted
- * in the metric {@code lb_unprotected_connections}.
+ * <p>The metric {@code lb_unprotected_connections} misses these cases, but {@code weir standby} checks for them.
  *
  * @param replicated filters a set of targets, keeping those that have replicated connections
  */
@@ -42,8 +41,9 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     /**
      * Asks the engine to add the targets of these replicated flows to the BPF target map, ready for a failover.
      *
-     * <p>Skips proxies with {@code :on-unhealthy :reset}. They reset the flows of a target that is in the map but that
-     * service discovery has not yet found. If the target is left out, its flows merely stall until it is found.
+     * <p>This node's service discovery may not have found such a target yet. If we added the target, a proxy with
+     * {@code :on-unhealthy :reset} would treat it as failed and reset its flows. So those proxies are skipped. At
+     * worst, their flows stall until the target is discovered.
      */
     void stored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
@@ -77,8 +77,8 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
     }
 
     /**
-     * Asks the engine to restore freed targets that replicated flows still use. This is needed because a peer's flow
-     * can arrive just after the engine has freed the flow's target.
+     * Repairs a race: the engine frees a target that has no flows, and just then a peer replicates a flow that uses
+     * this target. This method finds such targets and asks the engine to restore them.
      */
     void changed(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());

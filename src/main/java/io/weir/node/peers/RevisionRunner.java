@@ -57,7 +57,7 @@ final class RevisionRunner implements Runner {
     private final RevisionFiles files;
     private Optional<Revision> running;
 
-    /** Host names that need not resolve for the configuration to run. This allows a rollback while DNS is down. */
+    /** A failed DNS lookup is tolerated for these host names, so that a rollback works while DNS is down. */
     private Set<String> optionalHosts;
 
     private Optional<Checked> checked = Optional.empty();
@@ -154,7 +154,7 @@ final class RevisionRunner implements Runner {
         return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
     }
 
-    /** Throws if an access list is corrupt. The parser could miss that, as it skips lists that are already loaded. */
+    /** Decodes an access list, and throws if it is corrupt. The config parser does not decode every list. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();

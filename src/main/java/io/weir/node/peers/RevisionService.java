@@ -292,8 +292,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /**
-     * Restores the previous revision on all nodes, and then throws an exception that describes the failure. If the
-     * restored revision was applied with {@code --confirm}, it must be confirmed again.
+     * Handles a configuration revision that failed: restores the previous revision on all nodes, and then throws. If
+     * the previous revision was originally applied with {@code --confirm}, the operator must confirm it again.
      */
     private void revert(Header failed, Header parent, String failures) {
         try {

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file that keeps the allow and deny lists across restarts, in the format of {@link StoredList}. The lists are
- * normally restored from the saved cluster configuration instead. The file is needed if {@code :revisions} is off, or
- * if an older Weir version saved that configuration without the lists.
+ * A fallback copy of the allow and deny lists, in the format of {@link StoredList}. A restarting node needs this file
+ * if it cannot get the lists from the saved cluster configuration. That happens if {@code :revisions} is off, or if an
+ * older Weir version saved the configuration.
  */
 public record StoredClientLists(Path file) {
 

@@ -104,8 +104,8 @@ public record StoredRevisions(
             }
             Revision plain = first(own, file);
             Desired desired = read(plain, own.settings(), lists, Map.of());
-            // Embed the allow and deny lists in the revision. Do not record which node read them, because all nodes
-            // must build an identical revision.
+            // Embed the allow and deny lists. A list normally names the node that read its file. Omit that name here,
+            // because each node builds this first revision by itself, and the results must be identical.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
@@ -122,8 +122,8 @@ public record StoredRevisions(
     }
 
     /**
-     * Keeps the node from starting with an outdated configuration: throws if the revision that it last ran is missing
-     * or damaged. If there is no record of what it last ran, assumes that it ran the newest revision file.
+     * Throws if the revision that the node last ran is missing or damaged. The node would otherwise start with an
+     * outdated configuration. If the last revision was not recorded, the newest revision file is checked instead.
      */
     private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
         int number = start.map(Header::number).orElse(0);

@@ -68,8 +68,9 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs whose traffic should not reach this node, keyed by proxy number. Routers may legitimately send
-     * traffic for a VIP outside the local subnets to any VRRP master. So a master leaves such VIPs out.
+     * Returns the VIPs that other nodes hold, keyed by proxy number. Their traffic should not reach this node.
+     *
+     * <p>Exception: on a VRRP master, off-link VIPs are omitted, because routers may send their traffic to any master.
      */
     static Map<Integer, IpAddress> foreignVips(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host) {
         long masters =
@@ -88,11 +89,10 @@ public final class BackupTraffic {
     }
 
     /**
-     * Returns the VIPs that other nodes hold, but for which this node has forwarded traffic since the last poll.
+     * Returns the VIPs for which this node has forwarded traffic since the last poll, although other nodes hold them.
      *
-     * <p>There are no packet counters per VIP, so this method reads those of each VIP's targets. It skips targets that
-     * also serve this node's own VIPs, because traffic to them is expected. Replies from a target on this host are
-     * expected too, and are not counted.
+     * <p>Packets are counted per target, not per VIP, so a VIP's traffic is inferred from its targets. To avoid false
+     * alarms, this ignores targets that also serve this node's own VIPs, and replies from targets on this host.
      *
      * @param foreign the VIPs that other nodes hold, by proxy number
      */

@@ -28,10 +28,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds proxies whose targets refuse or ignore all TCP connections. Health checks can miss that fault, because their
- * source address differs from that of real traffic. UDP is left out, as a short exchange never counts as a success.
+ * Searches the {@link FailureLog} for proxies whose targets refuse or ignore all TCP connections. Health checks can
+ * miss that fault, because their source address differs from that of real traffic. Not thread-safe.
  *
- * <p>Reads the {@link FailureLog}, because it needs each connection's protocol and start time. Not thread-safe.
+ * <p>UDP is ignored. Weir never counts a short UDP exchange as a success, so a working proxy could look broken.
  */
 public final class FailingProxies {
 
@@ -43,10 +43,10 @@ public final class FailingProxies {
     /** After a VIP leaves this host, late connection attempts may still arrive and fail. Ignore them this long. */
     private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
 
-    /** How long a failed connection counts toward an alert. Timed-out ones count {@code :syn-timeout-sec} longer. */
+    /** How long a failed connection counts toward an alert, from the time when the failure is detected. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
-    /** Reading BPF counters is slow, so each counter adds this much to the pause between two polls. */
+    /** Reading BPF counters is slow. So after reading N counters, wait N times this long before reading again. */
     private static final Duration PAUSE_PER_COUNTER = Duration.ofNanos(500_000);
 
     private final DataPathCounts counts;
@@ -59,8 +59,8 @@ public final class FailingProxies {
 
     /**
      * @param opened the total number of a proxy's successful connections
-     * @param since the time from which failures count; reset when a connection succeeds or this host loses the VIP
-     * @param reportFrom the earliest time at which the proxy may be reported as failing
+     * @param since failures before this time are ignored, because they preceded a success or a failover
+     * @param reportFrom the end of the grace period after the last success; no alert is raised before then
      */
     private record Progress(long opened, Instant since, Instant reportFrom) {}
 
@@ -118,8 +118,8 @@ public final class FailingProxies {
     }
 
     /**
-     * Clears a proxy's failures when its VIP leaves this host. Normally a successful connection clears them, but none
-     * will arrive now. The loss is detected from the host's addresses, because the VRRP role may be unknown.
+     * Clears a proxy's failures when its VIP leaves this host, because no successful connection can arrive to clear
+     * them. This method watches the host's addresses rather than the VRRP role, which may be unknown.
      */
     private void forgetFailuresOfLostVips(List<ProxyStatus> proxies, HostAddresses host, Instant now) {
         List<IpAddress> lost =

@@ -23,14 +23,14 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Reports VIPs that are not assigned to this host. The kernel does not answer ARP for them, so clients in their
- * subnet cannot reach them. Routed VIPs need no ARP. The report depends on the VRRP role of this host:
+ * Reports VIPs that this host should have but does not. The kernel does not answer ARP for such a VIP, so clients
+ * in its subnet cannot reach it. The report depends on this host's VRRP role:
  *
  * <ul>
- * <li>Master or standalone: a VIP in a local subnet is "missing". A VIP that the host had in this role is
- *     "lost" instead, which also fails the readiness check.
- * <li>Unknown: the VIP is reported only if no other host answers ARP for it.
- * <li>Any other role, such as backup: nothing is reported, because the VIP belongs on another host.
+ * <li>Master or standalone: a VIP that has disappeared from the host is "lost", and fails the readiness check.
+ *     Any other absent VIP is "missing" if it belongs to a local subnet. (Outside these, it needs no ARP.)
+ * <li>Unknown: an absent VIP is reported only if no other host answers ARP for it.
+ * <li>Any other role, such as backup: nothing is reported, because the VIPs belong on another host.
  * </ul>
  */
 public final class MissingVips {
@@ -48,9 +48,9 @@ public final class MissingVips {
     private boolean areRolesStale;
 
     /**
-     * The situation when a VIP was last seen on this host. Used to tell a lost VIP from a normal failover.
+     * This host's state when it last held a VIP. Used to distinguish an accidental loss of the VIP from a failover.
      *
-     * @param masters the VRRP instances in which this host was master, each as its "master since" time and its name
+     * @param masters one string per VRRP instance that was master here: when it became master, then the instance's name
      */
     private record Holding(String interfaceName, Set<String> masters) {}
 

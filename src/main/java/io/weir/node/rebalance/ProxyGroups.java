@@ -39,7 +39,7 @@ final class ProxyGroups {
     private static final Comparator<Flow> BY_IDLE_TIME =
             Comparator.comparing(Flow::idle).thenComparing(Flow::age);
 
-    /** The pools to rebalance, keyed by a group's targets and effective weights. Identical groups share one pool. */
+    /** The pools to rebalance. Groups with the same targets and effective weights (the map's key) share one pool. */
     final Map<Map<Endpoint, Integer>, TargetPool> pools = new LinkedHashMap<>();
 
     /** The groups with session persistence. They are skipped, because a client would reconnect to the same target. */

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolean isLeastConnections) {
 
     /**
-     * The timeout for restoring a proxy's normal weights. Restoring them needs space in a BPF map. If the map is full,
-     * freeing space takes 2 s, so the timeout must be longer than that.
+     * The timeout for restoring a proxy's normal weights. Their Maglev table may have to wait for space in the BPF map,
+     * because freed space can be reused only after 2 s. The timeout must be longer than that wait.
      */
     private static final Duration REMOVAL_TIMEOUT = Duration.ofSeconds(4);
 
@@ -37,14 +37,14 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
     Optional<String> remove() {
         long deadline = engine.now() + REMOVAL_TIMEOUT.toMillis();
         Optional<String> error = install(Steering.NONE);
-        // Retry until the engine accepts the normal weights. If writing them to BPF then fails, the engine retries.
+        // Loop only until the engine has accepted the weights. The engine itself retries any failed BPF map write.
         while (!current().equals(Steering.NONE) && !engine.isClosed() && awaitEngine(deadline)) {
             error = install(Steering.NONE);
         }
         return error;
     }
 
-    /** Waits for an engine update before a retry, as updates can free BPF map space. Returns false on timeout. */
+    /** Waits for the next engine update, which may free BPF map space for {@link #install}. False on timeout. */
     private boolean awaitEngine(long deadline) {
         Duration left = Duration.ofMillis(deadline - engine.now());
         return left.isPositive()

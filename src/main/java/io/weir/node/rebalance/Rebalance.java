@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evens out a proxy's connections over its targets, by resetting some connections of overloaded targets in each step.
- * Most of those clients would normally reconnect to an overloaded target, so temporary weights steer them to the
- * underloaded ones. The maximum number of resets per target is fixed at the start.
+ * Evens out a proxy's connections over its targets. Each step resets some connections of the overloaded targets. When
+ * those clients reconnect, temporary weights steer them to the underloaded targets. The maximum number of resets per
+ * target is fixed when the rebalance starts.
  */
 final class Rebalance implements RunningRebalance {
 

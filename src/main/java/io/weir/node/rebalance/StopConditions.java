@@ -31,7 +31,7 @@ record StopConditions(NodeParts node, ProxyGroups groups, NodeRole role, Set<Fai
         if (current.isEmpty() || !state.desired().equals(Optional.of(groups.configuration()))) {
             return Optional.of("the configuration has changed");
         }
-        // If all targets fail, they all stay in use, so the set looks unchanged. temporaryWeight() detects that case.
+        // If every target fails, Weir keeps using them all. hasSameTargets() misses that; temporaryWeight() detects it.
         if (!current.get().hasSameTargets(groups)
                 || current.get().temporaryWeight().isPresent()) {
             return Optional.of("a target has failed, or was drained, added or removed");

@@ -90,8 +90,8 @@ final class TargetPool {
                 .filter(i -> steering[i] > 0)
                 .boxed()
                 .collect(Collectors.toUnmodifiableMap(i -> members.get(i).endpoint, i -> steering[i]));
-        // Changing the weights forces a rebuild of the Maglev table, so do it only when the set of underloaded targets
-        // changes. Until then the old weights stay valid, as the targets fill up in proportion to what they lack.
+        // New weights force a rebuild of the Maglev table, so keep the old weights while the same targets are
+        // underloaded. Their deficits all shrink by the same factor, so the ratio of the weights stays correct.
         if (!next.keySet().equals(preferred.keySet())) {
             preferred = next;
         }

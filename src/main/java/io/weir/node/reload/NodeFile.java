@@ -26,8 +26,8 @@ import java.util.function.Function;
 public record NodeFile(ConfigFile content, List<String> listWarnings) {
 
     /**
-     * Reads the configuration file, and the allow and deny lists of its proxies. Errors in those lists are ignored if
-     * the node will take its proxies from a stored configuration revision instead of this file.
+     * Reads the configuration file and its proxies' allow and deny lists. A node that has a stored configuration
+     * revision does not use the file's proxies, so for such a node, errors in the lists are ignored.
      *
      * @throws ConfigException with all errors in the file
      */
@@ -56,7 +56,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** Reads the file at startup. {@code copies} maps a pin path to the backups of the allow and deny lists. */
+    /** Reads the file at startup. If an allow or deny list is invalid or empty, uses a backup from {@code copies}. */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

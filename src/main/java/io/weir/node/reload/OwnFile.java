@@ -32,7 +32,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     private static final int ATTEMPTS = 4;
 
-    /** A reload that is refused within this time is retried. A quick refusal usually means a concurrent reload. */
+    /** A reload attempt that is refused faster than this probably collided with another reload, so it is retried. */
     private static final long COLLISION_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final RevisionService revisions;
@@ -88,8 +88,8 @@ public final class OwnFile implements UnaryOperator<Wanted> {
         for (int attempt = 1; !lists.changed().isEmpty(); attempt++) {
             long began = System.nanoTime();
             try {
-                // Store the current allow and deny lists before replacing them, so that the operator can roll back.
-                // They may not be stored yet, because older Weir versions left them out of revisions.
+                // A revision from an older Weir version lacks the allow and deny lists, so a rollback could not restore
+                // them. The first call changes no list, but saves the current lists in a revision.
                 Author.as("weir reload", () -> revisions.replaceLists(ListUpdate.NONE));
                 Author.as("weir reload", () -> revisions.replaceLists(lists));
                 return;

@@ -251,7 +251,10 @@ public final class Reload {
             isReloading = now;
         }
 
-        /** Compares the configuration file with the running one. Empty if the node has no file or uses revisions. */
+        /**
+         * Returns the differences between the running configuration and the configuration file. Returns empty if the
+         * node has no such file, or gets its configuration from the cluster (as revisions).
+         */
         public synchronized Optional<List<Change>> toFile() {
             Desired present = running();
             if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {

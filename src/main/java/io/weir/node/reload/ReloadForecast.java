@@ -26,8 +26,8 @@ public final class ReloadForecast {
      * Predicts which edits in this file the running node would refuse to reload. Returns an empty list if no node is
      * found or an error occurs.
      *
-     * @param isReplacement true if the file is a draft that will replace the node's configuration file. The node can
-     *     then be found through the draft's {@code :pin-path}
+     * @param isReplacement false to look only for a node that was started with this file. True if the file is a draft
+     *     for the node that has the same {@code :pin-path}
      */
     public static List<String> refusals(Path file, boolean isReplacement) {
         try {

@@ -39,9 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Guesses each target's state after an upgrade from a Weir version that wrote no state file.
  *
- * <p>The old version's Maglev tables show which targets were getting traffic. These are assumed healthy. The tables do
- * not show why the other targets were excluded, so each gets one health check. A target that fails is marked unhealthy.
- * A target that passes is treated as drained, even if the real cause was a health override or a circuit breaker.
+ * <p>A target in the old Maglev tables was getting traffic, so it is assumed healthy. Any other target was excluded for
+ * an unknown reason, and gets one health check. If the check fails, the target is marked unhealthy. If it passes, the
+ * reason was a drain, a health override or a circuit breaker. Weir cannot tell which, and assumes a drain.
  */
 record InheritedWeights(Image image, Desired desired, StoredState state, long now) {
 
@@ -82,8 +82,8 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
     }
 
     /**
-     * Marks the targets that have slots in the existing Maglev tables as healthy. Returns a health check for each
-     * target that has no slots for an unknown reason. Known reasons are drains, overrides and circuit breakers.
+     * Infers health from the previous process's Maglev tables. A target that has slots there is marked healthy. For any
+     * other target, returns a check to run, unless a known drain, override or circuit breaker explains its absence.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
         Observed names = Observed.NOTHING.withNames(desired.proxies().stream()

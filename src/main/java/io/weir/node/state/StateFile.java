@@ -41,9 +41,9 @@ final class StateFile {
         }
 
         /**
-         * Whether a state file with this header belongs to this load balancer. We assume so after a reboot, or if this
-         * process took over a pinned data path. Otherwise another load balancer may have left the file behind after
-         * {@code weir detach}, so the header must name our configuration file.
+         * Whether a state file with this header is ours. Another load balancer may have left its file behind after
+         * {@code weir detach}, so the header must name our configuration file. This check is skipped after a reboot,
+         * and when this process has taken over a pinned data path.
          */
         boolean continues(List<String> earlier) {
             boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The state files that would override a new configuration, and so must be deleted. Some may not exist. The node-id file
- * is not listed: with a new id, the peers would report the old id as a dead node.
+ * The state files that {@code weir setup --undo} may delete, so that they cannot override the restored setup. Some may
+ * not exist. The node-id file is kept: if the id changed, peers would report the old id as a dead node.
  *
- * @param revisions the configuration revision files, in deletion order. References to a revision are deleted first,
- *     because a node cannot start with a dangling reference
+ * @param revisions the stored configuration revisions, preceded by the files that refer to them. Delete them in this
+ *     order, because a node cannot start if a file refers to a missing revision
  * @param services the files for access lists, discovered targets, drains and standby
  * @param roles the file with the VRRP roles that keepalived last reported
  */

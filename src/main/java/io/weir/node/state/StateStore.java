@@ -122,8 +122,8 @@ public final class StateStore implements AutoCloseable {
         engine.report(state.event());
         cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
         if (!hadHealthFile) {
-            // Create the health file now, in case this process crashes. Without the file, the next process would
-            // mistake its start for an upgrade from an old Weir version that wrote none; see isInherited().
+            // At startup, a missing health file is taken as a sign of an upgrade from an old version (isInherited()).
+            // Create the file at once, so that a restart after a crash is not mistaken for such an upgrade.
             observations.write(state);
         }
     }
@@ -165,8 +165,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write this file last. After an upgrade from an older Weir version, it may hold the only copy of the drains.
-        // They must be saved in the decisions file first, or a crash could lose them.
+        // Write the observations file last. Older Weir versions kept the drains in it. If it were overwritten before
+        // the drains are saved in the decisions file, a crash in between would lose them.
         observations.write(observed);
     }
 

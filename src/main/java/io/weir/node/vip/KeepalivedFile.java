@@ -101,8 +101,8 @@ public final class KeepalivedFile {
     public List<String> withoutRefresh() {
         String globalRefresh = value("", "vrrp_garp_master_refresh").orElse("0");
         return instances.entrySet().stream()
-                // A VIP needs no gratuitous ARP if VRRP advertisements are sent from its virtual MAC, because switches
-                // learn the MAC from them. With vmac_xmit_base, they are sent from the real MAC instead.
+                // Skip VIPs with a virtual MAC: switches learn that MAC from the VRRP advertisements. Exception: with
+                // vmac_xmit_base, the advertisements come from the real MAC, so gratuitous ARP is still needed.
                 .filter(entry -> !hasVirtualMac(entry.getKey(), entry.getValue())
                         || value(entry.getValue(), "vmac_xmit_base").isPresent())
                 .map(Map.Entry::getValue)

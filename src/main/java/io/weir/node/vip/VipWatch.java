@@ -166,8 +166,8 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /**
-     * Forgets the other VRRP instances after a keepalived restart, because they may no longer be configured. A restart
-     * is assumed when an instance reports a new state after all instances had stopped.
+     * If all VRRP instances had stopped and one now reports a new state, we assume that keepalived has restarted. Its
+     * configuration may have changed, so this method then forgets every instance except the reporting one.
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {

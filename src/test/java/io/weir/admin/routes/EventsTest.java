@@ -129,8 +129,8 @@ class EventsTest {
     }
 
     /**
-     * The test marks a target as unhealthy and then as healthy. It waits for the two resulting weight events, to be
-     * sure that both changes were applied. Weight events do not appear in the list of recent events.
+     * Forces a target down and then up, and expects the two health events to be listed in reverse order. The stream of
+     * weight events serves only to wait until both changes have been applied.
      */
     @Test
     void the_list_of_recent_events_starts_with_the_newest_event() throws IOException {

@@ -26,8 +26,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class ShortConnectionTest {
 
     /**
-     * The number of fields, such as the VIP, that a {@link ShortConnection} omits because an earlier connection in the
-     * list has the same values. The test tries two values for each of these fields.
+     * A {@link ShortConnection} saves space by sharing some fields, such as the VIP, with an earlier connection in the
+     * same list. This is the number of shared fields. The test tries two values for each.
      */
     private static final int SHARED = 8;
 
@@ -52,9 +52,11 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Create one connection for each combination of optional fields, using its number as a bit mask. Count down, so
-        // that connections with a field come before those without it. This exposes any value that leaks from one
-        // connection into a later one.
+        // Create one connection for each combination of optional fields. Each bit of a connection's number enables one
+        // field.
+        //
+        // A faulty decoder might fill in a missing field from an earlier connection. To catch that, reverse the list,
+        // so that the connections that have a field come first.
         List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
         Page page = Page.of(
                 numbers.stream().map(ShortConnectionTest::entry).toList(),

@@ -101,7 +101,8 @@ class DoctorBackendsTest {
     }
 
     /**
-     * 10.9.0.1 and 10.0.0.9 are unreachable. 10.0.0.1 wrongly sends its replies through this host, not the VRRP master.
+     * Three of the four backends have a problem. 10.9.0.1 and 10.0.0.9 are unreachable. 10.0.0.1 should send its
+     * replies through the VRRP master, but sends them through this host.
      */
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {

@@ -31,8 +31,8 @@ class ReplyRouteChecksTest {
     })
     void the_doctor_checks_that_bgp_announces_the_nat_source_addresses(
             String router, String exported, Finding.Level level) {
-        // The backend's router needs a route to the NAT source addresses, 10.9.0.0/28. Announcing them to a router on
-        // another interface is not enough.
+        // The backend sends its replies to the NAT source addresses, 10.9.0.0/28. So the result is GOOD only if BGP
+        // announces that prefix to a router on the backend's side of this host.
         BgpStatus status = new BgpStatus(
                         List.of(),
                         List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),

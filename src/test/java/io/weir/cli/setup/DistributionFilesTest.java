@@ -78,7 +78,7 @@ class DistributionFilesTest {
                 .contains("ManageForeignRoutes=no");
     }
 
-    /** The undo also restores bird.conf, so it must restart BIRD. */
+    /** The simulated setup also replaced bird.conf. Undoing it restores that file, so BIRD must be restarted too. */
     @Test
     void undoing_a_setup_removes_the_networkd_files_that_it_created() throws IOException {
         // Simulate an earlier setup that replaced bird.conf and created two networkd files.

@@ -126,7 +126,8 @@ class DrainCountsTest extends FactExchangeFixture {
 
     @Test
     void a_peer_can_cancel_a_drain_that_this_node_restored_at_startup() {
-        // At the end, the peer cancels the drain with a very old timestamp. The restored drain must still end.
+        // A drain that was restored at startup must lose against a peer's cancellation, however old. So the
+        // cancellation in this test has a very early timestamp.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
         exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));

@@ -134,9 +134,9 @@ class HandshakeTest {
     }
 
     /**
-     * Records a session with node A, and replays it to node B. B has never seen the messages, so it cannot recognize a
-     * replay. But B derives the session keys from a fresh nonce, so it cannot decrypt the messages and reports
-     * WRONG_KEY.
+     * Records a session with node A, and replays it to node B. The messages are new to B, so they pass its check for
+     * repeated nonces. The replay fails at the next step: B's own random nonce goes into the session keys, so they
+     * differ from the recorded session's keys. B therefore reports WRONG_KEY.
      */
     @Test
     void a_session_that_is_replayed_to_a_different_node_is_refused() throws IOException {

@@ -61,8 +61,8 @@ class KeyExchangeTest {
     }
 
     /**
-     * Proves that the decryption code in the previous test works. Protocol version 1 has no forward secrecy, so its
-     * sessions can be decrypted.
+     * Another test asserts that {@link #opens} cannot decrypt a recorded session. That test would also pass if the
+     * method were broken. So this test shows that it works on protocol version 1, which has no forward secrecy.
      */
     @Test
     void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {

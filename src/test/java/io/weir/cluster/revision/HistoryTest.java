@@ -106,8 +106,8 @@ class HistoryTest {
 
     @Test
     void a_conflicting_revision_is_reported_even_if_its_parent_is_very_old() {
-        // The main chain has revisions 1 to 210, of which 2 to 10 have been pruned. "other" branches off at revision 1,
-        // so it conflicts with that chain.
+        // Two revisions conflict if they have the same parent. Here the revision "other" and revision 2 are both
+        // children of revision 1. The conflict must be found even though revisions 2 to 10 have been pruned.
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 

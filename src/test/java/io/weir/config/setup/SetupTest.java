@@ -142,9 +142,9 @@ class SetupTest extends FirstHostFixture {
 
     @Test
     void the_vip_is_still_added_at_startup_after_setup_runs_a_second_time() {
-        // Setup arranges for missing VIPs to be added at startup. The host already has 192.0.2.251, so the first call
-        // skips it. In the second call, the host has this VIP only because an earlier setup run added it, so it must
-        // stay on the list.
+        // The host already has the VIP 192.0.2.251. Whether Weir must add it at each startup depends on who put it
+        // there. The argument of addressesToAdd() lists the addresses that Weir itself has added. If the VIP is among
+        // them, Weir must keep adding it.
         Setup setup = Setup.of(single(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FirstHost());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))

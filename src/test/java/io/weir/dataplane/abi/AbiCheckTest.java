@@ -238,9 +238,11 @@ class AbiCheckTest {
     }
 
     /**
-     * The ABI hash is the name of the directory that holds the pinned maps. If the hash changes, an upgrade must copy
-     * the maps instead of reusing them. Update the expected hash only after changing a struct layout or adding an enum
-     * constant. New service flags do not affect the hash.
+     * Guards against accidental changes of the ABI hash. The hash names the directory of the pinned maps, so a new hash
+     * forces an upgrade to copy the maps instead of reusing them.
+     *
+     * <p>Update the expected hash only if you have changed a struct layout or added an enum constant. Service flags are
+     * an exception: adding one leaves the hash unchanged.
      */
     @Test
     void abi_hash_is_unchanged() {

@@ -20,8 +20,9 @@ import org.junit.jupiter.api.Test;
 class ReasonsTest {
 
     /**
-     * The reason codes for packets that are dropped outside the BPF function {@code refuse()}, for example by a NIC.
-     * {@code bpf/abi/reason.h} marks them as DROPPED_ELSEWHERE, and {@code is_drop()} returns false for them.
+     * The reason codes that {@code bpf/abi/reason.h} marks as DROPPED_ELSEWHERE. Most drops happen in the BPF function
+     * {@code refuse()}, but these packets are dropped elsewhere, for example by a NIC. The BPF function {@code
+     * is_drop()} covers only the drops in {@code refuse()}, so it returns false for these codes.
      */
     private static final Set<Reason> NEVER_REFUSED =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);

@@ -46,8 +46,8 @@ class HostLinksTest {
 
     @Test
     void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
-        // CARD and PORT are two NICs, and only CARD has a VLAN device. The argument of host() says whether a NIC strips
-        // VLAN tags.
+        // The NIC named CARD has a VLAN device, and the NIC named PORT has none. host(_ -> true) simulates a host whose
+        // NICs all strip VLAN tags.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
         assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();

@@ -105,8 +105,8 @@ class CheckResultsTest {
     }
 
     /**
-     * By default, a proxy with no healthy target falls back to its unchecked targets. The test turns this fallback off
-     * with the word "reject" in the proxy's configuration.
+     * The proxy is set to "reject" connections while no target is healthy. Otherwise it would use the unchecked targets
+     * as a last resort, whatever the peer reports.
      */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {

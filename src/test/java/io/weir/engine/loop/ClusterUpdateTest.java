@@ -183,8 +183,8 @@ class ClusterUpdateTest {
     }
 
     /**
-     * Turning sharing off discards only the drains received so far. The test also checks that the engine still accepts
-     * a health report or a drain that arrives afterwards.
+     * {@code ClusterUpdate.without} is a one-time cleanup, not a filter. It discards the drains received so far, and
+     * must not affect any health report or drain that the engine receives later.
      */
     @Test
     void drains_received_from_peers_are_discarded_when_drain_sharing_is_turned_off() {

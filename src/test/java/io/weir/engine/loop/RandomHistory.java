@@ -302,8 +302,9 @@ final class RandomHistory {
     }
 
     /**
-     * Normalizes a listener's key, so that the test does not distinguish TCP from UDP. When a proxy switches from TCP
-     * to UDP, its old TCP listener may briefly use the new routes. That is not an error.
+     * Returns the listener's key with the protocol set to TCP, so that the test treats TCP and UDP on one port as the
+     * same listener. Otherwise the test would fail on a harmless case: while a proxy switches from TCP to UDP, the old
+     * TCP listener may briefly use the UDP listener's routes.
      */
     private static ServiceKey place(ServiceKey key) {
         return new ServiceKey(key.address(), key.interfaceIndex(), key.port(), 0, Protocol.TCP);

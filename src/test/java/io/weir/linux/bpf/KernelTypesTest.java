@@ -49,10 +49,10 @@ class KernelTypesTest {
     }
 
     /**
-     * The data path is loaded with a subset of the kernel's BTF, {@link KernelTypes#FILE}. A CO-RE relocation fails
-     * silently if its type is missing from that subset.
+     * Weir loads the data path with only a subset of the kernel's BTF, {@link KernelTypes#FILE}. A CO-RE relocation for
+     * a type outside that subset would fail silently, so this test checks which types the BPF sources use.
      *
-     * <p>The BPF program {@code weir_lost} is exempt, because it is loaded with the full BTF.
+     * <p>The test skips {@code weir_lost}, because that program is loaded with the full BTF.
      */
     @Test
     void the_reduced_btf_contains_every_kernel_type_that_the_data_path_needs() throws IOException {

@@ -217,8 +217,8 @@ class SourceObstaclesTest {
 
     @Test
     void weir_warns_if_a_local_target_needs_an_IPv6_source_address_that_the_host_lacks() {
-        // A target on this host normally needs no source NAT. This one does, because it uses IPv6 and the VIP uses
-        // IPv4.
+        // A target on this host normally sees the client's own address. But here the clients use IPv4 and the target
+        // uses IPv6, so Weir needs an IPv6 source address.
         String settings = BGP + ":source-addresses [\"2001:db8:9::1\"] :source-networks [\"2001:db8:9::/64\"]";
         Endpoint local = Endpoint.of("2001:db8::251", 80);
 

@@ -97,8 +97,9 @@ class OperationsTest {
 
     @Test
     void a_reload_that_runs_out_of_table_space_waits_until_old_tables_are_freed() {
-        // Weir frees old Maglev tables after a delay. The clock is frozen, so the reload blocks until another thread
-        // advances the clock.
+        // The first three configurations fill the space for Maglev tables, because Weir frees replaced tables only
+        // after a delay. The fourth must wait for that delay. Once it is waiting, a second thread advances the test's
+        // clock.
         Thread caller = Thread.currentThread();
         AtomicLong now = new AtomicLong();
         try (Engine frozen = new Engine(

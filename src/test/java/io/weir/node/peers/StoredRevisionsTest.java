@@ -123,9 +123,9 @@ class StoredRevisionsTest {
     }
 
     /**
-     * Older Weir versions stored only an access list's path in a configuration revision, and not the list's entries.
-     * The test starts from such a revision, empties the list file, and reloads. A rollback must still restore the
-     * entries.
+     * The test starts from a configuration revision in an older format, which has an access list's path but not its
+     * entries. It then empties the list file and reloads. Weir must save the entries in use before it applies the
+     * reload, or a rollback could not restore them.
      */
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {

@@ -89,8 +89,9 @@ class BackupTrafficTest {
 
     @Test
     void a_node_that_is_both_vrrp_master_and_backup_warns_only_about_traffic_to_an_on_link_VIP() {
-        // Traffic arrives for two VIPs that this node does not hold. One VIP is outside the local subnets (off-link).
-        // Routers may send such a VIP's traffic to any VRRP master on purpose, so it must cause no warning.
+        // This node is master of one VRRP instance, but gets traffic for two VIPs that it does not hold. The VIP in a
+        // local subnet (on-link) must cause a warning. The other VIP must not: it is reached by a route, which may
+        // deliberately point to this node.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
         at(10);
         counts.connect(0, TARGET, 1, 0);

@@ -213,8 +213,8 @@ class FailingProxiesTest {
     }
 
     /**
-     * With 16,000 targets, Weir reads the counters only every 8 seconds. So it takes 8 seconds to notice the successful
-     * connection and clear the alert.
+     * Three failed connections raise an alert, and a successful connection clears it. With 16,000 targets, Weir reads
+     * the success counters only every 8 seconds, so the alert lasts until second 8.
      */
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {

@@ -99,8 +99,9 @@ class MissingVipsTest {
     }
 
     /**
-     * Losing a VIP makes the node unready. But if the node's VRRP role changed during the restart, keepalived may have
-     * removed the VIP on purpose. The node then reports the VIP as missing, and stays ready.
+     * A VIP that disappears while Weir restarts is always reported. Normally the node also becomes unready. The
+     * exception is when the VRRP role changed during the restart, because keepalived may then have removed the VIP on
+     * purpose. The test simulates such a change with {@code Master(3)}, a master role with a new start time.
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {

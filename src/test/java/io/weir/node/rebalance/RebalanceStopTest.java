@@ -164,7 +164,10 @@ class RebalanceStopTest extends RebalanceFixture {
         return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
     }
 
-    /** Starts a rebalance and runs its first step. New connections now go to target 3. Nothing has been reset yet. */
+    /**
+     * Opens 30 connections each to targets 1 and 2, and starts a rebalance. On return, the rebalance is steering new
+     * connections to target 3, but has not reset any existing connection yet.
+     */
     private RunningRebalance steering() {
         open(30, 30, 0);
         RunningRebalance rebalance = start();

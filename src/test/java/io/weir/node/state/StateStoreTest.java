@@ -239,10 +239,11 @@ class StateStoreTest {
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
             String boot, String file, boolean isAdopted, boolean isKept) {
-        // The new process restores the drain in any of these cases:
-        // - It uses the same configuration file as the old process.
-        // - It has taken over the old process's pinned BPF maps.
-        // - The host has rebooted.
+        // One Weir process drains a target and saves its state. A second process then starts. It must restore that
+        // drain in any of these cases:
+        // - Both processes use the same configuration file.
+        // - The second process has taken over the pinned BPF maps of the first.
+        // - The host has rebooted in between.
         new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
 
         Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));

@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Token buckets for rate limits, per client or per target. To avoid fractions, one connection costs HZ tokens (HZ is
- * the number of jiffies per second). A rate of N connections per second thus refills N tokens per jiffy.
+ * Token buckets for rate limits, per client or per target. Tokens are scaled so that every refill is a whole number: a
+ * limit of N connections per second adds N tokens per jiffy. One connection therefore costs as many tokens as there are
+ * jiffies in a second.
  */
 final class Buckets<T> {
 
@@ -17,8 +18,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit allows a new flow. A limit counts either connection attempts or completed handshakes. This
-     * method takes the token for an attempt, and {@link #completes} takes the token for a handshake.
+     * Whether the rate limit, a token bucket, allows a new flow. If the limit counts connection attempts, this method
+     * takes a token. If it counts completed handshakes, the token is taken later, by {@link #completes}.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {

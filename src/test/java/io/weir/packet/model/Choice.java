@@ -92,9 +92,12 @@ final class Choice {
      * The kind of packet that arrives for an existing flow. Each kind has its own rule for keeping the flow's target.
      */
     enum How {
-        /** A SYN arrives for a flow that has not timed out. Keep the target if it accepts new connections. */
+        /**
+         * A SYN arrives for a flow that has not timed out. The flow keeps its target, provided that the target still
+         * accepts new connections.
+         */
         NEW,
-        /** A SYN arrives after the flow has timed out. Keep the target only if a new flow would hash to it too. */
+        /** A SYN arrives for a flow that has timed out. Keep the target only if the hash still selects that target. */
         AFRESH,
         /** A datagram arrives for an existing UDP flow. */
         DATAGRAMS

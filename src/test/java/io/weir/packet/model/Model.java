@@ -46,8 +46,10 @@ final class Model {
     record Outcome(Hook.Verdict verdict, byte[] frame) {}
 
     /**
-     * Applies a flow update from a peer. Returns false, and changes nothing, if the flow's replies would also match
-     * another replicated flow. That happens if one client address and port reaches the same target through two VIPs.
+     * Applies a flow update from a peer, and returns whether it was applied.
+     *
+     * <p>A client may connect from one source port to two VIPs, and reach the same target both times. The replies of
+     * the two flows then look the same. The model skips an update that would create such a pair of replicas.
      */
     boolean told(Histories.Word word) {
         if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
@@ -236,8 +238,7 @@ final class Model {
      * Handles a SYN that matches an existing flow. Returns true if the SYN goes to that flow's target, and false if the
      * caller must choose a target.
      *
-     * <p>If the existing flow is still open, it is kept in both cases. It is replaced only when the new handshake
-     * completes.
+     * <p>A SYN alone never removes an open flow. The flow stays until the new handshake completes.
      */
     private boolean reopens(Side side, Reading packet, Flow flow) {
         boolean late = memory.isOver(flow);

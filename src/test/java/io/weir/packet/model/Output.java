@@ -24,8 +24,9 @@ final class Output {
     /**
      * Whether a reply passes the reverse path check: it must arrive on the interface that leads to its sender.
      *
-     * <p>Exception: if the sender is behind a stacked device such as a VLAN, any incoming reply with a VLAN tag passes.
-     * The data path sees only the physical port, so it cannot tell which device will receive the reply.
+     * <p>That interface may be a stacked device, such as a VLAN. The data path runs on the physical port below it, and
+     * cannot tell which device will receive a VLAN-tagged packet. So for a sender behind such a device, every tagged
+     * incoming reply passes.
      */
     boolean isFromTarget(Hook hook, Side side, Reading packet) {
         boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);

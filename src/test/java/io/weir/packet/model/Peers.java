@@ -56,13 +56,10 @@ final class Peers {
     /**
      * Stores a replica of a peer's flow, and returns whether it was stored.
      *
-     * <p>This node may have its own flow with the same key. Only one of the two flows is kept:
-     *
-     * <ul>
-     * <li>If they have different targets, the newer flow is kept.
-     * <li>If they have the same target, the local flow is normally kept. The replica replaces it only if the local flow
-     * has been idle for at least two seconds, and the peer's flow was active at least as recently.
-     * </ul>
+     * <p>If this node has its own flow with the same key, only one of the two can stay. Flows with different targets
+     * are different connections, so the newer flow stays. Flows with the same target are one connection, which belongs
+     * to the node that saw its latest packet. However, this node never gives up that connection within two seconds of
+     * seeing a packet.
      */
     boolean putShadow(NodeId owner, FlowRecord told, Setup setup) {
         Flow flow = flow(told);

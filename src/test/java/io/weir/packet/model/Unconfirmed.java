@@ -211,8 +211,8 @@ final class Unconfirmed {
     }
 
     /**
-     * Handles a retransmission of the client's first packet. Tries to move the flow to another target in two cases: the
-     * target is unavailable, or it already has a connection from the same client port.
+     * Handles a retransmission of the client's first packet. Tries another target if the flow's current target is
+     * unavailable or already has a connection from the same client port.
      */
     private Found resume(Listener listener, Reading packet, Flow half, int chosen) throws Refusal {
         boolean isSyn = packet.protocol == TCP;
@@ -281,11 +281,13 @@ final class Unconfirmed {
     }
 
     /**
-     * Tries to mark a flow as established, and returns whether that worked. It fails if the flow table is full, or if
-     * another flow already uses the same addresses and ports for its replies.
+     * Tries to mark a flow as established, and returns whether that worked. It can fail in two ways:
      *
-     * @throws Refusal instead of returning false, if the addresses and ports are in use and the packet is from the
-     *     client
+     * <ul>
+     * <li>The flow table is full. The method returns false.
+     * <li>The flow's replies would also match another flow. The method returns false for a target's packet, and
+     *     throws {@link Refusal} for a client's packet.
+     * </ul>
      */
     private boolean confirm(Reading packet, Flow flow, boolean byTarget) throws Refusal {
         State before = flow.state;

@@ -106,7 +106,7 @@ record Way(Reason obstacle, Side side, Mac next) {
     private static boolean isOwn(IpAddress address) {
         if (address.family() == IpAddress.Family.V4) {
             long host = address.low() & 255;
-            return host == 254 || host == 255; // .254 is this host, .255 is broadcast (.0 was too, before Linux 5.14)
+            return host == 254 || host == 255; // .254 is this host. Since Linux 5.14, only .255 is broadcast, not .0
         }
         boolean forwards = !side(address).equals(Optional.of(Side.QUIET));
         return address.low() == 0xfe || (address.low() == 0 && forwards);
