@@ -30,10 +30,7 @@ import java.util.stream.Stream;
  */
 public final class FactExchange {
 
-    /**
-     * When this node enables health sharing, its peers ignore its reports of failed checks until they learn of the
-     * change. So the node sends those reports again after this delay.
-     */
+    /** Peers ignore our failed checks until they learn that we enabled health sharing. Resend after this delay. */
     private static final long REPEAT_FAILURES_MS = 1_000;
 
     private final long interval;

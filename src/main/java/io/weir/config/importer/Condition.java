@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  */
 record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
 
-    /** To save memory, {@link RuleList} does not index a condition with more than this many names or prefixes. */
+    /** To save memory, {@link RuleList} does not index a key set with more than this many names or prefixes. */
     private static final int MAX_KEYS = 256;
 
     static Condition of(Predicate<Connection> test) {

@@ -121,7 +121,8 @@ public final class KeepalivedReader {
         } else {
             readFiles.run();
         }
-        // The included files are inlined below, so comment out the include directive.
+        // The included files are inlined below, so comment out the include directive. If macros are not being expanded,
+        // do this only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
             text.set(at, "# The lines of: " + text.get(at).strip());
         }

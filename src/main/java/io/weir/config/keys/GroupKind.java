@@ -120,7 +120,10 @@ public final class GroupKind implements Kind<Group> {
         }
     }
 
-    /** Returns a key for detecting duplicate targets. Avoids converting IP addresses to text, which is slow. */
+    /**
+     * Returns a key for detecting duplicate targets. IP endpoints are compared as objects, because formatting them is
+     * slow. This misses no duplicates, because {@code :host} does not accept IP addresses.
+     */
     private static Object identity(Destination destination) {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }

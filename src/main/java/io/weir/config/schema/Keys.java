@@ -221,8 +221,7 @@ public final class Keys<R> {
 
         /**
          * Reads a key whose default is inherited from another section. Omitting the key means "inherit", and nil means
-         * "no value". So when the configuration is written out, an empty value must appear as nil rather than be
-         * omitted.
+         * "no value". So an empty value is written out as nil, never omitted.
          */
         public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
             declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));

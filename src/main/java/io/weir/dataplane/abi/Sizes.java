@@ -59,7 +59,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
     }
 
-    /** The flow count above which new UDP and DSR flows stay evictable, because such flows are easy to spoof. */
+    /** The flow count at or above which new UDP and DSR flows stay evictable, because they are easy to spoof. */
     public int highWatermark() {
         return maxConnections - maxConnections / 4;
     }

@@ -31,7 +31,7 @@ public final class HalfOpenTargets {
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
 
-    /** A drain stops waiting for a half-open PROXY protocol flow once the flow has been idle this long. */
+    /** If a target has not acknowledged a flow's PROXY header, a drain ignores the flow after this idle time. */
     private static final Duration HEADER_TIME = Duration.ofSeconds(30);
 
     private final BpfMap table;

@@ -27,8 +27,8 @@ public final class NextHopNeighbours {
     static final int PROTOCOL = 119;
 
     /**
-     * Weir probes a neighbour whose MAC address was last confirmed longer ago than this. The limit is just under the 15
-     * s polling interval, so that a neighbour that was probed in one poll is due again in the next.
+     * Every 15 s, Weir probes the neighbours whose MAC address has not been confirmed for this long. A changed MAC
+     * address is thus noticed within two rounds (30 s).
      */
     private static final int MAX_AGE_SECONDS = 12;
 

@@ -53,8 +53,8 @@ public final class ConfigTables implements AutoCloseable {
     /**
      * Prepares the maps at startup. Only the process that owns the maps may call this.
      *
-     * @param addFlows adds the VIPs of all existing flows to a Bloom filter. The data path must still recognize these
-     *     VIPs, even if their listeners have been removed
+     * @param addFlows called only if the VIP filter must be rebuilt. It must add the VIPs of existing flows, because a
+     *     flow can outlive its listener
      */
     public void begin(Consumer<VipFilter> addFlows) {
         guards.begin(targets.read());

@@ -31,7 +31,7 @@ import java.util.stream.Collectors;
  */
 final class Installer {
 
-    /** A failed attempt to attach or detach a BPF program. {@code backoff} determines when it may be repeated. */
+    /** A failed attempt to attach or detach a BPF program. {@code backoff} delays only retries of the same write. */
     private record HookFailure(Write write, String message, Backoff backoff) {}
 
     private final Dataplane dataplane;
@@ -91,7 +91,7 @@ final class Installer {
                     hooks.put(name, hook);
                 }
             } else if (write instanceof Write.Detach(String name)) {
-                // Skip the detach after any failure: a rollback to the old configuration would need this interface.
+                // Skip the detach after a new failure: a rollback to the old configuration would need this interface.
                 if (newFailures.isEmpty() && tryHook(write, name, now, newFailures)) {
                     hooks.remove(name);
                 }

@@ -59,7 +59,7 @@ final class ProxyParts {
 
     record Changes(List<ProxyPart> proxies, List<RoutePart<?>> routes) {
 
-        /** Visits the target group of each proxy, and of each BPF map entry of a route. Groups may repeat. */
+        /** Visits each proxy's default group, and a route's group once per BPF map entry. Groups may repeat. */
         void forEachGroupUse(Consumer<GroupKind> visitor) {
             proxies.forEach(part -> visitor.accept(part.kind()));
             routes.forEach(route -> route.keys().forEach(_ -> visitor.accept(route.kind())));
