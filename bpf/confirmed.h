@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has
- * completed.
+ * The steps of balance() that track the state of a confirmed flow, that is, a flow whose handshake has completed.
  *
- * A flow's target can become unavailable: unhealthy, drained, removed, or blocked by a circuit breaker. What
- * happens next depends on the protocol:
- *
+ * If a flow's target becomes unavailable (unhealthy, drained, removed, or blocked by a circuit breaker):
  * - A TCP connection stays on its target. If the client opens a new connection from the same port, that
  *   connection goes to another target, and replaces the old flow once its handshake completes.
  * - A UDP flow moves to another target within a second. In a drain, it moves only when the drain has ended.
@@ -31,10 +28,8 @@ static __always_inline enum flow_state confirmed_change(const struct scratch *sc
 }
 
 /*
- * Whether XDP must leave the packet to TC, because XDP cannot tell which VLAN it came from.
- *
- * Before a packet may change a flow's state, Weir checks that it arrived on the expected interface, which may be a VLAN
- * device. Some NICs strip the VLAN tag. TC can still read a stripped tag, but XDP cannot.
+ * Whether XDP must leave the packet to TC. A packet may change a flow's state only if it arrived on the expected
+ * interface, which may be a VLAN device. Some NICs strip the VLAN tag, and only TC can read a stripped tag.
  */
 static __always_inline bool must_defer_for_vlan(const struct scratch *scratch)
 {
@@ -118,9 +113,8 @@ __noinline enum step track_close_after_race(hook_context *context, struct scratc
 }
 
 /*
- * Whether a client that reconnects from the same port after an RST must go through target selection again. Weir could
- * simply reuse the old flow's target, but that would bypass features such as round robin, connection limits and
- * retries. So this returns true if the listener uses such a feature.
+ * Whether a client that reconnects from the same port after an RST must go through target selection again. It must if
+ * reusing the old target would bypass a listener's feature, such as round robin, connection limits or retries.
  */
 static __always_inline bool needs_new_selection(const struct flow *flow, const struct service *service)
 {
@@ -318,8 +312,8 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 		return without_confirmed_flow(scratch);
 	}
 	/*
-	 * A SYN-ACK on a closing flow means that the client has reconnected from the same port. Try to reuse the flow's
-	 * record for the new connection. Some forwarding modes, such as full NAT, do not allow this.
+	 * If the flow is closing, reuse its record for the new connection. There are two exceptions: the target has
+	 * finished closing the old connection, or the mode needs a new record (as full NAT does).
 	 */
 	if (flow->state == FLOW_CLOSING && !(flow->flags & FLOW_CLOSED_BY_TARGET) && !mode_reopens(flow, NULL))
 		confirmed_change(scratch, ON_RESTART, 0);
@@ -327,14 +321,11 @@ static __always_inline enum step track_syn_ack(hook_context *context, struct scr
 }
 
 /*
- * Checks a target's packet on an established flow that uses the PROXY protocol.
+ * Checks a target's packet on a confirmed flow that uses the PROXY protocol.
  *
- * A SYN-ACK at this stage suggests that the target has lost the connection. The client could then open a new one
- * through the same flow, and send a forged PROXY header (see mode/proxy_guard.h). So this function sets FLOW_RESET,
- * which blocks the client.
- *
- * The SYN-ACK may also be just a late duplicate. Further traffic from the target can therefore lift the block, unless
- * the target has sent an RST.
+ * A SYN-ACK at this stage suggests that the target has lost the connection. The client could then open a new one with a
+ * forged PROXY header (see mode/proxy_guard.h). So this function sets FLOW_RESET, which blocks the client. If the
+ * SYN-ACK was only a late duplicate, later packets from the target lift the block, unless it has sent an RST.
  */
 __noinline enum step guard_reply(hook_context *context, struct scratch *scratch)
 {

@@ -71,8 +71,9 @@ __noinline bool has_full_nat_listener(struct flow_entry *entry)
  * its path. There are two cases:
  *
  * - Full NAT: the reply goes to the node that has the NAT source address, and that node translates it.
- * - Plain NAT: a peer has the VIP and owns the flow, and the reply is routed through a gateway. Servers use the
- *   node with the VIP as their gateway, so that peer will receive the reply and translate it.
+ * - Plain NAT: a peer has the VIP and owns the flow, and the reply is routed through a gateway. Servers must use the
+ *   node with the VIP as their gateway, so that peer will translate the reply. This case excludes a listener that is
+ *   configured for full NAT, because its servers may use any gateway.
  *
  * "scratch" must hold the reply's flow and rewrite.
  */

@@ -22,7 +22,8 @@
  *
  * UDP is not tracked, because its replies cannot be told apart.
  *
- * A client can avoid all of these conflicts by using two different source ports.
+ * A client can avoid all of these conflicts by using two different source ports. For TCP, it also helps to route both
+ * connections through Weir.
  */
 #ifndef WEIR_FLOW_DIRECT_H
 #define WEIR_FLOW_DIRECT_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-only OR BSD-2-Clause */
 /*
- * Inserts, reads, writes and frees flow records under their bucket's lock. To keep the locked section short, these
- * functions search for a record before taking the lock. Once they hold the lock, they check that the record still
- * matches.
+ * Inserts, reads, writes and frees flow records under their bucket's lock. To hold the lock only briefly, these
+ * functions first find a record without it. Then they take the lock and check that the record still matches.
  *
  * Half-open flows and replicas of peers' flows must be changed under this lock. To change one, copy its record into a
  * struct flow_entry, edit the copy, and write it back with these functions.
@@ -70,10 +69,8 @@ static __always_inline bool record_peek(struct flow_entry *entry, enum direction
 }
 
 /*
- * Like record_read(), but for the flows of a :per-datagram listener. Their hash includes the target, so the caller must
- * set the target in "entry" first.
- *
- * This special hash stays in "entry" after the call, so do not reuse "entry" to look up an ordinary flow.
+ * Like record_read(), but for a :per-datagram listener. The hash of these flows includes the target, so set the target
+ * in "entry" first. That hash stays in "entry", so do not reuse "entry" to look up an ordinary flow.
  */
 static __always_inline bool record_read_per_datagram(struct flow_entry *entry, enum direction direction)
 {
@@ -155,8 +152,7 @@ __noinline bool record_store(struct flow_entry *entry, __u32 states)
 }
 
 /*
- * Writes the caller's copy of a flow ("entry") back to the table. If the copy's state is FLOW_NONE, frees the
- * flow's record instead.
+ * Writes the caller's copy of a flow ("entry") back to the table, or frees the record if the copy is in FLOW_NONE.
  *
  * Another CPU may have changed the record since it was copied. Returns false, and changes nothing, if:
  * - the record no longer exists;
@@ -364,11 +360,9 @@ __noinline bool vacancy_find(struct flow_entry *entry, struct vacancy *vacancy)
 /*
  * Returns the states in which an existing flow counts as a duplicate of this new flow.
  *
- * For TCP, only a half-open flow is a duplicate. A confirmed flow may be an older connection whose port the client is
- * reusing.
- *
- * For UDP, a confirmed flow is a duplicate too, because another CPU may have just created and confirmed it. A second
- * copy could get a different target or source port.
+ * - TCP: only half-open states. A confirmed flow may be an older connection whose port the client is reusing.
+ * - UDP: confirmed states too, because another CPU may have just created and confirmed the same flow. A second record
+ *   could get a different target or source port.
  */
 static __always_inline __u32 existing_states(const struct flow *flow)
 {

@@ -67,8 +67,8 @@ static __always_inline bool is_retry_due(const struct scratch *scratch, const st
 	bool is_first_target = !(flow->retries & TARGET_MASK);
 	/*
 	 * Clients typically retransmit a SYN at 1 s and at 3 s. The normal timeout of 0.5 s makes the first
-	 * retransmission go to a new target. With session persistence, the timeout is 1.5 s, so the switch happens at
-	 * the second retransmission. has_time checks that the half-open flow will not have expired by then.
+	 * retransmission go to a new target. With session persistence, the first target gets 1.5 s, so the switch
+	 * happens at the second retransmission. has_time checks that the half-open flow lives that long.
 	 */
 	bool has_time = settings->syn_timeout > 3 * settings->hz;
 	__u32 timeout = settings->hz / 2 + (is_persistent && is_first_target && has_time ? settings->hz : 0);

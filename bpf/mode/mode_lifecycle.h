@@ -205,8 +205,8 @@ static __always_inline bool mode_is_guarded(const struct flow *flow)
 }
 
 /*
- * Whether to block a client's packet and probe the target first. This applies to established flows that use the PROXY
- * protocol.
+ * Whether to block a client's packet and probe the target first. This applies to confirmed flows that use the PROXY
+ * protocol, including closing ones.
  *
  * Weir sends a PROXY header only once per flow. If the target has since closed its socket, it could mistake the packet
  * for the final ACK of a SYN cookie handshake, and open a new connection. That connection would get no header from

@@ -80,10 +80,10 @@ static __always_inline bool has_random_translation(const struct flow *flow)
  * earlier connection from the same client port, so we compare the ages: the reported connection must not be
  * older than this flow, apart from a margin for replication delays.
  *
- * The margin is normally small, so a valid report is sometimes rejected. That does little harm, because Weir's
+ * The margin is normally only 0.5 s, so a valid report is sometimes rejected. That does little harm, because Weir's
  * keepalive probes later detect that the connection has closed.
  *
- * Two kinds of flow cannot rely on those probes, so they get a large margin:
+ * Two kinds of flow cannot rely on those probes, so their margin is MAX_REPORT_DELAY_SECONDS:
  *
  * 1. Direct server return flows taken over from a peer.
  *    Why probes fail: Weir cannot send them to the target.

@@ -76,7 +76,8 @@ static __always_inline bool is_closing_here(const struct flow_order *order, stru
  *
  * If the client has reused its port, the two flows are different connections. The newer connection then wins.
  *
- * Connections that are closing have their own rules; see is_closing_here() and peer_missed_close().
+ * If the local flow is closing, the peer wins, and the local flow is left to expire. But this node may win while the
+ * peer has not learned of a close; see is_closing_here() for full NAT and peer_missed_close() for direct server return.
  *
  * If give_up is true and the peer wins, this function also ends the local flow, unless it is already closing.
  * User space gets no close event, because the connection continues on the peer.
@@ -190,8 +191,8 @@ __noinline enum order_result order_change_owner(struct flow_order *order, struct
 }
 
 /*
- * Takes over a dead peer's flow by turning its replica into a local flow. order->owner identifies the peer, or is 0 for
- * any peer.
+ * Takes over a dead peer's flow by turning its replica into a local flow. The replica must belong to the peer
+ * order->owner; 0 matches any peer's replica of the same connection.
  *
  * If the replica conflicts with an existing local flow, the local flow stays and the replica is removed.
  */
