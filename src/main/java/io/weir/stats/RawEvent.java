@@ -46,6 +46,6 @@ public record RawEvent(
      */
     public record FlagsChanged(Duration age, Duration idle, int flags) implements Change {}
 
-    /** Asks user space to probe a flow's client and target. {@code isDeleted} means that Weir is aborting the flow. */
+    /** Asks user space to probe both ends of a TCP connection. {@code isDeleted} means that Weir is resetting it. */
     public record ProbeDue(boolean isDeleted) implements Change {}
 }

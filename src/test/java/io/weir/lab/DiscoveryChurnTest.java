@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
  * Replaces 50 of 1,000 health-checked targets every second. No connection may break, and removed targets must not pile
  * up. After a warm-up, heap usage and the number of metrics must stop growing.
  *
- * <p>The property {@code weir.churnSeconds} sets the duration. A run that ends during the warm-up does not check heap
- * usage or metrics.
+ * <p>The property {@code weir.churnSeconds} sets the duration (default: 300). A run that ends during the warm-up does
+ * not check heap usage or metrics.
  */
 @LabTest
 @Tag("slow")

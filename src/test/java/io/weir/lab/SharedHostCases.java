@@ -40,7 +40,7 @@ abstract class SharedHostCases {
      */
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
-        // Run the two nodes in a test network of their own, separate from the network that the other tests share.
+        // Start two new nodes in a separate test network. The node that already runs in "site" must keep working.
         try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
             Host balancer = elsewhere.balancer();
             Host other = elsewhere.lab().host("other");

@@ -132,8 +132,8 @@ final class LateReplicaRows {
      * Enables replication, and fills the map "failure_marks" with dummy entries. The data path needs an entry in this
      * map for each connection that waits for a peer's replica.
      *
-     * @param ageSeconds the age of the dummy entries. At 0 seconds they are valid, so the map is full. At 2 seconds
-     *     they have expired, so the map is effectively empty
+     * @param ageSeconds the age of the dummy entries, which expire after 1 s. At age 0, the map is full. At age 2,
+     *     it is effectively empty
      */
     private static void enableReplication(Story story, int ageSeconds) {
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {

@@ -132,8 +132,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
     }
 
     /**
-     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. Skips the
-     * maps that the data path will not use with those options.
+     * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. For {@link
+     * #NONE}, clearing PERSISTENCE and LOADS is enough, because the data path then ignores the other maps.
      */
     static void forget(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));

@@ -125,8 +125,8 @@ final class SourcePortRows {
                                 begin(any.fromPort(port), CLIENT_ISN);
                                 if (port == 3) {
                                     // This loop uses up nearly all NAT ports. Weir searches for a port at random, so
-                                    // the last flows might miss the few free ports, and the test would be flaky. Let 3
-                                    // s pass, so that those flows can also take over the ports of the first three.
+                                    // the last flows might miss the few free ports, and the test would be flaky. Age
+                                    // the first three flows, so that later flows can also take over their ports.
                                     story.later(3);
                                 }
                             }

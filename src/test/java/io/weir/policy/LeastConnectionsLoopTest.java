@@ -88,8 +88,7 @@ class LeastConnectionsLoopTest {
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
         // Connections to the first target live 8 times as long as those to the second. With fixed weights, the ratio of
-        // open connections would be 8 to 1. LeastConnections corrects an imbalance only partly, to avoid oscillation.
-        // By design it leaves the cube root of the ratio, here 2 to 1.
+        // open connections would be 8 to 1. LeastConnections reduces this ratio to its cube root, 2 to 1.
         Loop loop = new Loop(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
             loop.update(new Fluid(8, 1));

@@ -196,7 +196,7 @@ record Judge(History history) {
      * the set of targets changed after the first connection began, and before both had reached a server.
      *
      * <p>Either connection can be the last to reach a server, because SNI routing delays a connection until its
-     * ClientHello arrives.
+     * ClientHello arrives or the wait times out.
      */
     private boolean mayMove(Connection before, Connection after) {
         double lastServed = Math.max(before.served, after.served);

@@ -52,8 +52,7 @@ class ShortConnectionTest {
 
     @Test
     void the_compact_connection_list_survives_a_round_trip_for_every_combination_of_fields() throws IOException {
-        // Create one connection for each combination of optional fields. Each bit of a connection's number enables one
-        // field.
+        // Create one connection for each combination of values. Each bit of a connection's number varies one field.
         //
         // A faulty decoder might fill in a missing field from an earlier connection. To catch that, reverse the list,
         // so that the connections that have a field come first.

@@ -104,10 +104,7 @@ class CheckResultsTest {
         assertThat(weights()).containsExactly(0, 67, 33);
     }
 
-    /**
-     * The proxy is set to "reject" connections while no target is healthy. Otherwise it would use the unchecked targets
-     * as a last resort, whatever the peer reports.
-     */
+    /** Without "reject", the proxy would fall back to unchecked targets when no target is healthy. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
         rig.apply(CHECKED, "web: eth0 80 reject" + TWO);

@@ -18,8 +18,8 @@ final class Buckets<T> {
     private final Map<T, Level> levels = new HashMap<>();
 
     /**
-     * Whether the rate limit, a token bucket, allows a new flow. If the limit counts connection attempts, this method
-     * takes a token. If it counts completed handshakes, the token is taken later, by {@link #completes}.
+     * Whether the rate limit allows a new flow. If the limit counts connection attempts, this method charges the token
+     * bucket. If it counts completed handshakes, {@link #completes} charges the bucket later.
      */
     boolean begins(T of, Optional<Rate> limit, boolean isTcp, long now) {
         if (limit.isEmpty() || limit.get().count() == Rate.Count.ATTEMPTS) {
