@@ -92,7 +92,7 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 	 * The client has closed a direct server return (DSR) connection. The target may still be sending, which Weir
 	 * cannot see, so keep the flow for its full idle timeout.
 	 *
-	 * But if UDP and DSR flows (expiry->datagrams) take up too much of the flow table, use the shorter closing
+	 * But if UDP and DSR flows (expiry->datagrams) take up a quarter of the flow table, use the shorter closing
 	 * timeout to make room.
 	 */
 	if (is_closed_unseen(flow, word))
@@ -257,7 +257,8 @@ __noinline int flow_examine(__u32 id)
  * Probes apply to open flows, and to flows that Weir has aborted (see deleted.h). They are repeated until the
  * endpoints answer or the retries run out.
  *
- * mark:     if true, first schedules probes for the flow if it is open and idle. Used for ORDER_PROBE_ALL.
+ * mark:     if true, first schedules probes for the flow if it is open and has been idle for a second. Used for
+ *           ORDER_PROBE_ALL.
  * may_send: if false, only the schedule is updated, and no probe is requested.
  */
 __noinline bool flow_probe(__u32 id, bool mark, bool may_send)
@@ -300,8 +301,8 @@ __noinline int bucket_probe(__u32 index, bool mark)
 /*
  * Checks each flow in a bucket for a timeout.
  *
- * As a shortcut, established flows with recent traffic are skipped. "Recent" is judged by the global timeouts, so the
- * shortcut is turned off if any proxy may have its own timeouts.
+ * As a shortcut, established flows with no flags and recent traffic are skipped. "Recent" is judged by the global
+ * timeouts, so the shortcut is turned off if any proxy may have its own timeouts.
  */
 __noinline int bucket_examine(__u32 number)
 {

@@ -128,8 +128,7 @@ static __always_inline bool is_keepalive(const struct hello *hello, const struct
 }
 
 /*
- * Whether to drop a client's segment whose sequence numbers do not fit this connection. That depends on how
- * far Weir has got in connecting the client to a target:
+ * Whether to drop a client's segment whose sequence numbers do not fit this connection. That depends on the stage:
  * - The target has not answered a SYN yet: drop the segment.
  * - Weir is sending the client's buffered data to the target: drop only an RST, since it would end the flow.
  * - The connection is fully set up: drop nothing.
@@ -152,9 +151,8 @@ enum cookie_match {
 };
 
 /*
- * Whether the target may have closed this flow's socket. If so, the caller must consider that a segment from the same
- * client port may belong to a new connection. Forwarding such a segment on the old flow would make the target answer
- * with an RST.
+ * Whether the target may have closed this flow's socket. A segment from the same client port may then belong to a new
+ * connection. Forwarding it on the old flow would make the target answer with an RST.
  */
 static __always_inline bool target_may_have_closed(const struct flow *flow)
 {
@@ -176,20 +174,16 @@ __noinline enum cookie_match match_cookie(struct scratch *scratch, struct hello_
 	flow = id < 0 ? NULL : flow_at(id);
 	/*
 	 * An offset of 0 means that the segment has a valid SYN cookie, and starts at the client's first byte. So it
-	 * opens a new connection.
-	 *
-	 * Exception: if an SNI-routed flow already exists, and the client has sent no new SYN since (FLOW_REOPENING),
-	 * the segment belongs to that flow.
+	 * opens a new connection. Exception: if an SNI-routed flow already exists, and the client has sent no new SYN
+	 * (FLOW_REOPENING is clear), the segment belongs to that flow.
 	 */
 	if (!offset)
 		return flow && is_spliced(flow) && !(flow->flags & FLOW_REOPENING) ? COOKIE_NONE : COOKIE_FIRST_SEGMENT;
 	/*
 	 * FLOW_REOPENING means that a new SYN has arrived on this flow, so the client seemed to be reconnecting. But a
 	 * new connection would still be within its first HELLO_ROOM bytes. A segment beyond that shows that the client
-	 * is still using the old connection, so clear the flag.
-	 *
-	 * After a FIN or an RST, such a segment may just be late and proves nothing. That is why FLOW_REOPENING must be
-	 * the only flag set.
+	 * is still using the old connection, so clear the flag. Keep the flag after a FIN or an RST, because the
+	 * segment may then just be late.
 	 */
 	if (flow && flow->flags == FLOW_REOPENING && offset > HELLO_ROOM)
 		flow_change(id, flow_word(&scratch->entry.flow), ON_REOPENING_ENDED, 0);
@@ -218,10 +212,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 								BIND_OPEN_HELLO;
 	if (!hello && was_evicted(binding->hash, &binding->in)) {
 		/*
-		 * The connection cannot continue, because its state (struct hello) was evicted. Reset it.
-		 *
-		 * First remove its half-open flow, if any. A flow left to time out would wrongly count as a failure of
-		 * the target.
+		 * The connection's state (struct hello) was evicted, so reset the connection. First remove any
+		 * half-open flow, because its timeout would wrongly count as a failure of the target.
 		 */
 		record_remove(&scratch->entry, HALF_OPEN);
 		return bind_reset(binding, REASON_CONNECTION_UNKNOWN);
@@ -232,10 +224,8 @@ __noinline enum bind_step match_client(struct scratch *scratch, struct hello_scr
 }
 
 /*
- * Removes the records of an earlier connection that had the same addresses and ports.
- *
- * This includes a record that a peer has replicated to this node. Otherwise a reply on the new connection could match
- * that record, and this node would revive the earlier connection.
+ * Removes the half-open and replicated records of an earlier connection with the same addresses and ports. Otherwise a
+ * reply on the new connection could match a replicated record, and this node would revive the earlier connection.
  */
 static __always_inline void remove_previous_records(struct hello *hello, struct flow_entry *entry)
 {
@@ -296,10 +286,8 @@ static __always_inline enum bind_step abort_hello(struct hello *hello, struct he
 
 /*
  * Expires a half-open flow when Weir gives up connecting to its target. The flow is backdated, so that the expiry timer
- * removes it and reports the failed handshake.
- *
- * Left alone, the flow would linger, because each retransmitted SYN has restarted its timeout. A drain of the target
- * would have to wait for it.
+ * removes it and reports the failed handshake. Otherwise the flow would linger and delay a drain of the target, because
+ * each retransmitted SYN has restarted its timeout.
  */
 static __always_inline void time_out_handshake(struct flow_entry *entry, const struct settings *settings)
 {

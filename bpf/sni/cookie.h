@@ -51,7 +51,7 @@ static __always_inline __u32 cookie_scale(__u32 cookie)
 }
 
 /*
- * Returns how often SYN cookies change, in jiffies. A cookie stays valid for at least one such period.
+ * Returns how often SYN cookies change, in jiffies. Cookies from the current and the previous period are valid.
  *
  * A ClientHello can arrive when Weir has no record of its connection, because the handshake's final ACK was lost or the
  * record was evicted. Weir then relies on the cookie. So the period must be at least as long as the ClientHello

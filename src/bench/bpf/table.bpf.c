@@ -284,7 +284,7 @@ static int age(void *map, const void *key, struct flow_bucket *bucket, struct ag
  * Backdates each flow's timestamp by a random time below 0.5 s, to imitate steady traffic.
  *
  * The data path refreshes each flow's timestamp once per second. If all flows started with the same timestamp, these
- * refreshes would come in bursts.
+ * refreshes would come in bursts. With backdating, they are spread out, and begin 0.5 s into the run.
  */
 SEC("xdp.frags")
 int age_flows(struct xdp_md *context)

@@ -56,7 +56,7 @@ final class WeirTables implements AutoCloseable {
 
     /**
      * The BPF map {@code members} lists the targets of each Maglev table. It has one entry for every 16 Maglev slots,
-     * so a table that starts at slot n has its list at entry n / 16.
+     * so a table that starts at slot n has its list at entry n / 16, rounded up.
      */
     private static final int SLOTS_A_MEMBER = 16;
 

@@ -39,7 +39,7 @@ public final class Failures {
         }
     }
 
-    /** Chooses the exit code so that systemd restarts Weir only if the error is temporary. */
+    /** Returns FAILED for a temporary error, so that systemd restarts Weir. USAGE causes no restart. */
     public static int exitCode(RefusedException refused) {
         return switch (refused.reason()) {
             case UNRESOLVED_NAME, UNKNOWN_INTERFACE, NOT_NOW, BUSY, CLOSED -> ExitCode.FAILED;

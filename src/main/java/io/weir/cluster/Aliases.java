@@ -50,7 +50,7 @@ final class Aliases {
                 : dialed;
     }
 
-    /** Finds the node that last answered at {@code dialed}, and returns the address that it advertised then. */
+    /** Returns the advertised address of the node that last answered at {@code dialed}, even if the alias expired. */
     synchronized PeerAddress lastOwner(PeerAddress dialed) {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }

@@ -152,7 +152,7 @@ final class TrafficMetrics {
                 opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
             }
         });
-        // The loop took the current targets out of "rows". Also publish the rest, which belong to removed targets.
+        // Only removed targets are left in "rows". Publish their counters, and end the scrape.
         openings.settle(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }

@@ -77,7 +77,7 @@ public final class ServiceChecks {
     }
 
     private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
-        // Weir creates keepalived's notify FIFO if it is missing. So check for write access only in that case.
+        // Check the notify FIFO only if Weir must create it. An existing FIFO may belong to keepalived.
         return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
     }
 

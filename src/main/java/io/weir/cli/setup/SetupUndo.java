@@ -167,7 +167,8 @@ public final class SetupUndo {
     /**
      * Undoes the setup. Continues after a failed command, so that the host is not left half restored.
      *
-     * @param runsCommands false to restore only the configuration files, and leave services and state files alone
+     * @param runsCommands false to restore only the configuration files, and leave services and state files alone. Use
+     *     false for files outside /etc, which no service reads
      */
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
