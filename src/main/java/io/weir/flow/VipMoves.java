@@ -23,7 +23,7 @@ final class VipMoves {
 
     /**
      * How long a node waits after gaining a VIP before it takes over the VIP's flows. In this time, neighbours switch
-     * to the new node. The old node must then see no packets for 2 s before it gives up a flow.
+     * to the new node. It must exceed 2 s, because the old node gives up only flows that have been idle that long.
      */
     static final Duration DELAY = Duration.ofSeconds(3);
 

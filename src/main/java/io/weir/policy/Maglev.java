@@ -145,8 +145,8 @@ public final class Maglev {
         }
 
         /**
-         * A faster {@link #nextFree} for a nearly full table. Instead of probing slot after slot, it calculates how
-         * many probes it would take to reach each free slot, and picks the slot that needs the fewest.
+         * A faster {@link #nextFree} for a nearly full table. It calculates which free slot the probe sequence would
+         * reach first. Reaching a slot takes {@code (slot - next) / skip} probes, modulo the table size.
          */
         private int nearestFree(int place, int left) {
             if (left == last.length) {

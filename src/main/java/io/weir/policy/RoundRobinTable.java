@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 /** Builds the weighted round-robin table. Each target gets evenly spaced slots, in proportion to its weight. */
 public final class RoundRobinTable {
     /**
-     * The minimum number of table slots per target. With fewer, the data path's list of targets and weights might not
-     * fit, because the space for that list is proportional to the table's size. See {@code bpf/select/members.h}.
+     * The minimum number of table slots per target. Each target needs 2 entries in the group's member list, and that
+     * list has only one entry per 16 table slots. See {@code bpf/select/members.h}.
      */
     private static final int SLOTS_FOR_MEMBER = 32;
 

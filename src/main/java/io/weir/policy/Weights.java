@@ -117,8 +117,8 @@ public final class Weights {
      * the others share its weight. Slow start, a half-open circuit breaker and least connections also scale weights.
      * Rounding uses the largest remainder method, and the earlier target wins a tie.
      *
-     * <p>If every target is excluded or half-open, none is fit to take the traffic. As a last resort, the targets then
-     * get their configured weights back. Some, such as drained targets, stay at 0: see {@link Candidate#isFirmlyOut}.
+     * <p>If every target is excluded or half-open, the configured weights apply as a last resort. This keeps half-open
+     * targets from getting all the traffic. A target that is {@link Candidate#isFirmlyOut} still gets 0.
      *
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target is never used as a last resort. If no
      *     target is left, clients are rejected and can try elsewhere
@@ -153,8 +153,8 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to about {@code whole}. With small weights, forcing the exact sum would
-     * distort their ratios. For example, scaling [1 1] to 3 gives [2 2], because [2 1] would favor one target.
+     * Scales the weights so that they add up to {@code whole}. Exception: for up to 8 targets and a total below 100,
+     * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
      */
     private static int[] shares(int[] parts, int whole) {
         if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {

@@ -113,8 +113,7 @@ public final class HealthProber implements AutoCloseable {
 
         /**
          * Whether a failed check should be retried, because this host's own link may have been down when it began. The
-         * kernel's link events can arrive too late to tell. So assume an outage if the previous check hit a local
-         * fault.
+         * link-up event can arrive too late to show this, so assume it if the previous check hit a local fault.
          */
         boolean mayHaveBegunWithoutLink(CheckResult result) {
             return track.status() == Status.UNHEALTHY

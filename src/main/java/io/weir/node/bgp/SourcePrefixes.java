@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * <p>Limitation: a PROXY protocol connection taken over from a failed peer can stall if its target runs on this node.
  * The target still replies to the peer's NAT address, so the replies go out to the router, which may send them back.
- * They then arrive from outside with a local source address, so Weir's TCP state tracking ignores them as forged.
+ * They then arrive on an unexpected interface, so Weir's TCP state tracking ignores them as possibly forged.
  */
 public final class SourcePrefixes {
 

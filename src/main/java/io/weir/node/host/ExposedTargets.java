@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 
 /**
  * Warns if clients can bypass the load balancer and reach any port of a target. This can happen because Weir enables IP
- * forwarding, so the host routes such packets unless its firewall blocks them.
+ * forwarding. If the firewall's rules are unreadable, this check stays silent or marks its warning as uncertain.
  *
  * @param passes tests whether the firewall lets a packet through
  * @param caveat text that starts the warning if the firewall's rules could not be read

@@ -61,7 +61,7 @@ public final class HeldVips {
      * Describes the VIPs that this host holds.
      *
      * @param roles this host's last reported role in each VRRP instance
-     * @param listeners the VIP of each known listener; {@code Optional.empty()} stands for a wildcard listener
+     * @param listeners each listener's VIP (absent for a wildcard); an empty set if the BPF maps are unreadable
      * @param addresses maps this host's addresses to their interfaces
      */
     static List<String> of(

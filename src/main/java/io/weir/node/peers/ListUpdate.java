@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The result of rereading this node's allow and deny list files. If a file is missing, or older than the cluster's copy
- * of the list, the file is ignored and the cluster's copy stays in use.
+ * The result of rereading this node's allow and deny list files. The cluster's copy of a list stays in use if the file
+ * is missing, or if another node has loaded the list since the file last changed.
  *
  * @param changed the new content of each changed file
  * @param ignored warnings about ignored files. A missing file causes no warning if its list came from another node

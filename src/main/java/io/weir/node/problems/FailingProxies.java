@@ -31,7 +31,8 @@ import java.util.stream.Collectors;
  * Searches the {@link FailureLog} for proxies whose targets refuse or ignore all TCP connections. Health checks can
  * miss that fault, because their source address differs from that of real traffic. Not thread-safe.
  *
- * <p>UDP is ignored. Weir never counts a short UDP exchange as a success, so a working proxy could look broken.
+ * <p>UDP is ignored. Weir never counts a short UDP exchange as a success, so a working proxy could look broken. The BPF
+ * counters cannot replace the log, because they lack a failure's protocol and start time.
  */
 public final class FailingProxies {
 

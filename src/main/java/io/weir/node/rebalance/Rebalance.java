@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evens out a proxy's connections over its targets. Each step resets some connections of the overloaded targets. When
- * those clients reconnect, temporary weights steer them to the underloaded targets. The maximum number of resets per
- * target is fixed when the rebalance starts.
+ * Evens out a proxy's connections over its targets. Each step resets some connections of the overloaded targets.
+ * Temporary weights steer the reconnecting clients to the underloaded targets, or most would return to an overloaded
+ * one. The maximum number of resets per target is fixed when the rebalance starts.
  */
 final class Rebalance implements RunningRebalance {
 
