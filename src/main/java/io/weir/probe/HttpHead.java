@@ -1,11 +1,13 @@
 package io.weir.probe;
 
 import io.weir.probe.SendExpect.UnexpectedException;
-import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -19,13 +21,15 @@ final class HttpHead {
     private static final Pattern CHUNKED = Pattern.compile("(?im)^transfer-encoding:.*chunked");
 
     private final InputStream in;
+    private final byte[] bytes = new byte[MAX_BYTES];
     private int length;
     private int status;
 
+    private int position;
     private boolean isChunked;
 
     private HttpHead(InputStream in) {
-        this.in = new BufferedInputStream(in, MAX_BYTES);
+        this.in = in;
     }
 
     /**
@@ -53,7 +57,8 @@ final class HttpHead {
     }
 
     InputStream body() {
-        return isChunked ? new Chunks(in) : in;
+        InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, position, length - position), in);
+        return isChunked ? new Chunks(body) : body;
     }
 
     /** Decodes chunked transfer encoding (RFC 9112, section 7.1). */
@@ -93,18 +98,24 @@ final class HttpHead {
     }
 
     private String readLine() throws IOException {
-        StringBuilder line = new StringBuilder();
-        while (length++ < MAX_BYTES) {
-            int next = in.read();
-            if (next < 0) {
-                throw new EOFException("the answer ended early");
+        int start = position;
+        do {
+            while (position == length) {
+                fill();
             }
-            if (next == '\n') {
-                String text = line.toString();
-                return text.endsWith("\r") ? text.substring(0, text.length() - 1) : text;
-            }
-            line.append((char) next);
+        } while (bytes[position++] != '\n');
+        String line = new String(bytes, start, position - 1 - start, StandardCharsets.ISO_8859_1);
+        return line.endsWith("\r") ? line.substring(0, line.length() - 1) : line;
+    }
+
+    private void fill() throws IOException {
+        if (length == MAX_BYTES) {
+            throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
         }
-        throw new UnexpectedException("the head of the answer is longer than " + MAX_BYTES + " bytes");
+        int read = in.read(bytes, length, MAX_BYTES - length);
+        if (read < 0) {
+            throw new EOFException("the answer ended early");
+        }
+        length += read;
     }
 }
