@@ -107,12 +107,17 @@ final class ConfiguredTargets {
     }
 
     private static void removeTargets(Proxy proxy, Set<Endpoint> endpoints, Observed observed) {
-        List<Group> groups = groups(proxy);
-        for (int i = 0; i < groups.size() && !endpoints.isEmpty(); i++) {
-            for (Target target : groups.get(i).targets()) {
-                for (Endpoint endpoint : observed.endpoints(target)) {
-                    endpoints.remove(endpoint);
-                }
+        removeTargets(proxy.defaultGroup(), endpoints, observed);
+        for (int i = 0; i < proxy.sourceRoutes().size() && !endpoints.isEmpty(); i++) {
+            removeTargets(proxy.sourceRoutes().get(i).group(), endpoints, observed);
+        }
+        proxy.sniRoutes().forEach(route -> removeTargets(route.group(), endpoints, observed));
+    }
+
+    private static void removeTargets(Group group, Set<Endpoint> endpoints, Observed observed) {
+        for (Target target : group.targets()) {
+            for (Endpoint endpoint : observed.endpoints(target)) {
+                endpoints.remove(endpoint);
             }
         }
     }
