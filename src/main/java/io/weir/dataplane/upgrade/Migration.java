@@ -179,6 +179,8 @@ final class Migration {
                 });
         flows.eachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
+        // Packets may have turned replicas into local flows since copyFlows(). Neither scan has copied those flows.
+        copyFlows();
     }
 
     /**

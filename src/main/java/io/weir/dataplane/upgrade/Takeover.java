@@ -156,6 +156,7 @@ public final class Takeover implements AutoCloseable {
         pauseExpiry(sources, jiffies);
         migrations.forEach(migration -> migration.complete(since));
         if (sizes.shadows() > 0) {
+            pauseExpiry(sources, jiffies);
             migrations.forEach(migration -> migration.claimMovedFlows(since));
         }
         migrations.forEach(migration -> migration.closeEnded(migrations, switched));

@@ -118,16 +118,9 @@ class MigrationTest {
         try (BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();
-            Jiffies jiffies = Jiffies.at(now, System.nanoTime());
-            try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
-                settings.writeTimeouts(Settings.Timeouts.DEFAULT, jiffies);
-                settings.begin(
-                        jiffies,
-                        new Sizes(1),
-                        objects.map(MapShape.FLOWS).info().maxEntries());
-            }
+            Jiffies jiffies = initialize(objects, now);
             long idle = 2L * jiffies.hz();
-            halfOpen(objects, commands, now - idle);
+            insert(objects, commands, FlowState.SYN_SENT, now - idle);
             Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, commands);
             migration.copyFlows();
             migration.complete(0);
@@ -138,8 +131,38 @@ class MigrationTest {
         }
     }
 
-    /** Inserts a half-open connection whose SYN arrived at the given time. */
-    private static void halfOpen(BpfObjects objects, FlowCommands commands, long seen) {
+    @Test
+    void a_flow_that_is_taken_over_between_the_copies_of_flows_and_replicas_is_copied() {
+        try (BpfObjects old = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
+                BpfObjects objects = LoadedObjects.load(StubPrograms.files(), new Sizes(1), Map.of());
+                FlowCommands oldCommands = new FlowCommands(old);
+                FlowCommands commands = new FlowCommands(objects)) {
+            initialize(old, commands.now());
+            Jiffies jiffies = initialize(objects, commands.now());
+            Migration migration = new Migration(new MapSets.Opened(old.maps(), true), objects, commands);
+
+            migration.copyFlows();
+            insert(old, oldCommands, FlowState.ESTABLISHED, commands.now() - 60L * jiffies.hz());
+            migration.copyReplicas();
+
+            List<FlowState> copied = new ArrayList<>();
+            FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> copied.add(stored.state()));
+            assertThat(copied).containsExactly(FlowState.ESTABLISHED);
+        }
+    }
+
+    private static Jiffies initialize(BpfObjects objects, long now) {
+        Jiffies jiffies = Jiffies.at(now, System.nanoTime());
+        try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
+            settings.writeTimeouts(Settings.Timeouts.DEFAULT, jiffies);
+            settings.begin(
+                    jiffies, new Sizes(1), objects.map(MapShape.FLOWS).info().maxEntries());
+        }
+        return jiffies;
+    }
+
+    /** Inserts a connection whose only packet arrived at the given time. */
+    private static void insert(BpfObjects objects, FlowCommands commands, FlowState state, long seen) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
             TargetAbi.Target.FAMILY.set(target, BaseAbi.FAMILY_V4);
@@ -152,7 +175,7 @@ class MigrationTest {
                 vip,
                 vip,
                 Protocol.TCP.number(),
-                FlowState.SYN_SENT,
+                state,
                 0,
                 0,
                 0,
