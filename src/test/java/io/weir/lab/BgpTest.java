@@ -140,7 +140,7 @@ class BgpTest extends BgpNodeFailureCases {
             cluster.start(ONE);
             cluster.awaitSync(ONE, TWO);
 
-            enterStandby(cluster, TWO);
+            assertThat(enterStandby(cluster, TWO)).contains("the VIPs have left");
             assertThat(cluster.weir(TWO, "standby")).contains("the VIPs have left");
             cluster.awaitRoutes(ONE);
             cluster.powerOff(TWO);

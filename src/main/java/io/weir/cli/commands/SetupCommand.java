@@ -227,6 +227,7 @@ final class SetupCommand extends CliCommand {
     }
 
     private void switchOver(Path file) {
+        refuseIf(peers.stream().anyMatch(String::isBlank), "--peer is empty: give the other node's address, or none");
         Optional<IpAddress> peer = CommandFailure.parsing(
                 "--peer", () -> peers.stream().findFirst().flatMap(SetupQuestions::peer));
         refuseIf(shared && peer.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");

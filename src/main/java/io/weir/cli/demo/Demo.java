@@ -61,7 +61,7 @@ public final class Demo implements AutoCloseable {
                 Demo demo = new Demo(out)) {
             demo.play();
         } catch (IOException e) {
-            throw CommandFailure.failed("cannot write a temporary file: " + e.getMessage(), e);
+            throw CommandFailure.failed("cannot write or remove a temporary file: " + e.getMessage(), e);
         }
     }
 

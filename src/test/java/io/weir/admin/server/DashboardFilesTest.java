@@ -66,6 +66,7 @@ class DashboardFilesTest {
             HttpResponse<String> head = rig.send("HEAD", "/", Optional.empty());
             assertThat(head.statusCode()).isEqualTo(200);
             assertThat(head.body()).isEmpty();
+            assertThat(DashboardFile.find("/DashboardFile.class")).isEmpty();
             assertThat(rig.get("/dashboard/none.js").statusCode()).isEqualTo(404);
             assertThat(rig.get("/dashboard/..%2fDashboardFile.class").statusCode())
                     .isEqualTo(404);
