@@ -1,5 +1,6 @@
 package io.weir.bench;
 
+import io.weir.dataplane.abi.FlowAbi;
 import io.weir.dataplane.abi.FlowCommandAbi;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.linux.bpf.BpfMap;
@@ -110,7 +111,15 @@ final class ManyConnections implements ControlBenchmark {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(weir.checkout(), maps::get)) {
-            table.add(net, WeirTables.TCP, connections, 0, 0, driver.jiffies(), _ -> {});
+            // The node gives its only proxy and its only target the number 1.
+            table.add(
+                    net,
+                    WeirTables.TCP,
+                    connections,
+                    1,
+                    0,
+                    driver.jiffies(),
+                    flow -> FlowAbi.Flow.PROXY.set(flow, 0, 1));
         } finally {
             maps.values().forEach(BpfMap::close);
         }
