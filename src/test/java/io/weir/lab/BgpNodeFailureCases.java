@@ -112,7 +112,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             cluster.start(THREE);
             cluster.awaitRoutes(ONE, TWO, THREE);
             allLive(client, CONNECTIONS);
-            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
+            assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it", "end if it goes down");
             cluster.awaitRoutes(TWO, THREE);
             allLive(client, CONNECTIONS);
 
