@@ -167,6 +167,18 @@ public final class RoutedCluster implements AutoCloseable {
         return "2001:db8:9::" + (place.ordinal() + 1);
     }
 
+    /**
+     * Raises BFD's detection time from 0.4 s to 2 s. Call this before the nodes start. The router needs no change,
+     * because BFD uses the longer interval of the two sides.
+     */
+    public void slowDownBfd() {
+        for (Place place : rack.places()) {
+            Path file = home(place.role()).resolve("bird/bird.conf");
+            Run.shell("sed -i 's/interval 100 ms/interval 500 ms/' %1$s && grep -q 'interval 500 ms' %1$s"
+                    .formatted(file));
+        }
+    }
+
     public void edit(Place place, UnaryOperator<String> change) {
         try {
             Files.writeString(configuration(place), change.apply(Files.readString(configuration(place))));

@@ -45,6 +45,11 @@ abstract class BgpFixture {
     static RoutedCluster started(Layout layout, int hosts, Place... first) throws Exception {
         RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
         try {
+            // The tests with four nodes open 10,000 connections. That load can delay BFD packets on a small machine,
+            // and the router would then withdraw the routes of live nodes.
+            if (hosts == 4) {
+                cluster.slowDownBfd();
+            }
             together(Stream.of(first)
                     .<Runnable>map(place -> () -> cluster.start(place))
                     .toArray(Runnable[]::new));
