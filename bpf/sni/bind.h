@@ -62,8 +62,7 @@ enum bind_step {
 };
 
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
-#define REMAINDER_SECONDS \
-	7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
+#define REMAINDER_SECONDS 7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
 #define REPLAYS_A_SECOND 5 /* 1/5 s (Linux's minimum RTO) passes before data is first resent to a target */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
