@@ -42,15 +42,15 @@ class DividedChecksTest extends FactExchangeFixture {
         long fingerprint = ((FactFrame.Digest) sent.getLast()).checks();
         exchange.received(PEER, digest(fingerprint), at(2));
         exchange.received(OTHER, digest(fingerprint + 1), at(3));
-        assertThat(news.elsewhere).isEmpty();
+        assertThat(updates.elsewhere).isEmpty();
 
         exchange.received(OTHER, digest(fingerprint), at(4));
-        assertThat(news.elsewhere).isNotEmpty();
-        assertThat(news.elsewhere.values()).allMatch(Set.of(PEER, OTHER)::equals);
-        assertThat(news.elsewhere.size()).isLessThan(TARGETS.size());
+        assertThat(updates.elsewhere).isNotEmpty();
+        assertThat(updates.elsewhere.values()).allMatch(Set.of(PEER, OTHER)::equals);
+        assertThat(updates.elsewhere.size()).isLessThan(TARGETS.size());
 
         exchange.died(OTHER, at(5));
-        assertThat(news.elsewhere).isEmpty();
+        assertThat(updates.elsewhere).isEmpty();
     }
 
     private static Map<ProxyTarget, HealthCheck> checks(HealthCheck check) {
@@ -113,7 +113,7 @@ class DividedChecksTest extends FactExchangeFixture {
         List.of(PEER, OTHER).forEach(peer -> exchange.received(peer, digest(fingerprint), at(2)));
         exchange.share(Sync.DEFAULT, () -> Conditions.NONE, at(3));
 
-        assertThat(news.elsewhere).isEmpty();
+        assertThat(updates.elsewhere).isEmpty();
         assertThat(((FactFrame.Digest) sent.getLast()).checks()).isZero();
     }
 

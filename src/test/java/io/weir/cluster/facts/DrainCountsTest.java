@@ -25,11 +25,11 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void a_drain_does_not_wait_for_a_peer_that_has_drain_sharing_disabled() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        assertThat(news.participants).containsExactly(PEER);
+        assertThat(updates.participants).containsExactly(PEER);
 
         exchange.received(
                 PEER, FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.HEALTH), 0, List.of())), at(1));
-        assertThat(news.participants).isEmpty();
+        assertThat(updates.participants).isEmpty();
     }
 
     @Test
@@ -37,13 +37,13 @@ class DrainCountsTest extends FactExchangeFixture {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.received(PEER, facts(drain(WALL)), at(1));
         exchange.received(PEER, count(WALL - 1, 0), at(2));
-        assertThat(news.drainCounts).allMatch(Map::isEmpty);
+        assertThat(updates.drainCounts).allMatch(Map::isEmpty);
 
         exchange.received(PEER, count(WALL, 3), at(3));
-        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+        assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
         exchange.received(PEER, facts(drain(WALL + 9)), at(10));
-        assertThat(news.drainCounts.getLast()).isEmpty();
+        assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
@@ -52,12 +52,12 @@ class DrainCountsTest extends FactExchangeFixture {
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
         exchange.tick(at(10_999));
-        assertThat(news.participants).containsExactly(PEER);
-        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+        assertThat(updates.participants).containsExactly(PEER);
+        assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
         exchange.tick(at(11_000));
-        assertThat(news.participants).isEmpty();
-        assertThat(news.drainCounts.getLast()).isEmpty();
+        assertThat(updates.participants).isEmpty();
+        assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
@@ -68,14 +68,14 @@ class DrainCountsTest extends FactExchangeFixture {
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
         exchange.tick(at(30_000));
-        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+        assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
         held.clear();
         exchange.tick(at(39_999));
-        assertThat(news.participants).containsExactly(PEER);
+        assertThat(updates.participants).containsExactly(PEER);
         exchange.tick(at(40_000));
-        assertThat(news.participants).isEmpty();
-        assertThat(news.drainCounts.getLast()).isEmpty();
+        assertThat(updates.participants).isEmpty();
+        assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
@@ -84,10 +84,10 @@ class DrainCountsTest extends FactExchangeFixture {
         counted(exchange, 3);
         exchange.left(PEER, at(1_000));
         exchange.tick(at(40_999));
-        assertThat(news.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
+        assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
         exchange.tick(at(41_000));
-        assertThat(news.participants).isEmpty();
+        assertThat(updates.participants).isEmpty();
     }
 
     @Test
@@ -96,10 +96,10 @@ class DrainCountsTest extends FactExchangeFixture {
         exchange.drains().drainCountInterval(Duration.ofSeconds(30));
         exchange.died(PEER, at(0));
         exchange.tick(at(59_999));
-        assertThat(news.participants).containsExactly(PEER);
+        assertThat(updates.participants).containsExactly(PEER);
 
         exchange.tick(at(60_000));
-        assertThat(news.participants).isEmpty();
+        assertThat(updates.participants).isEmpty();
     }
 
     @Test
@@ -108,8 +108,8 @@ class DrainCountsTest extends FactExchangeFixture {
         counted(exchange, 3);
         exchange.died(PEER, at(1_000));
 
-        assertThat(news.participants).isEmpty();
-        assertThat(news.drainCounts.getLast()).isEmpty();
+        assertThat(updates.participants).isEmpty();
+        assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
@@ -120,8 +120,8 @@ class DrainCountsTest extends FactExchangeFixture {
         exchange.up(PEER, at(2_000));
         exchange.tick(at(20_000));
 
-        assertThat(news.participants).containsExactly(PEER);
-        assertThat(news.drainCounts.getLast()).isEmpty();
+        assertThat(updates.participants).containsExactly(PEER);
+        assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
@@ -136,9 +136,9 @@ class DrainCountsTest extends FactExchangeFixture {
                 .isTrue();
 
         exchange.tick(at(9_999));
-        assertThat(news.participants).containsExactly(PEER, OTHER);
+        assertThat(updates.participants).containsExactly(PEER, OTHER);
         exchange.tick(at(10_000));
-        assertThat(news.participants).containsExactly(PEER);
+        assertThat(updates.participants).containsExactly(PEER);
 
         HybridTime longAgo = new HybridTime(1, 0, PEER);
         exchange.received(PEER, facts(new SharedFact.Drain(longAgo, TIMEOUT, Optional.of(longAgo))), at(10_001));

@@ -36,9 +36,9 @@ abstract class FactExchangeFixture {
 
     final List<FactFrame> sent = new ArrayList<>();
     final List<FactFrame> gossiped = new ArrayList<>();
-    final News news = new News();
+    final RecordedUpdates updates = new RecordedUpdates();
 
-    static final class News implements LocalChecks {
+    static final class RecordedUpdates implements LocalChecks {
         final List<ClusterUpdate> learned = new ArrayList<>();
         final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
         Set<NodeId> participants = Set.of();
@@ -81,7 +81,7 @@ abstract class FactExchangeFixture {
                 return sent.add(read(frame));
             }
         };
-        EngineFactListener listener = new EngineFactListener(SELF, NodeId::name, news::update, () -> news);
+        EngineFactListener listener = new EngineFactListener(SELF, NodeId::name, updates::update, () -> updates);
         FactExchange exchange =
                 new FactExchange(SELF, sync, Duration.ofSeconds(10), network, listener, new Random(1), at(0));
         exchange.configured(Set.of(TARGET), at(0));

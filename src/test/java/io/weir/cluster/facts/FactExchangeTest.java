@@ -38,8 +38,8 @@ class FactExchangeTest extends FactExchangeFixture {
                 .isFalse();
 
         exchange.received(PEER, facts(drain(7)), at(10));
-        assertThat(news.learned).isEmpty();
-        assertThat(news.participants).isEmpty();
+        assertThat(updates.learned).isEmpty();
+        assertThat(updates.participants).isEmpty();
         assertThat(exchange.facts()).containsEntry(DRAIN, drain(7));
         exchange.received(PEER, FactWriter.wanted(-1), at(11));
         assertThat(sent).contains(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(7), 0))));
