@@ -146,7 +146,7 @@ class ArchitectureTest {
         }
     }
 
-    /** Asserts that the classes selected by {@code users} depend only on the classes selected by {@code allowed}. */
+    /** Asserts that the classes selected by {@code dependents} depend only on those selected by {@code allowed}. */
     private static void assertUsesOnly(Predicate<String> users, Predicate<String> allowed) {
         List<CompiledClass> checked =
                 WEIR.stream().filter(type -> users.test(type.name())).toList();

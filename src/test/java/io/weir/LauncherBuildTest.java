@@ -73,7 +73,7 @@ class LauncherBuildTest {
 
     @Test
     void a_failed_sudo_build_leaves_no_files_owned_by_root(@TempDir Path directory) throws Exception {
-        assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
+        assumeTrue(LauncherTest.isRoot(), "chown requires root");
         String script = """
                 ROOT=$1 TARGET=$1/target SUDO_UID=1000 SUDO_GID=1000
                 chown 1000:1000 $1
@@ -86,7 +86,7 @@ class LauncherBuildTest {
     @Test
     void the_package_timestamp_is_the_commit_time_even_if_another_user_owns_the_checkout(@TempDir Path directory)
             throws Exception {
-        assumeTrue(LauncherTest.isRoot(), "only root can give files to others");
+        assumeTrue(LauncherTest.isRoot(), "chown requires root");
         String script = COMMIT + """
                 unset SUDO_UID; export HOME=$1
                 ROOT=$1/weir; commit $ROOT; touch $ROOT/pom.xml

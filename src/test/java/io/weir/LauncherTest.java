@@ -248,7 +248,7 @@ class LauncherTest {
             })
     void as_root_the_launcher_refuses_a_source_tree_that_other_users_can_modify(
             String change, String said, @TempDir Path tree) throws Exception {
-        assumeTrue(isRoot(), "only root can give files to others");
+        assumeTrue(isRoot(), "chown requires root");
         Ended ended = checkTree(tree, change);
         assertThat(ended.status()).isEqualTo(1);
         assertThat(ended.output())
@@ -260,7 +260,7 @@ class LauncherTest {
     @Test
     void as_root_the_launcher_accepts_a_source_tree_owned_by_root_or_the_sudo_user(@TempDir Path tree)
             throws Exception {
-        assumeTrue(isRoot(), "only root can give files to others");
+        assumeTrue(isRoot(), "chown requires root");
         assertThat(checkTree(tree, "").output()).isEqualTo("built\n");
         String sudo = "chown -R 1000:1000 $ROOT; chmod -R g+w $ROOT; SUDO_UID=1000 SUDO_GID=1000";
         assertThat(checkTree(tree, sudo).output()).isEqualTo("built\n");
@@ -270,7 +270,7 @@ class LauncherTest {
     @Test
     void the_launcher_lets_root_build_another_users_files_if_only_root_can_reach_them(@TempDir Path tree)
             throws Exception {
-        assumeTrue(isRoot(), "only root can give files to others");
+        assumeTrue(isRoot(), "chown requires root");
         assertThat(checkTree(tree, "chown -R 1000:1000 $ROOT; chmod 700 $1").output())
                 .isEqualTo("built\n");
     }
@@ -283,7 +283,7 @@ class LauncherTest {
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
     void the_launcher_skips_its_file_ownership_check_in_a_ci_container(String variable, String said, @TempDir Path tree)
             throws Exception {
-        assumeTrue(isRoot(), "only root can give files to others");
+        assumeTrue(isRoot(), "chown requires root");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";
         Ended ended = run(List.of("bash", "-c", script, "bash", tree.toString()));
@@ -293,7 +293,7 @@ class LauncherTest {
 
     @Test
     void build_output_owned_by_another_user_is_discarded(@TempDir Path tree) throws Exception {
-        assumeTrue(isRoot(), "only root can give files to others");
+        assumeTrue(isRoot(), "chown requires root");
         assertThat(checkTree(tree, "chown 65534 $TARGET/lib/one.jar").output())
                 .startsWith("rebuilding, because other users could have modified the build output: ")
                 .endsWith("not built\n");

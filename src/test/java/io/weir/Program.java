@@ -47,7 +47,7 @@ public final class Program implements AutoCloseable {
     /** Waits until the program ends. */
     public int exitCode() throws InterruptedException, TimeoutException {
         if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
-            throw new TimeoutException("still running, having said: " + output);
+            throw new TimeoutException("still running; output so far: " + output);
         }
         reader.join();
         return process.exitValue();

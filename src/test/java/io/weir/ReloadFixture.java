@@ -70,7 +70,7 @@ abstract class ReloadFixture {
     final List<ControlPlane.Metrics> opened = new ArrayList<>();
     private final ManagementServers servers = new ManagementServers(
             _ -> {
-                throw new AssertionError("no admin API is wanted");
+                throw new AssertionError("the admin API must not be started");
             },
             this::open);
     Reload reload;

@@ -153,26 +153,26 @@ class SharedChecksTest {
 
     @Test
     void two_nodes_check_a_healthy_target_but_all_nodes_check_a_failing_one() throws Exception {
-        Await.until("all know that all are well", () -> all(HealthTrack.Status.HEALTHY));
+        Await.until("all nodes report all targets as healthy", () -> all(HealthTrack.Status.HEALTHY));
         Await.until(
-                "each target is checked by two of three",
+                "each target is checked by two of the three nodes",
                 () -> isCheckedByTwo()
                         && nodes.stream().allMatch(node -> node.checked().size() < TARGETS));
         assertNonCheckingNodeNamesTheCheckersAndChecksOnRequest();
         int port = servers.listener.getLocalPort();
         servers.close();
-        Await.until("all know that none answers", () -> all(HealthTrack.Status.UNHEALTHY));
+        Await.until("all nodes report all targets as unhealthy", () -> all(HealthTrack.Status.UNHEALTHY));
         Await.until(
-                "all check all",
+                "all nodes check all targets",
                 () -> nodes.stream().allMatch(node -> node.checked().size() == TARGETS));
         servers = new TargetServers(port);
-        Await.until("all know that all are well again", () -> all(HealthTrack.Status.HEALTHY));
-        Await.until("each is checked by two again", this::isCheckedByTwo);
+        Await.until("all nodes report all targets as healthy again", () -> all(HealthTrack.Status.HEALTHY));
+        Await.until("each target is checked by two nodes again", this::isCheckedByTwo);
 
         fabric.kill(3);
         Node dead = nodes.removeLast();
         dead.close();
-        Await.until("the other two check all", this::isCheckedByTwo);
+        Await.until("the two remaining nodes check all targets", this::isCheckedByTwo);
         assertThat(nodes).allMatch(node -> node.reports(HealthTrack.Status.HEALTHY));
     }
 

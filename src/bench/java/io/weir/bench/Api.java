@@ -37,8 +37,8 @@ final class Api implements Part {
     @Override
     public String method() {
         return "wrk (4 connections) against the admin API on a loopback address; " + PROXIES
-                + " proxies of 10 targets each. The client has a share of the same cores. A packet: by test runs on one core, the node"
-                + " and those who ask at a steady pace on the other.";
+                + " proxies of 10 targets each. The client shares the node's cores. Packet cost: BPF test runs on one core, with the node"
+                + " and constant-rate API clients on the other.";
     }
 
     @Override
@@ -91,7 +91,7 @@ final class Api implements Part {
             double seconds = (System.nanoTime() - start) / 1e9;
             rows.accept(row.with(Goal.atMost("status / lb, which reads nothing", row.ratio(STATUS, "lb"), 1.05))
                     .noting("status / quiet " + Numbers.text(row.ratio(STATUS, "quiet")) + "; "
-                            + Numbers.text(askers.answered() / seconds) + " answers a second over all turns"));
+                            + Numbers.text(askers.answered() / seconds) + " responses a second over all variants"));
         }
         return true;
     }

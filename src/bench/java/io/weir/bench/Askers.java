@@ -43,7 +43,6 @@ final class Askers implements AutoCloseable {
         path.set(wanted);
     }
 
-    /** The number of responses so far. */
     long answered() {
         return answered.get();
     }
@@ -84,7 +83,7 @@ final class Askers implements AutoCloseable {
     private static void readAnswer(InputStream in) throws IOException {
         String first = line(in);
         if (!first.startsWith("HTTP/1.1 200 ")) {
-            throw new IOException("answered " + first);
+            throw new IOException("unexpected response: " + first);
         }
         int length = 0;
         for (String header = line(in); !header.isEmpty(); header = line(in)) {

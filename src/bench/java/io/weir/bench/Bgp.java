@@ -30,7 +30,7 @@ final class Bgp implements Part {
     @Override
     public String method() {
         return "Four nodes in direct server return, and then in full NAT, behind a router with BIRD and BFD, under 10,000 connections. A pause is the longest"
-                + " wait of a busy connection for an answer; 99 of 100 have at most this one.";
+                + " wait of a busy connection for a reply; the table shows its p99.";
     }
 
     @Override

@@ -14,7 +14,6 @@ final class Bulk {
 
     private Bulk() {}
 
-    /** The receive rate in gigabits per second. */
     static double gigabits(Site site, String address, int port, int seconds) {
         String line = "iperf3 -c " + address + " -p " + port + " -t " + seconds + " -J --connect-timeout 3000 || true";
         String said = "";
@@ -34,7 +33,7 @@ final class Bulk {
         try {
             return JSON.readTree(said);
         } catch (JsonProcessingException malformed) {
-            throw new IllegalStateException("iperf3 said: " + said, malformed);
+            throw new IllegalStateException("unexpected iperf3 output: " + said, malformed);
         }
     }
 }

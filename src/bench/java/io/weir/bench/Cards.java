@@ -27,8 +27,8 @@ final class Cards implements Part {
 
     @Override
     public String method() {
-        return "Small UDP packets of 1,000 established flows from one virtio_net card to another, more than one emulated processor"
-                + " of a Debian kernel can carry. Its seconds are numbers of instructions: only ratios mean something.";
+        return "Small UDP packets of 1,000 established flows from one virtio_net NIC to another, more than one emulated processor"
+                + " of a Debian kernel can forward. Emulated time counts instructions, so only ratios are meaningful.";
     }
 
     @Override

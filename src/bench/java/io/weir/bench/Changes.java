@@ -36,9 +36,9 @@ final class Changes implements Part {
         return LargeConfig.PROXIES + " proxies, one of them with " + LargeConfig.ROUTES
                 + " source routes and a group of "
                 + LargeConfig.TARGETS
-                + " targets, whose changes of all kinds come in turns. By the Java API: until the call"
-                + " returns; the map is looked at then, and must have it. By the admin API of a process with the program's own"
-                + " JVM options: from the request until the map has it, which is looked at "
+                + " targets. The kinds of change alternate. Java API: timed until the call"
+                + " returns; the BPF map must hold the change by then. Admin API, in a process with Weir's default"
+                + " JVM options: timed from the request until the map holds the change. The map is polled "
                 + Numbers.text(1e9 / LOOK_NANOS / 1e3) + " times a millisecond.";
     }
 
@@ -136,7 +136,7 @@ final class Changes implements Part {
         CompletableFuture<HttpResponse<String>> answer = calls.send(call);
         while (seen.get().equals(before)) {
             if (System.nanoTime() - start > TIMEOUT_NANOS) {
-                throw new IOException("the data path has not got it: " + AdminCalls.require(call, answer.join()));
+                throw new IOException("the change did not reach the data path: " + AdminCalls.require(call, answer.join()));
             }
             LockSupport.parkNanos(LOOK_NANOS);
         }

@@ -44,7 +44,7 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     @Override
     public String method() {
         return benchmark.method()
-                + other.map(it -> " In turns with " + it.checkout().root() + ". Ratio: the median of "
+                + other.map(it -> " Alternating with " + it.checkout().root() + ". Ratio: the median of "
                                 + Plural.of(it.rounds(), "round") + ", then the lowest and highest.")
                         .orElse("");
     }

@@ -28,7 +28,7 @@ final class CrossFamily implements Part {
 
     @Override
     public String method() {
-        return "ns a packet of an established connection, as in 'packets', beside full NAT to a target of the client's family.";
+        return "ns per packet of an established connection, as in 'packets', compared with full NAT to a target of the client's family.";
     }
 
     @Override

@@ -53,7 +53,7 @@ record DataPaths(Checkout own, Checkout other) implements Part {
 
     @Override
     public String method() {
-        return "ns a packet as in 'packets', in the programs of two running nodes, which take turns every few"
+        return "ns a packet as in 'packets', in the programs of two running nodes, which alternate every few"
                 + " milliseconds. Each start of the nodes is one sample. The ratio is the median over the starts, with"
                 + " its 95 % confidence interval. The other is " + other.root() + ".";
     }

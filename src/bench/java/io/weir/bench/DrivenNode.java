@@ -50,7 +50,7 @@ final class DrivenNode implements AutoCloseable {
         this(checkout, mode, false, driver, slot);
     }
 
-    /** Starts a node. If {@code sendsHeader} is true, the node sends a PROXY v2 header and serves only TCP. */
+    /** Starts a node. If {@code sendsProxyHeader} is true, the node sends a PROXY v2 header and serves only TCP. */
     DrivenNode(Checkout checkout, Mode mode, boolean sendsHeader, Driver driver, int slot) throws Exception {
         this.mode = mode;
         this.sendsHeader = sendsHeader;
@@ -161,7 +161,7 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /**
-     * Opens {@code flows} connections, numbered from {@code first}, and returns the median nanoseconds per handshake.
+     * Opens {@code flows} connections, numbered from {@code firstFlow}. Returns the median nanoseconds per handshake.
      *
      * <p>Packets are injected one at a time, so that the TC program can be run after an XDP_PASS. Timing each packet
      * adds overhead, so use the result only for comparisons.

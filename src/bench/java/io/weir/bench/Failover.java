@@ -55,9 +55,9 @@ final class Failover implements Part {
         return String.format(
                 "two or three nodes with keepalived (adverts 50 ms, no preemption), %,d TCP connections over both families, a"
                         + " tenth busy, a tenth pushed to by the server, the others idle, %d new ones a second, and %,d of them in"
-                        + " the last second before something happens; a client checks every byte. A stall is the longest a"
-                        + " connection waited for an answer, or for what it is pushed each 200 ms. New connections are refused"
-                        + " from the first whose SYN was not answered to the last. Client and server go before other processes.",
+                        + " the last second before the fault; a client checks every byte. A stall is the longest a"
+                        + " connection waited for a reply or a server push (sent every 200 ms). New connections count as refused"
+                        + " from the first unanswered SYN to the last. Client and server run at a higher priority.",
                 options.connections(), NEW_EACH_SECOND, options.burst());
     }
 

@@ -154,7 +154,7 @@ final class FlowTable implements AutoCloseable {
         walk.set("missed", 0);
         int runs = Math.ceilDiv(count, LOOKUPS);
         TestRun.packet(new byte[Frame.BYTES]).repeat(runs).on(object.program("add_flows"));
-        requireNone("flows found no place");
+        requireNone("flows could not be inserted");
     }
 
     private void requireNone(String missed) {
@@ -165,7 +165,7 @@ final class FlowTable implements AutoCloseable {
 
     /**
      * Simulates steady traffic by spreading the flows' last-seen times over the last half second. Affects only the
-     * address family of {@code net}.
+     * address family of {@code addressPlan}.
      */
     void age(Addresses net) {
         describe(net, WeirTables.TCP);
@@ -173,7 +173,7 @@ final class FlowTable implements AutoCloseable {
     }
 
     /**
-     * Returns the nanoseconds per lookup of a random flow. If {@code really} is false, the program builds each key but
+     * Returns the nanoseconds per lookup of a random flow. If {@code withLookup} is false, it builds each key but
      * skips the lookup, which measures the overhead.
      */
     double look(Kind kind, Addresses net, int flows, int lookups, boolean really) {
@@ -186,7 +186,7 @@ final class FlowTable implements AutoCloseable {
                 .on(object.program(really ? kind.with : kind.without))
                 .nanos();
         if (walk.get("missed") > lookups / 20) {
-            throw new IllegalStateException("more than one flow of twenty is not where most are");
+            throw new IllegalStateException("more than 5 % of the flow lookups missed");
         }
         return nanos / LOOKUPS;
     }

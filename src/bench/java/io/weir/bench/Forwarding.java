@@ -37,10 +37,10 @@ final class Forwarding implements Part {
     public String method() {
         return "UDP of 60 bytes through client, load balancer and backend (namespaces, veth, native XDP); frames of random flows,"
                 + " each header written anew; generator, load balancer and sink on one core. 'drop': the frames"
-                + " end at the load balancer, so the generator alone; 'redirect': the least an XDP program can do."
-                + " A second is one of the core's time spent for us. Frames are live ones of test runs or, where the"
-                + " kernel refuses these, of an AF_XDP socket, written behind a veth pair. The load balancer gets the"
-                + " same, but one at a time, and the generator's part is larger: nobody can be above 'drop', and ratios"
+                + " end at the load balancer, which measures only the generator; 'redirect': a minimal XDP program."
+                + " Rates are per second of CPU time. Frames come from BPF test runs in live-frame mode or, if the"
+                + " kernel refuses that, from an AF_XDP socket behind a veth pair. The load balancer then gets the"
+                + " same frames one at a time, and the generator costs more: no result can exceed 'drop', and ratios"
                 + " are nearer to 1.";
     }
 
@@ -193,7 +193,7 @@ final class Forwarding implements Part {
                     request(),
                     true);
             if (flows > conntrack) {
-                row = row.noting("nftables left out: conntrack here ends at " + conntrack);
+                row = row.noting("nftables left out: nf_conntrack_max is " + conntrack);
             }
             if (flows != 1 << 10 && flows != 1 << 17) {
                 return row;

@@ -33,7 +33,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return tcp(net, false, net.target(), Addresses.TARGET_PORT, flags, sequence, acknowledgment);
     }
 
-    /** Builds a TCP segment between the client and the address {@code other}. {@code toOther} gives the direction. */
+    /** Builds a TCP segment between the client and the address {@code peer}. {@code fromClient} gives the direction. */
     static Frame tcp(
             Addresses net,
             boolean toOther,
@@ -55,7 +55,7 @@ record Frame(byte[] bytes, int addressAt, int portAt) {
         return placed(frame, net, toOther, header);
     }
 
-    /** Builds a UDP datagram between the client and the address {@code other}. Only IPv6 datagrams get a checksum. */
+    /** Builds a UDP datagram between the client and the address {@code peer}. Only IPv6 datagrams get a checksum. */
     static Frame udp(Addresses net, boolean toOther, byte[] other, int otherPort, int bytes) {
         ByteBuffer frame = ByteBuffer.allocate(bytes);
         int header = header(frame, net, toOther, other, UDP);

@@ -36,7 +36,7 @@ final class FullNat implements Part {
 
     @Override
     public String method() {
-        return "ns a packet as in 'packets'; packets a second as in 'pps', beside nftables with DNAT and masquerade; requests as"
+        return "ns a packet as in 'packets'; packets a second as in 'pps', compared with nftables with DNAT and masquerade; requests as"
                 + " in 'http', and new connections with a PROXY header of version 2 that nginx reads.";
     }
 

@@ -74,12 +74,12 @@ final class Generator implements AutoCloseable {
         plan.set("random", 88172645463325252L);
     }
 
-    /** Sends frames until {@code seconds} of CPU time have been used. */
+    /** Sends frames until {@code cpuSeconds} of CPU time have been used. */
     Burst send(FrameSource source, Core core, double seconds) {
         return send(source, core, seconds, Long.MAX_VALUE);
     }
 
-    /** Sends frames until {@code seconds} of CPU time have been used or {@code most} frames have been sent. */
+    /** Sends frames until {@code cpuSeconds} of CPU time have been used or {@code maxFrames} frames have been sent. */
     Burst send(FrameSource source, Core core, double seconds, long most) {
         long sunk = sunk();
         long sent = 0;

@@ -40,10 +40,10 @@ final class Http implements Part {
 
     @Override
     public String method() {
-        return "wrk (64 connections) against nginx, and iperf3; each contender has a lane of its own between the same client"
+        return "wrk (64 connections) against nginx, and iperf3; each contender has its own namespace between the same client"
                 + " and backend. 'direct': routed by the kernel; 'XDP passing': the same with an XDP program that passes"
-                + " everything. CPU: time of wrk, nginx, HAProxy and ksoftirqd together, in whose names packets are"
-                + " carried on veth.";
+                + " everything. CPU: time of wrk, nginx, HAProxy and ksoftirqd together, to which the kernel charges packet"
+                + " processing on veth.";
     }
 
     @Override

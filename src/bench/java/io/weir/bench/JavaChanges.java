@@ -24,7 +24,6 @@ final class JavaChanges {
     /** The number of unmeasured warm-up runs for each kind of change. */
     static final int WARM = 10;
 
-    /** The beginning of the program's result line. */
     static final String RESULT = "milliseconds: ";
 
     static final String VIP = "192.0.2.1";

@@ -44,7 +44,7 @@ final class Load {
         double cpu = (spent() - before) / 1e3 + clientMicros(said);
         Matcher requests = REQUESTS.matcher(said);
         if (!requests.find()) {
-            throw new IllegalStateException("wrk said: " + said);
+            throw new IllegalStateException("unexpected wrk output: " + said);
         }
         requireFewErrors(said);
         double count = Double.parseDouble(requests.group(1));
@@ -92,7 +92,7 @@ final class Load {
                 return 1e3 * seconds(percentile.group(2), percentile.group(3));
             }
         }
-        throw new IllegalStateException("wrk said no percentile: " + said);
+        throw new IllegalStateException("no percentile in wrk output: " + said);
     }
 
     private static double seconds(String number, String unit) {

@@ -38,7 +38,7 @@ final class Machine {
         try {
             return Run.shell(line).lines().findFirst().orElse("").strip();
         } catch (IllegalStateException absent) {
-            return "not there";
+            return "not available";
         }
     }
 

@@ -35,7 +35,7 @@ final class ManyConnections implements ControlBenchmark {
 
     @Override
     public String method() {
-        return "Two processes with the program's own JVM options, a keyring, and a router between them, with offloads as cards have them. One gets half of the"
+        return "Two processes with the program's own JVM options, a keyring, and a router between them, with offloads on, as on a real NIC. One gets half of the"
                 + " connections, 'weir connections --limit' lists them into a pipe, and it gets the rest. Then the other is started; the time"
                 + " runs from its command until it says that it is ready. With --long, also ten million connections.";
     }

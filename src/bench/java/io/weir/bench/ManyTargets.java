@@ -41,7 +41,7 @@ final class ManyTargets implements ControlBenchmark {
     public String method() {
         return "A process with the program's own JVM options checks proxies of " + GROUP
                 + " targets each by TCP, every ten"
-                + " seconds, against nginx. Commands: from their start to their end. Resident: the most after a scrape or the status."
+                + " seconds, against nginx. Commands: from their start to their end. Resident: the maximum after a scrape or the status."
                 + " A reload changes a weight in each proxy.";
     }
 
@@ -144,7 +144,7 @@ final class ManyTargets implements ControlBenchmark {
         }
     }
 
-    /** Returns the proxies' configuration. {@code shift} is added to the weight of each proxy's first target. */
+    /** Returns the proxies' configuration. {@code weightDelta} is added to the weight of each proxy's first target. */
     private static String proxies(Site.Lane lane, int targets, int shift) {
         return IntStream.range(0, targets / GROUP)
                 .mapToObj(i ->

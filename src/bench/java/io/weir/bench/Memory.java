@@ -28,7 +28,7 @@ final class Memory implements Part {
     /** How long the node runs its health checks before its memory is first measured. */
     private static final int WARM_SECONDS = 10;
 
-    /** Memory use is sampled once a second, for LOOKS * {@link Effort#loadSeconds} seconds. */
+    /** Memory use is sampled once a second, for SAMPLES * {@link Effort#loadSeconds} seconds. */
     private static final int LOOKS = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";
@@ -50,7 +50,7 @@ final class Memory implements Part {
         return "A process with the program's own JVM options; 100 proxies of 10 targets each, all checked by HTTP once a second,"
                 + " statistics on, " + FLOWS
                 + " connections in the flow table. Each second the metrics, status, health, traffic,"
-                + " a page of 1,000 connections and their totals are asked for; then its memory is looked at (VmRSS).";
+                + " a page of 1,000 connections and their totals are requested; then its memory is sampled (VmRSS).";
     }
 
     @Override
@@ -103,14 +103,14 @@ final class Memory implements Part {
             TimeUnit.SECONDS.sleep(1);
         }
         String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
-        // Expect at least FLOWS connections. There can be more, because fill() adds flows in whole batches.
+        // Expect at least FLOWS connections. There can be more, because addFlows() adds flows in whole batches.
         if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
             throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
         }
         double most = DoubleStream.of(resident).max().orElseThrow();
         Row row = Row.of("resident, " + TARGETS + " targets, " + FLOWS + " flows", "MB", WEIR, resident);
-        rows.accept(row.with(Goal.atMost("the most", most, 200))
-                .noting("before the first question " + Numbers.text(fresh) + " MB"));
+        rows.accept(row.with(Goal.atMost("peak", most, 200))
+                .noting("before the first request " + Numbers.text(fresh) + " MB"));
         rows.accept(Row.of("of that without files and shared memory", "MB", WEIR, own));
     }
 

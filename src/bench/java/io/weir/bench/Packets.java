@@ -258,7 +258,7 @@ final class Packets implements Part {
 
     static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
         // A packet updates its flow's timestamp if the timestamp is over a second old. After a pause between runs,
-        // every flow would need that extra write, which distorts the result if there are many flows. So the "age"
+        // every flow would need that extra write, which distorts the result if there are many flows. So the
         // callback refreshes all timestamps before each run.
         return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
     }

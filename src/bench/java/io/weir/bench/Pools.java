@@ -35,8 +35,8 @@ final class Pools implements Part {
 
     @Override
     public String method() {
-        return "ns a SYN as in 'packets', IPv4, eight targets, with one key each; the time of connect() through veth with native XDP, to a"
-                + " target that accepts and by way of one that refuses.";
+        return "ns a SYN as in 'packets', IPv4, eight targets, one balancing option at a time; the time of connect() through veth with native XDP, to a"
+                + " target that accepts at once, and with a retry after a target refuses.";
     }
 
     @Override

@@ -43,8 +43,8 @@ final class Probes implements Part {
 
     @Override
     public String method() {
-        return "2,000 targets checked once a second by one process on one core (-Xmx128m, first compiler only), against nginx on"
-                + " the other. Lag: how much later than a second after the last one a result comes, by the target's earliest."
+        return "2,000 targets checked once a second by one process on one core (-Xmx128m, C1 compiler only), against nginx on"
+                + " the other. Lag: a result's delay against a one-second schedule, aligned to the target's most punctual result."
                 + " CPU: of the process, in cores; memory: resident.";
     }
 

@@ -30,7 +30,7 @@ final class Reloads implements Part {
     public String method() {
         return LargeConfig.PROXIES
                 + " proxies of two targets each in a process with the program's own JVM options, all weights"
-                + " changed in the file. POST reload: until the answer, which names every change. weir reload: the whole verb,"
+                + " changed in the file. POST reload: until the response, which lists every change. weir reload: the whole command,"
                 + " with the launcher of a source tree and a JVM of its own.";
     }
 
@@ -101,7 +101,7 @@ final class Reloads implements Part {
 
     private static void require(int found, int wanted) {
         if (found != wanted) {
-            throw new IllegalStateException("a reload told of " + found + " changes instead of " + wanted);
+            throw new IllegalStateException("a reload reported " + found + " changes instead of " + wanted);
         }
     }
 }

@@ -62,7 +62,7 @@ final class Report {
                 "failed", why,
                 "rows", rows.stream().map(Report::json).toList()));
         note(part, rows);
-        failures.add(String.format("  %-8s not measured to its end: %s", part.name(), why));
+        failures.add(String.format("  %-8s did not complete: %s", part.name(), why));
     }
 
     private void note(Part part, List<Row> rows) {

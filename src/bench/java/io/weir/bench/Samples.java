@@ -30,7 +30,7 @@ record Samples(double... values) {
      */
     Samples confidenceIntervalOfMedian() {
         // Start with an interval that spans all samples, and repeatedly drop the lowest and the highest sample. Stop
-        // before the risk that the interval misses the true median exceeds 5%. That risk, 2 * atMost, comes from the
+        // before the risk that the interval misses the true median exceeds 5%. That risk, 2 * cumulative, follows the
         // binomial distribution, as in the sign test.
         double exactly = Math.pow(0.5, values.length);
         double atMost = exactly;

@@ -164,7 +164,7 @@ final class Scale implements Part {
             Driver.Plan opening =
                     Driver.Plan.of(Addresses.V4, in, 1L << 32, Frame.toVip(Addresses.V4, Frame.SYN, 1, 0));
             rows.accept(turns.take("SYN, random sources", beside(opening, 0), XDP_REDIRECT)
-                    .noting("large: with a look at the source routes"));
+                    .noting("large: includes a source route lookup"));
         }
     }
 

@@ -37,7 +37,7 @@ final class Sni implements Part {
 
     @Override
     public String method() {
-        return "A lean client (" + CONNECTIONS
+        return "A minimal client (" + CONNECTIONS
                 + " handshakes at a time; one for latency) and server, through each contender in turn."
                 + " 'plain': a proxy without SNI routes. 'recorded flights' is not TLS: the ends only exchange the bytes of a"
                 + " handshake. CPU: of the whole machine, which must be idle otherwise.";
@@ -93,7 +93,7 @@ final class Sni implements Part {
                         contender, new Samples(all.stream().mapToDouble(figure).toArray()));
                 long broken = all.stream().mapToLong(Result::broken).sum();
                 if (broken > 0) {
-                    notes.add(broken + " broke through " + contender);
+                    notes.add(broken + " connections failed via " + contender);
                 }
             });
             return Row.of(name, unit, values).noting(String.join("; ", notes));

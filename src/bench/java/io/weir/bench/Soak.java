@@ -76,7 +76,7 @@ final class Soak {
                     move.to().role(), move.time(), vigil.cause(move.time()).words());
             vigil.story(move.time()).forEach(line -> System.err.println("    " + line));
         }
-        System.err.println("weir: all that was seen is in " + file);
+        System.err.println("weir: the full log is in " + file);
         return silence.moved().stream()
                 .collect(Collectors.groupingBy(move -> vigil.cause(move.time()).words(), Collectors.counting()))
                 .entrySet()

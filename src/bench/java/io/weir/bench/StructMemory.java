@@ -19,7 +19,7 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
             case 2 -> memory.set(ValueLayout.JAVA_SHORT_UNALIGNED, place.offset(), (short) value);
             case 4 -> memory.set(ValueLayout.JAVA_INT_UNALIGNED, place.offset(), (int) value);
             case 8 -> memory.set(ValueLayout.JAVA_LONG_UNALIGNED, place.offset(), value);
-            default -> throw new IllegalArgumentException(field + " is no number");
+            default -> throw new IllegalArgumentException(field + " is not a number");
         }
     }
 
@@ -28,7 +28,7 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
         return switch (place.size()) {
             case 4 -> memory.get(ValueLayout.JAVA_INT_UNALIGNED, place.offset()) & 0xffffffffL;
             case 8 -> memory.get(ValueLayout.JAVA_LONG_UNALIGNED, place.offset());
-            default -> throw new IllegalArgumentException(field + " is no number");
+            default -> throw new IllegalArgumentException(field + " is not a number");
         };
     }
 
@@ -40,7 +40,7 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
     /** An inner struct, or one element of an array of structs. */
     StructMemory inner(String field, int index) {
         Btf.Field place = field(field);
-        String name = place.struct().orElseThrow(() -> new IllegalArgumentException(field + " is no struct"));
+        String name = place.struct().orElseThrow(() -> new IllegalArgumentException(field + " is not a struct"));
         return of(btf, name, memory.asSlice(place.offset() + (long) index * place.size(), place.size()));
     }
 

@@ -43,7 +43,7 @@ final class Sweep implements AutoCloseable {
         while (rounds() - start < ROUNDS) {
             nanos += (double) slices.on(object.program("sweep_slice")).nanos() * SLICES;
             if (++runs > MOST_RUNS) {
-                throw new IllegalStateException("expiry passes no table");
+                throw new IllegalStateException("the expiry scan did not finish");
             }
         }
         return nanos / (rounds() - start) / 1e6;

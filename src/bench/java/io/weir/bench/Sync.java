@@ -43,9 +43,9 @@ final class Sync implements Part {
 
     @Override
     public String method() {
-        return "two nodes in this process, each with tables of its own in the kernel, and a queue of frames each way instead of"
-                + " a network. Lag: from an event's moment, found at the next look of a reader every 2 ms, until the peer has"
-                + " said that the flow is in its kernel.";
+        return "two nodes in this process, each with tables of its own in the kernel, and a frame queue in each direction instead of"
+                + " a network. Lag: from the time of an event (events are polled every 2 ms) until the peer has"
+                + " confirmed that the flow is in its kernel.";
     }
 
     @Override
@@ -243,7 +243,7 @@ final class Sync implements Part {
                 pair.open(1_000, () -> pair.isTold(TWO, pair.one) && pair.isTold(ONE, pair.two));
                 seconds[round] = (System.nanoTime() - start) / 1e9;
                 if (pair.shadowsOfTwo.size() < FLOWS) {
-                    throw new IllegalStateException("only " + pair.shadowsOfTwo.size() + " flows are held");
+                    throw new IllegalStateException("only " + pair.shadowsOfTwo.size() + " flows are replicated");
                 }
                 lags[round] = millis(pair.one.status().lag99());
                 megabytes[round] = usedMegabytes() - before;

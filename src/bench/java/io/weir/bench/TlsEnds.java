@@ -119,7 +119,7 @@ final class TlsEnds {
             }
             return result;
         } catch (JsonProcessingException malformed) {
-            throw new IllegalStateException("the TLS client said: " + said, malformed);
+            throw new IllegalStateException("unexpected TLS client output: " + said, malformed);
         }
     }
 }

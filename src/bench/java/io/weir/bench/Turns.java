@@ -30,7 +30,10 @@ final class Turns {
         this.effort = effort;
     }
 
-    /** Measures all programs and returns one report row. Every program must return the XDP action {@code action}. */
+    /**
+     * Measures all programs and returns one report row. Every program must return the XDP action {@code
+     * expectedAction}.
+     */
     Row take(String name, Map<String, Turn> contenders, int action) {
         Map<String, Turn> ordered = new TreeMap<>(contenders);
         Map<String, double[]> nanos = new LinkedHashMap<>();

@@ -91,7 +91,6 @@ final class WeirProcess implements AutoCloseable {
         return pins;
     }
 
-    /** Returns the CPU time that the process has used so far. */
     long spentNanos() {
         return daemon.spent();
     }

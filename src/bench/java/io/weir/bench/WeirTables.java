@@ -258,7 +258,7 @@ final class WeirTables implements AutoCloseable {
         Map<Reason, Long> reasons = reasons();
         Stream.of(allowed).forEach(reasons::remove);
         if (!reasons.isEmpty()) {
-            throw new IllegalStateException("packets took another way than the one to be measured: " + reasons);
+            throw new IllegalStateException("packets did not take the code path under measurement: " + reasons);
         }
     }
 

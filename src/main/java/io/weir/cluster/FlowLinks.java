@@ -26,7 +26,7 @@ final class FlowLinks implements AutoCloseable {
     private volatile Optional<Replication> replication = Optional.empty();
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
-    /** The link to one peer process. {@code up} is the link state that was last reported to {@link Replication}. */
+    /** The link to one peer process. {@code isUp} is the link state last reported to {@link Replication}. */
     private final class Route implements OutgoingLink.Listener {
         private final NodeId node;
         private final PeerAddress address;

@@ -116,7 +116,7 @@ public final class Membership implements AutoCloseable {
                 self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
     }
 
-    /** Sets the supplier of this node's readiness, which is reported to peers. The supplier must not block. */
+    /** The readiness is reported to peers. The supplier must not block. */
     public void reportStanding(Supplier<Identity.Standing> present) {
         standing = present;
     }

@@ -6,7 +6,7 @@ import io.weir.engine.Notice.MemberNotice;
 import io.weir.model.NodeId;
 import java.util.UUID;
 
-/** A peer has joined, left or changed its state. {@code boot} is an id that changes when the peer restarts. */
+/** A peer has joined, left or changed its state. The boot id changes when the peer restarts. */
 public record MembershipEvent(MemberChange change, NodeId node, UUID boot, PeerAddress address) {
 
     public MemberNotice notice() {

@@ -120,7 +120,7 @@ public final class SharedText {
     }
 
     /**
-     * Returns an error for each target file outside the allowed directory, {@code lists}. A configuration received over
+     * Returns an error for each target file outside the allowed directory. A configuration received over
      * the network must not read arbitrary files.
      */
     static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {

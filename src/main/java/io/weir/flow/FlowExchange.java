@@ -209,7 +209,6 @@ final class FlowExchange {
         }
     }
 
-    /** Returns when {@link #tick} must run next. */
     long due(long now) {
         long due = sync.filter(TableSync::canStep).isPresent() ? now : now + IDLE_TICK_NANOS;
         for (OutgoingStream peer : outgoing.values()) {

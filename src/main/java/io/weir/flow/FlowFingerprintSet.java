@@ -80,7 +80,6 @@ final class FlowFingerprintSet {
         return slots.get(slot(fingerprint)) != 0;
     }
 
-    /** Whether the set has an exact match for the flow, including its target and forwarding details. */
     boolean containsAsIs(long fingerprint) {
         return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
     }

@@ -23,7 +23,6 @@ sealed interface FlowFrame {
         }
     }
 
-    /** A frame that the receiver of a replication stream sends back to the owner of the flows. */
     sealed interface Answer extends FlowFrame {}
 
     /**

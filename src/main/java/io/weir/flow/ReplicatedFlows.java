@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Stores replicas ("shadows") of one peer's flows in this node's kernel. Times are in nanoseconds.
+ * Stores replicas of one peer's flows in this node's kernel. Times are in nanoseconds.
  *
  * <p>If both nodes claim to own a flow, the node that still sees its packets wins (see {@link #MARGIN}), and the other
  * keeps a replica. If the peer ends a flow that this node still forwards, this node resends the flow to the peer.

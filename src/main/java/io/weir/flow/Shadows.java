@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The kernel table of replicas ("shadows") of the peers' flows. It survives a restart of the process. Use it from one
+ * The kernel table of replicas of the peers' flows. It survives a restart of the process. Use it from one
  * thread only. A replica never times out. It belongs to a peer until this node takes the flow over, either by receiving
  * one of the flow's packets or by calling {@link #claim}.
  */

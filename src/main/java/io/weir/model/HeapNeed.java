@@ -116,7 +116,6 @@ public final class HeapNeed {
         return bytes;
     }
 
-    /** Estimates how many bytes of heap a health check's configuration uses. */
     private static long configBytes(HealthCheck check) {
         return OWN_CHECK
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());

@@ -153,7 +153,7 @@ public final class Weights {
     }
 
     /**
-     * Scales the weights so that they add up to {@code whole}. Exception: for up to 8 targets and a total below 100,
+     * Scales the weights so that they add up to {@code total}. Exception: for up to 8 targets and a total below 100,
      * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
      */
     private static int[] shares(int[] parts, int whole) {

@@ -16,7 +16,7 @@ public interface DsrCheckRouter {
     DsrCheckRouter NONE = (_, _, _, _) -> {};
 
     /**
-     * Makes the data path deliver the next connection from local port {@code ownPort} to {@code target}. The
+     * Makes the data path deliver the next connection from local port {@code localPort} to {@code target}. The
      * connection's packets keep the listener's VIP as their destination.
      *
      * @throws IOException if, for example, this host has no suitable source address for the check

@@ -22,7 +22,7 @@ public interface NameResolver {
         return "";
     }
 
-    /** The result of a name lookup. {@code isWhole} is true if it is known to list all of the name's addresses. */
+    /** The result of a name lookup. {@code isComplete} is true if it is known to list all the name's addresses. */
     record Answer(Result v4, Result v6, boolean isWhole) {
 
         public Answer(Result v4, Result v6) {

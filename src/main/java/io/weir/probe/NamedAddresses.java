@@ -35,7 +35,7 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
         return addresses.stream().filter(address -> address.family() == family).toList();
     }
 
-    /** Returns the state after a DNS answer. {@code isWhole} is true if the answer is known to list all addresses. */
+    /** Returns the state after a DNS answer. {@code isComplete} means the answer is known to list all addresses. */
     NamedAddresses after(Collection<IpAddress> answer, boolean isWhole) {
         Set<IpAddress> named = new HashSet<>(answer);
         boolean isPart = !isWhole && used.stream().anyMatch(named::contains);

@@ -33,7 +33,7 @@ record FakeStats(
 
     @Override
     public ConnectionStats connections() {
-        throw new UnsupportedOperationException("the admin API asks the connections themselves");
+        throw new UnsupportedOperationException("the admin API queries Connections directly");
     }
 
     @Override

@@ -325,7 +325,7 @@ public final class Rig implements AutoCloseable {
         try {
             return MAPPER.readTree(response.body());
         } catch (IOException e) {
-            throw new AssertionError("no JSON: " + response.body(), e);
+            throw new AssertionError("invalid JSON: " + response.body(), e);
         }
     }
 

@@ -148,7 +148,7 @@ public final class Fabric implements AutoCloseable {
         return wires.connections();
     }
 
-    /** Makes new connections to node {@code one} arrive at node {@code other} instead. */
+    /** Makes new connections to node {@code intended} arrive at node {@code actual} instead. */
     void redirect(int one, int other) {
         wires.redirect(net + (100 + one), net + other);
     }

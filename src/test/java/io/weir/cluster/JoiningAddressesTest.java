@@ -42,7 +42,7 @@ class JoiningAddressesTest {
     @Test
     void a_node_does_not_wait_for_a_seed_that_is_an_alias_of_a_member() {
         // A starting node waits for its seed nodes to join. Here, SEED is just another name for PEER, which has already
-        // joined, so there is nothing to wait for. This must still hold after VALID_NANOS, when the cached mapping from
+        // joined, so there is nothing to wait for. This must still hold after TTL_NANOS, when the cached mapping from
         // SEED to PEER expires.
         aliases.answered(SEED, PEER, 0);
         members.add(PEER);

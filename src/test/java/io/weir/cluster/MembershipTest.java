@@ -62,14 +62,14 @@ class MembershipTest {
                     .anyMatch(event ->
                             event.change() == MemberChange.DEAD && event.node().equals(Fabric.name(3)));
             fabric.start(3);
-            measured("it is back", () -> fabric.agree(1, 2, 3));
+            measured("the killed node has rejoined", () -> fabric.agree(1, 2, 3));
             fabric.node(2).close();
             measured("a node that stopped has left", () -> fabric.agree(1, 3));
             assertThat(events.take(10))
                     .anyMatch(event ->
                             event.change() == MemberChange.LEAVE && event.node().equals(Fabric.name(2)));
             fabric.start(2);
-            measured("it is back again", () -> fabric.agree(1, 2, 3));
+            measured("the stopped node has rejoined", () -> fabric.agree(1, 2, 3));
         }
     }
 
@@ -90,7 +90,7 @@ class MembershipTest {
                     new Seed(silent.getInetAddress().getHostAddress(), silent.getLocalPort())));
             assertThat(node.joining()).isNotEmpty();
             Await.until(
-                    "no seed is awaited",
+                    "the node stops waiting for its seeds",
                     BEFORE_JOIN_TIMEOUT,
                     () -> node.joining().isEmpty());
         }
@@ -102,7 +102,7 @@ class MembershipTest {
         try (Fabric fabric = new Fabric(2)) {
             Membership node = fabric.start(1);
             Await.until(
-                    "no seed is awaited",
+                    "the node stops waiting for its seeds",
                     BEFORE_JOIN_TIMEOUT,
                     () -> node.joining().isEmpty());
         }
@@ -113,12 +113,12 @@ class MembershipTest {
         try (Fabric fabric = new Fabric(2)) {
             fabric.start(1);
             fabric.start(2);
-            Await.until("both have joined", () -> fabric.agree(1, 2));
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
             Subscription<MembershipEvent> events = fabric.node(1).subscribe(100);
             fabric.kill(2);
             Membership again = fabric.start(2);
             measured(
-                    "the new start is known",
+                    "node 1 knows the new boot id",
                     () -> fabric.node(1).members().stream()
                             .anyMatch(member -> member.boot().equals(again.boot())));
             assertThat(events.take(10)).noneMatch(event -> event.change() == MemberChange.DEAD);
@@ -130,17 +130,17 @@ class MembershipTest {
         try (Fabric fabric = new Fabric(2)) {
             fabric.start(1);
             fabric.start(2);
-            Await.until("both have joined", () -> fabric.agree(1, 2));
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
             Set<String> heard = ConcurrentHashMap.newKeySet();
             fabric.kill(2);
             fabric.start(2, Fabric.name(3), Fabric.KEYS, Fabric.QUICK)
                     .onFacts((from, frame) -> heard.add(from + " " + frame[0]));
             Set<NodeId> expected = Set.of(Fabric.name(1), Fabric.name(3));
             measured(
-                    "the one that is there is a member, the one before is not",
+                    "the new node has replaced the killed node as a member",
                     () -> fabric.node(1).present().equals(expected)
                             && fabric.node(2).present().equals(expected));
-            Await.until("facts reach it", () -> {
+            Await.until("the new node receives frames", () -> {
                 fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {7});
                 return heard.contains("lb-1 7");
             });
@@ -155,15 +155,15 @@ class MembershipTest {
                 int node = i;
                 fabric.start(i).onFacts((_, frame) -> heard.add(node + " " + frame[0]));
             }
-            Await.until("all have joined", () -> fabric.agree(1, 2, 3));
+            Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
             fabric.redirect(2, 3);
             fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {7});
-            Await.until("it is counted", () -> fabric.node(1).links().refused(LinkRefusal.WRONG_NODE) > 0);
+            Await.until("the refusal is counted", () -> fabric.node(1).links().refused(LinkRefusal.WRONG_NODE) > 0);
             fabric.node(1).send(Fabric.name(3), LinkKind.FACTS, new byte[] {8});
-            Await.until("the other one gets what is for it", () -> heard.contains("3 8"));
+            Await.until("node 3 receives the frame addressed to it", () -> heard.contains("3 8"));
             assertThat(heard).containsExactly("3 8");
             assertThat(fabric.node(3).links().refused(LinkRefusal.TRUNCATED))
-                    .as("the node that answered has seen nothing wrong")
+                    .as("node 3 counts no truncated connection")
                     .isZero();
         }
     }
@@ -179,10 +179,10 @@ class MembershipTest {
             fabric.start(1);
             fabric.start(3);
             fabric.start(2);
-            Await.until("all have joined", () -> fabric.agree(1, 2, 3));
+            Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
             AtomicLong connections = new AtomicLong();
             AtomicLong since = new AtomicLong(System.nanoTime());
-            Await.until("three rounds of asking for missing members open no connection between two nodes", () -> {
+            Await.until("no new connection is opened for three membership sync intervals", () -> {
                 long now = fabric.connections();
                 if (connections.getAndSet(now) != now) {
                     since.set(System.nanoTime());
@@ -198,10 +198,10 @@ class MembershipTest {
             for (int i = 1; i <= 3; i++) {
                 fabric.start(i);
             }
-            Await.until("all have joined", () -> fabric.agree(1, 2, 3));
+            Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
             fabric.cut(1, 3);
             fabric.cut(2, 3);
-            measured("the parts take each other for dead", () -> fabric.agree(1, 2) && fabric.agree(3));
+            measured("both sides declare each other dead", () -> fabric.agree(1, 2) && fabric.agree(3));
             fabric.heal();
             measured("all are members again", () -> fabric.agree(1, 2, 3));
         }
@@ -226,12 +226,12 @@ class MembershipTest {
     void a_lone_node_reports_its_seeds_as_unreachable_until_a_seed_answers() throws IOException {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
-            Await.until("it says that it is alone", () -> first.alone().isPresent());
+            Await.until("the node reports isolation", () -> first.alone().isPresent());
             String said = first.alone().orElseThrow();
             PeerAddress seed = fabric.start(2).members().getFirst().address();
             assertThat(said).startsWith("no seed answers: " + seed + " (");
-            Await.until("both have joined", () -> fabric.agree(1, 2));
-            Await.until("it is not alone any more", () -> first.alone().isEmpty());
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
+            Await.until("the node is no longer isolated", () -> first.alone().isEmpty());
         }
     }
 
@@ -240,12 +240,12 @@ class MembershipTest {
         try (Fabric fabric = new Fabric(3)) {
             fabric.start(1);
             fabric.start(2);
-            Await.until("both have joined", () -> fabric.agree(1, 2));
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
             Membership later = fabric.start(3, Fabric.name(1), Fabric.KEYS, Fabric.QUICK);
             // If two nodes have the same name, the one that started later leaves the cluster. Here the start times are
             // too close to compare, so the nodes break the tie with random ids. Either node may therefore leave.
             Await.until(
-                    "one of them stays out",
+                    "one node detects the duplicate name",
                     () -> later.olderNamesake().isPresent()
                             || fabric.node(1).olderNamesake().isPresent());
             assertThat(later.olderNamesake().isPresent())
@@ -260,20 +260,20 @@ class MembershipTest {
             fabric.start(1);
             Membership second = fabric.start(2);
             second.onFacts((_, frame) -> heard.add(frame[0]));
-            Await.until("both have joined", () -> fabric.agree(1, 2));
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
             PeerAddress there = second.members().getLast().address();
             try (Links clone = fabric.strange(3, Fabric.name(1))) {
                 clone.start();
                 clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {1});
-                Await.until("it is counted", () -> second.links().refused(LinkRefusal.UNWANTED) > 0);
+                Await.until("the refusal is counted", () -> second.links().refused(LinkRefusal.UNWANTED) > 0);
                 fabric.node(1).send(Fabric.name(2), LinkKind.FACTS, new byte[] {2});
-                Await.until("the member is heard", () -> heard.contains((byte) 2));
+                Await.until("the real member's frame arrives", () -> heard.contains((byte) 2));
                 assertThat(heard).doesNotContain((byte) 1);
 
                 fabric.kill(1);
-                Await.until("the name is nobody's", () -> fabric.agree(2));
+                Await.until("the real member is declared dead", () -> fabric.agree(2));
                 clone.send(DialTarget.at(there), LinkKind.FACTS, new byte[] {3});
-                Await.until("it is heard", () -> heard.contains((byte) 3));
+                Await.until("the impostor's frame arrives", () -> heard.contains((byte) 3));
             }
         }
     }
@@ -293,7 +293,7 @@ class MembershipTest {
                                 node + " gossip " + ByteBuffer.wrap(content).getInt()));
                 membership.onFacts((from, frame) -> heard.add(node + " from " + from + " " + frame[0]));
             }
-            Await.until("all have joined", () -> fabric.agree(1, 2, 3));
+            Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
             Set<String> wanted = new HashSet<>(List.of("2 from lb-1 7", "3 from lb-1 8"));
             for (int i = 0; i < 100; i++) {
                 fabric.node(1).gossip(ByteBuffer.allocate(4).putInt(i).array());
@@ -305,7 +305,7 @@ class MembershipTest {
                     .isTrue();
             assertThat(fabric.node(1).send(Fabric.name(4), LinkKind.FACTS, new byte[] {9}))
                     .isFalse();
-            measured("all is heard", () -> heard.containsAll(wanted));
+            measured("all messages have arrived", () -> heard.containsAll(wanted));
             assertThat(heard).isEqualTo(wanted);
         }
     }
@@ -315,17 +315,17 @@ class MembershipTest {
         try (Fabric fabric = new Fabric(2)) {
             Membership first = fabric.start(1);
             fabric.start(2);
-            Await.until("both have joined", () -> fabric.agree(1, 2));
+            Await.until("both nodes have joined", () -> fabric.agree(1, 2));
             assertThat(first.forget(Fabric.name(2))).isFalse();
             fabric.kill(2);
-            Await.until("its seed is missed", () -> first.alone().isPresent());
+            Await.until("node 1 reports its seed as unreachable", () -> first.alone().isPresent());
 
             assertThat(first.forget(Fabric.name(2))).isTrue();
 
             assertThat(first.members()).extracting(Member::node).containsExactly(Fabric.name(1));
             assertThat(first.alone()).isEmpty();
             fabric.start(2);
-            Await.until("it is back", () -> fabric.agree(1, 2));
+            Await.until("the killed node has rejoined", () -> fabric.agree(1, 2));
         }
     }
 }

@@ -69,7 +69,7 @@ class NodeNamesTest {
             assertThat(named.nameOf(plain.self())).isEqualTo("lb-2");
 
             fabric.kill(1);
-            Await.until("one is dead", () -> fabric.agree(2));
+            Await.until("node 1 is declared dead", () -> fabric.agree(2));
             assertThat(plain.nameOf(named.self())).isEqualTo("left");
         }
     }

@@ -40,9 +40,9 @@ class RosterTest {
         peers.added(LB2, BOOT, HERE, 0);
         assertThat(peers.suspect(BOOT, 0, 0))
                 .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT, HERE));
-        assertThat(peers.alive(BOOT, 0, 0)).as("said before").isEmpty();
+        assertThat(peers.alive(BOOT, 0, 0)).as("same incarnation number").isEmpty();
         assertThat(peers.alive(BOOT, 1, 0)).containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT, HERE));
-        assertThat(peers.suspect(BOOT, 0, 0)).as("an old rumour").isEmpty();
+        assertThat(peers.suspect(BOOT, 0, 0)).as("outdated suspicion").isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
 
@@ -53,8 +53,8 @@ class RosterTest {
         peers.added(LB2, BOOT, HERE, 0);
         peers.added(lb3, LATER, THERE, 0);
         assertThat(peers.judge(HERE, LB2, HERE)).isEqualTo(Answer.WANTED);
-        assertThat(peers.judge(HERE, LB2, elsewhere)).as("it has a new address").isEqualTo(Answer.WANTED);
-        assertThat(peers.judge(HERE, lb3, HERE)).as("it took the address over").isEqualTo(Answer.WANTED);
+        assertThat(peers.judge(HERE, LB2, elsewhere)).as("lb-2 has a new address").isEqualTo(Answer.WANTED);
+        assertThat(peers.judge(HERE, lb3, HERE)).as("lb-3 took over the address").isEqualTo(Answer.WANTED);
         assertThat(peers.judge(HERE, lb3, THERE)).isEqualTo(Answer.WRONG_NODE);
         assertThat(peers.judge(HERE, new NodeId("lb-4"), elsewhere)).isEqualTo(Answer.WRONG_NODE);
     }

@@ -95,7 +95,7 @@ class SharedFactsTest {
         for (int i = 1; i <= 3; i++) {
             nodes.add(new Node(fabric.start(i)));
         }
-        Await.until("all meet", () -> fabric.agree(1, 2, 3));
+        Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
         Await.until(
                 "all nodes have fetched each other's facts",
                 () -> nodes.stream()
@@ -117,8 +117,8 @@ class SharedFactsTest {
                 .engine
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
                 .join();
-        Await.until("all are drained", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        Await.until("the first knows what is left on the second", () -> drain(0).contains("3 of 3"));
+        Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("node 0 has the connection count of node 1", () -> drain(0).contains("3 of 3"));
         assertThat(drain(0)).startsWith("DRAINING");
 
         nodes.get(1).connections.set(0);
@@ -128,7 +128,7 @@ class SharedFactsTest {
                 .engine
                 .submit(new Event.Undrain(Optional.empty(), ENDPOINT))
                 .join();
-        Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
+        Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     @Test
@@ -141,7 +141,7 @@ class SharedFactsTest {
         assertThat(nodes.get(0).facts.facts()).isEmpty();
 
         nodes.get(0).facts.share(Sync.DEFAULT);
-        Await.until("all are drained", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
     }
 
     private String drain(int node) {
@@ -160,14 +160,14 @@ class SharedFactsTest {
                 .engine
                 .submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN))
                 .join();
-        Await.until("all are cut off", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("the circuit is open on all nodes", () -> nodes.stream().allMatch(node -> node.weight() == 0));
         assertThat(nodes.get(2).why()).isEqualTo("circuit open: opened by the operator (seen by lb-1)");
 
         nodes.get(2)
                 .engine
                 .submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.CLOSE))
                 .join();
-        Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
+        Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     @Test
@@ -183,12 +183,12 @@ class SharedFactsTest {
                     () -> node.engine.state().checks().own().containsKey(TARGET));
         }
         healthIs(0, Status.UNHEALTHY, "connection refused");
-        Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
         assertThat(nodes.get(1).why()).isEqualTo("unhealthy: connection refused (seen by lb-1)");
 
         healthIs(1, Status.HEALTHY, "");
         Await.until(
-                "both say that they disagree",
+                "both nodes report a health conflict",
                 () -> nodes.subList(0, 2).stream()
                         .noneMatch(node -> node.facts.disagreements().isEmpty()));
         assertThat(nodes).map(node -> node.weight() > 0).containsExactly(false, true, false);
@@ -197,29 +197,29 @@ class SharedFactsTest {
                         + ": it is healthy here and unhealthy (connection refused) on lb-1;");
 
         fabric.kill(1);
-        Await.until("the living check it anew", () -> nodes.get(1).checkedAnew.contains(TARGET));
+        Await.until("lb-2 checks the target again", () -> nodes.get(1).checkedAnew.contains(TARGET));
         healthIs(1, Status.HEALTHY, "");
-        Await.until("the living serve again", () -> nodes.get(2).weight() > 0);
+        Await.until("lb-3 uses the target again", () -> nodes.get(2).weight() > 0);
     }
 
     @Test
     void setting_or_clearing_a_health_override_takes_effect_on_all_nodes() {
         nodes.get(0).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.of(false)));
         Await.until(
-                "it is down on all",
+                "the target is down on all nodes",
                 () -> nodes.stream().allMatch(node -> node.why().equals("administratively down")));
 
         nodes.get(2).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.empty()));
-        Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
+        Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     @Test
     void a_node_withdraws_its_failure_report_when_it_stops_checking_the_target() {
         healthIs(0, Status.UNHEALTHY, "connection refused");
-        Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 
         nodes.get(0).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.empty())));
-        Await.until("all serve again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
+        Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
     private void healthIs(int node, Status status, String error) {
@@ -230,7 +230,7 @@ class SharedFactsTest {
     void an_operator_can_broadcast_a_target_failure_to_all_nodes() {
         assertThat(nodes.get(0).facts.broadcast(new Decision.Checked(TARGET, false, "being repaired")))
                 .isTrue();
-        Await.until("all know", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
         assertThat(nodes.get(0).why()).isEqualTo("unhealthy: being repaired");
     }
 
@@ -238,7 +238,7 @@ class SharedFactsTest {
     void a_manual_state_sync_is_answered_by_all_peers() {
         nodes.get(0).facts.exchangeWithAll();
         Await.until(
-                "all have answered",
+                "all peers have replied",
                 () -> nodes.get(0).facts.unsynchronizedPeers().isEmpty());
         assertThat(nodes.get(0).facts.counts().agreed()).isGreaterThanOrEqualTo(2);
     }
@@ -247,7 +247,7 @@ class SharedFactsTest {
     void nodes_agree_on_target_state_again_after_a_partition_heals() {
         fabric.cut(1, 2);
         fabric.cut(1, 3);
-        Await.until("they part", () -> fabric.agree(2, 3));
+        Await.until("the cluster is partitioned", () -> fabric.agree(2, 3));
         nodes.get(0)
                 .engine
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
@@ -258,12 +258,12 @@ class SharedFactsTest {
                 .join();
 
         fabric.heal();
-        Await.until("all know the same", () -> {
+        Await.until("all nodes have the same facts", () -> {
             Set<Object> known = new HashSet<>();
             nodes.forEach(node -> known.add(node.facts.facts()));
             return known.size() == 1 && nodes.getFirst().facts.facts().size() == 2;
         });
-        Await.until("all are drained", () -> nodes.stream().allMatch(node -> node.weight() == 0));
+        Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
     }
 
     @Test
@@ -279,7 +279,7 @@ class SharedFactsTest {
         assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
                 .isTrue();
         Await.until(
-                "the malformed one was counted", () -> fabric.node(2).links().refused(LinkRefusal.MALFORMED) == 1);
+                "the malformed frame was counted", () -> fabric.node(2).links().refused(LinkRefusal.MALFORMED) == 1);
         assertThat(nodes.get(1).facts.counts().malformed()).isEqualTo(1);
     }
 }

@@ -104,14 +104,14 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
             int index = NetworkInterfaces.index(line).orElseThrow();
             open(settings).close();
             assertThat(NetworkInterfaces.index(line))
-                    .as("the next process takes them over")
+                    .as("a restart reuses the veth pair")
                     .hasValue(index);
             namespaces.in("lb", "ip link delete " + line);
             try (KernelDataplane dataplane = open(settings)) {
                 namespaces.in("lb", "ip link delete " + line);
                 dataplane.networkChanged();
                 assertThat(NetworkInterfaces.index(line))
-                        .as("removed while it runs")
+                        .as("a deleted veth pair is recreated")
                         .isPresent();
             }
             assertThat(Detach.everythingUnder(pins)).contains("removed the interface " + line);

@@ -239,7 +239,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
             long before = generation();
             Files.move(pins.resolve(AbiCheck.hash()), other);
             try (KernelDataplane dataplane = open(settings)) {
-                assertThat(generation()).as("next hops are looked up anew").isGreaterThan(before);
+                assertThat(generation()).as("cached next hops are invalidated").isGreaterThan(before);
                 assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
                 assertThat(dataplane.read().targets()).hasSize(2);
                 assertThat(dataplane.read().services()).hasSize(2);

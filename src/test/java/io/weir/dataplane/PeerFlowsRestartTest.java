@@ -177,7 +177,7 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         }
     }
 
-    /** Returns the number of shadows (replicas of peers' flows) in the flow table. */
+    /** Returns the number of replicas in the flow table. */
     private int shadows() {
         int[] found = {0};
         try (BpfMap flows = BpfMap.open(pin(MapShape.FLOWS))) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests the data path's part of flow replication: reading this node's flows, and storing copies of the peers' flows
- * ("shadows").
+ * (replicas).
  */
 @KernelTest
 class PeerFlowsTest extends PeerFlowsFixture {
@@ -130,7 +130,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
             // Until Weir has scanned the replicated flows, it assumes that every target is in use. That includes target
             // 2, which has no flows.
             assertThat(dataplane.flowsOn(2)).isPositive();
-            Await.until("the other target is known to have none", () -> dataplane.flowsOn(2) == 0);
+            Await.until("target 2 is reported as unused", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
             assertThat(shadows.usedAmong(Set.of(target(0), target(1)))).containsExactly(target(0));
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));

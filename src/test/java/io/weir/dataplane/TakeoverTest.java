@@ -107,7 +107,7 @@ class TakeoverTest extends TakeoverFixture {
                 conversations.add(lab.new Conversation(server, TrafficLab.VIP));
                 conversations.getLast().exchange(7);
             } catch (Exception failed) {
-                throw new AssertionError("a conversation after " + step, failed);
+                throw new AssertionError("cannot connect after " + step, failed);
             }
         }
     }
@@ -175,7 +175,7 @@ class TakeoverTest extends TakeoverFixture {
             TrafficLab.await(() -> new Counters(_ -> expiry).jiffies() - closed
                     > 2L * settings.jiffies().hz());
         } catch (Exception failed) {
-            throw new AssertionError("flows that end after " + step, failed);
+            throw new AssertionError("cannot close flows after" + step, failed);
         }
     }
 

@@ -32,7 +32,7 @@ final class AdvertGaps {
 
         String words() {
             return String.format(
-                    "%s %s no advert of %s for %d ms", device, sent ? "sent" : "heard", sender, length.toMillis());
+                    "%s %s no advert of %s for %d ms", device, sent ? "sent" : "received", sender, length.toMillis());
         }
     }
 
@@ -65,12 +65,10 @@ final class AdvertGaps {
         return one.compareTo(other) > 0 ? one : other;
     }
 
-    /** The longest gap between adverts that this host sent. */
     Duration sent() {
         return sent;
     }
 
-    /** The longest gap between adverts that this host received. */
     Duration heard() {
         return heard;
     }

@@ -143,7 +143,7 @@ public final class Connections {
             young.add(talk);
             survey.attempted(talk);
             // A connection that opens late still closes at its originally planned time. Otherwise late connections
-            // would overlap with newer ones, and the number of open connections could exceed the limit YOUNG.
+            // would overlap with newer ones, and the number of open connections could exceed its limit.
             room.wheel().at(nextYoung + lifetime(), _ -> retire(talk));
         }
     }

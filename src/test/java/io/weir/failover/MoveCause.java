@@ -10,12 +10,12 @@ import java.util.List;
 public enum MoveCause {
     /** The kernel reported that an interface is down. */
     INTERFACE("an interface went down", "Netlink reports"),
-    SCRIPT("weir-ready said no", "VRRP_Script(weir_ready) failed", "now returning 1"),
-    FAULT("a node was at fault", "Entering FAULT STATE", "entering FAULT state"),
+    SCRIPT("weir-ready failed", "VRRP_Script(weir_ready) failed", "now returning 1"),
+    FAULT("a node entered the FAULT state", "Entering FAULT STATE", "entering FAULT state"),
     GOODBYE("a node handed over", "received priority 0"),
-    ADVERTS("adverts were not heard in time", "Receive advertisement timeout"),
-    PRIORITY("a node gave way to one of higher priority", "higher priority"),
-    UNKNOWN("keepalived does not say why");
+    ADVERTS("VRRP adverts timed out", "Receive advertisement timeout"),
+    PRIORITY("a node with a higher priority took over", "higher priority"),
+    UNKNOWN("keepalived logged no cause");
 
     private final String words;
     private final List<String> signs;

@@ -76,7 +76,7 @@ final class Talk {
             }
             return talk;
         } catch (IOException failed) {
-            throw new IllegalStateException("no more connections can be opened here: " + failed.getMessage(), failed);
+            throw new IllegalStateException("cannot open a socket: " + failed.getMessage(), failed);
         }
     }
 
@@ -117,7 +117,7 @@ final class Talk {
     private void send(ByteBuffer bytes) throws IOException {
         channel.write(bytes);
         if (bytes.hasRemaining()) {
-            throw new IOException("no room to send a request, although all before were answered");
+            throw new IOException("the send buffer is full, although no request is pending");
         }
     }
 
@@ -128,7 +128,7 @@ final class Talk {
             fail("closed by the server");
         } else if (count > 0) {
             if (!toClient.are(received, buffer.flip())) {
-                fail("wrong bytes from place " + received + " on");
+                fail("wrong bytes at or after offset " + received);
                 return;
             }
             received += count;
@@ -212,7 +212,6 @@ final class Talk {
         return established;
     }
 
-    /** The longest stall in nanoseconds. */
     long longest() {
         return longest;
     }

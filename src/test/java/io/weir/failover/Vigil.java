@@ -92,7 +92,7 @@ public final class Vigil implements AutoCloseable {
             processes.add(process);
             BufferedReader lines = process.inputReader(StandardCharsets.UTF_8);
             if (lines.readLine() == null) {
-                throw new IllegalStateException(String.join(" ", words) + " says nothing");
+                throw new IllegalStateException(String.join(" ", words) + " printed no output");
             }
             readers.add(Thread.ofPlatform().daemon().start(() -> read(lines, taker)));
         } catch (IOException failed) {

@@ -150,12 +150,12 @@ public final class WeirBalancer implements Balancer {
                 BackgroundProcess.start(rack.path(place.role()), BuiltProgram.words("run", "-c", file.toString())));
         daemon.get().await(line -> line.contains(" ready: "));
         String script = EXAMPLES.resolve("weir-ready").toString();
-        await("it is ready", () -> ReadyFile.isReady(pins) && Run.status(script, pins.toString()) == 0);
+        await("the node is ready", () -> ReadyFile.isReady(pins) && Run.status(script, pins.toString()) == 0);
     }
 
     @Override
     public void awaitPeers(int alive) {
-        await("its peers and it are in sync", () -> isInSync(alive));
+        await("the node and its peers are in sync", () -> isInSync(alive));
     }
 
     private boolean isInSync(int alive) {

@@ -191,7 +191,7 @@ class FlowExchangeTest {
         nodes.run(Duration.ofSeconds(1));
         two.tables.fails = true;
         one.open(1);
-        assertThatThrownBy(() -> nodes.run(Duration.ofMillis(10))).hasMessage("the kernel says no");
+        assertThatThrownBy(() -> nodes.run(Duration.ofMillis(10))).hasMessage("simulated kernel error");
         assertThat(two.exchange.isInSync()).isFalse();
 
         two.tables.fails = false;

@@ -241,7 +241,7 @@ class FlowFingerprintSetTest {
             sums[Long.numberOfTrailingZeros(sum)] = sum;
             members[Long.numberOfTrailingZeros(sum)] = of;
         }
-        throw new AssertionError("64 of them are one too many to be independent");
+        throw new AssertionError("unreachable: 128 values of 64 bits cannot be linearly independent");
     }
 
     @Test

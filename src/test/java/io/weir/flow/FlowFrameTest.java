@@ -54,14 +54,14 @@ class FlowFrameTest {
             byte[] sent = HexFormat.of().parseHex(line.substring(name.length() + 1));
             FlowFrame frame = RecordedFrames.frames().get(name);
             assertThat(FlowFrameWriter.write(frame))
-                    .as("what that version gets: " + name)
+                    .as("encoded frame: " + name)
                     .isEqualTo(sent);
             FlowFrame read = FlowFrameReader.read(sent);
             if (frame instanceof FlowFrame.BucketSums sums) { // BucketSums.equals() compares arrays by identity
                 assertThat(((FlowFrame.BucketSums) read).counts()).isEqualTo(sums.counts());
                 assertThat(((FlowFrame.BucketSums) read).sums()).isEqualTo(sums.sums());
             } else {
-                assertThat(read).as("what that version sends: " + name).isEqualTo(frame);
+                assertThat(read).as("decoded frame: " + name).isEqualTo(frame);
             }
         }
     }

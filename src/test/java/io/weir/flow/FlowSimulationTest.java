@@ -109,7 +109,7 @@ class FlowSimulationTest {
                         .filter(conversation -> conversation.reset)
                         .filter(conversation -> isOlder(conversation, deaths))
                         .map(conversation -> conversation.key.client() + " since " + conversation.opened))
-                .as(() -> "of those that began longer than the lag before the deaths at " + deaths + world.history())
+                .as(() -> "reset connections that had time to replicate; crashes at " + deaths + world.history())
                 .isEmpty();
     }
 
@@ -202,7 +202,7 @@ class FlowSimulationTest {
 
     /** Runs the simulation until all replicas match the original flows. Fails if that takes over two seconds. */
     private static void settle(Site site, World world) {
-        List<String> wrong = List.of("not looked");
+        List<String> wrong = List.of("not checked yet");
         for (int i = 0; i < 200 && !wrong.isEmpty(); i++) {
             world.run(10);
             wrong = differences(site, world);
@@ -224,7 +224,7 @@ class FlowSimulationTest {
         }
         carriers(site, world.all()).stream()
                 .filter(owners -> owners.size() != 1)
-                .forEach(owners -> wrong.add("a connection is carried by " + owners));
+                .forEach(owners -> wrong.add("a connection is owned by " + owners));
         return wrong;
     }
 
@@ -237,13 +237,13 @@ class FlowSimulationTest {
             if (!carries
                     && site.canHold(peer, carried.way())
                     && (shadow == null || !shadow.way().equals(carried.way()))) {
-                wrong.add(key.client() + " of " + owner + " is not held by " + peer + " but " + shadow);
+                wrong.add(key.client() + " of " + owner + " is not replicated on " + peer + "; found " + shadow);
             }
         });
         for (Map.Entry<Key, Shadow> shadow : there.shadows.entrySet()) {
             if (shadow.getValue().owner().equals(owner) && !own.own.containsKey(shadow.getKey())) {
                 wrong.add(
-                        shadow.getKey().client() + " is held by " + peer + " for " + owner + ", who does not carry it");
+                        shadow.getKey().client() + " is replicated on " + peer + " for " + owner + ", which does not own it");
             }
         }
     }

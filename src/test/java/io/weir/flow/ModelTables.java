@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * An in-memory model of the BPF flow table. It holds this node's own flows and shadows, which are copies of the flows
+ * An in-memory model of the BPF flow table. It holds this node's own flows and replicas, which are copies of the flows
  * of peers. Like the pinned BPF map, it survives a restart of the process.
  */
 final class ModelTables implements OwnFlows, Shadows {
@@ -142,7 +142,7 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     private void carry(Key key, Way way, long created) {
-        trace.accept(() -> line(key, "carry to " + way.target()));
+        trace.accept(() -> line(key, "own flow to " + way.target()));
         own.put(key, new Own(way, created, clock.getAsLong()));
         shadows.remove(key); // the new flow replaces a peer's flow with the same 5-tuple
         events.accept(true, record(key, way, clock.getAsLong() - created, 0));
@@ -242,7 +242,7 @@ final class ModelTables implements OwnFlows, Shadows {
     @Override
     public Result put(NodeId owner, List<FlowRecord> flows) {
         if (fails) {
-            throw new IllegalStateException("the kernel says no");
+            throw new IllegalStateException("simulated kernel error");
         }
         List<FlowRecord> kept = new ArrayList<>();
         List<FlowRecord> refused = new ArrayList<>();

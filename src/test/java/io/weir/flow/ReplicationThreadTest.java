@@ -86,7 +86,7 @@ class ReplicationThreadTest {
         ReplicationThread one = start(ONE, new NoFlows(), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread two = start(TWO, new NoFlows(), held);
         link(ONE, one, TWO, two);
-        Await.until("the peer is told", () -> {
+        Await.until("the initial sync has been sent", () -> {
             ReplicationStatus.Peer peer = one.status().peers().get(TWO);
             return peer != null && peer.told();
         });
@@ -94,8 +94,8 @@ class ReplicationThreadTest {
         IntStream.range(0, 1_000).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
         IntStream.range(0, 400).forEach(i -> one.closed(Flows.numbered(i), System.nanoTime()));
 
-        Await.until("600 are held", () -> two.status().shadows() == 600);
-        Await.until("all are protected", () -> one.status().unprotected() == 0);
+        Await.until("the peer has 600 replicas", () -> two.status().shadows() == 600);
+        Await.until("all flows are replicated", () -> one.status().unprotected() == 0);
         Await.until("the lag is known", () -> one.status().lagMedian().isPositive());
     }
 
@@ -110,8 +110,8 @@ class ReplicationThreadTest {
         IntStream.range(0, MANY).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
         walks.countDown();
 
-        Await.until("all are held", () -> two.status().shadows() == MANY);
-        Await.until("it is in sync", () -> two.status().inSync());
+        Await.until("the peer has all flows", () -> two.status().shadows() == MANY);
+        Await.until("the peer is in sync", () -> two.status().inSync());
     }
 
     @Test
@@ -122,7 +122,7 @@ class ReplicationThreadTest {
             @Override
             public Walk walk() {
                 if (walks++ == 0) {
-                    throw new IllegalStateException("the kernel says no");
+                    throw new IllegalStateException("simulated kernel error");
                 }
                 return super.walk();
             }
@@ -131,7 +131,7 @@ class ReplicationThreadTest {
         ReplicationThread two = start(TWO, new NoFlows(), held);
         link(ONE, one, TWO, two);
 
-        Await.until("all are held", () -> two.status().shadows() == 500);
+        Await.until("the peer has all flows", () -> two.status().shadows() == 500);
     }
 
     @Test

@@ -30,7 +30,6 @@ final class SideBySide {
     /** Modifies frames in transit. An empty result drops the frame. */
     UnaryOperator<byte[]> damage = frame -> frame;
 
-    /** The maximum number of frames in transit. */
     int room = 1_000;
 
     /**

@@ -234,7 +234,7 @@ final class Site {
             Conversation conversation = new Conversation(key, way(node, key), world.time());
             conversations.add(conversation);
             tables(node).open(key, conversation.way);
-            world.note(() -> key.client() + " opens by " + node + " to " + conversation.way);
+            world.note(() -> key.client() + " connects through " + node + " to " + conversation.way);
             recordReplicas(conversation);
             next(conversation);
             return conversation;
@@ -287,12 +287,12 @@ final class Site {
             } else if (!way.get().equals(conversation.way)) {
                 conversation.over = true;
                 if (conversation.replicas.contains(machines.get(node))) {
-                    throw new AssertionError(conversation.key.client() + " talked to "
+                    throw new AssertionError(conversation.key.client() + " was routed to "
                             + conversation.way + ", and " + node + " sends it to "
                             + way.get() + world.history());
                 }
             } else if (world.random().nextInt(30) == 0) {
-                world.note(() -> conversation.key.client() + " ends by " + node);
+                world.note(() -> conversation.key.client() + " closes through " + node);
                 conversation.over = true;
                 tables(node).close(conversation.key);
                 world.in(500 + world.random().nextInt(10_000), () -> open(conversation.key));

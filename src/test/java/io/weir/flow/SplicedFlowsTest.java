@@ -93,11 +93,11 @@ class SplicedFlowsTest {
         nodes.run(MOMENT);
         one.tables.onEvent((_, _) -> {});
         one.splice(1, 8);
-        // The flow on node "one" now has offset 8. Its replicas still have 7, because the test dropped the change
+        // The flow on lb-1 now has offset 8. Its replicas still have 7, because the test dropped the change
         // event.
         //
-        // A node rescans its flows when any peer reconnects, so reconnect node "earlier" to make "one" notice the
-        // change. Node "two" stays connected, so only the checksum comparison can repair its replica.
+        // A node rescans its flows when any peer reconnects, so reconnect the older node to make lb-1 notice the
+        // change. Node lb-2 stays connected, so only the checksum comparison can repair its replica.
         nodes.relink(one, earlier);
         nodes.run(SideBySide.DIGESTS.multipliedBy(2));
         assertHolds(two, 1, 8);

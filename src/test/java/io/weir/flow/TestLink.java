@@ -21,7 +21,7 @@ record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<
     @Override
     public boolean offer(byte[] frame) {
         if (frame[0] > (holds.covers(FlowKind.CROSS_FAMILY) ? 7 : readsCloseFlags ? 6 : 2 + holds.ordinal())) {
-            throw new AssertionError(peer + " holds " + holds + ", and got a frame of version " + frame[0]);
+            throw new AssertionError(peer + " supports " + holds + ", but got a frame of version " + frame[0]);
         }
         return transport.test(frame);
     }

@@ -124,12 +124,12 @@ abstract class AccessLogCases {
         assertThat(datagrams.path("bytes-to-target").asInt())
                 .isEqualTo(questions * (header + UDP_HEADER + question.length()));
         assertThat(datagrams.path("bytes-to-client").asInt()).isEqualTo(answers * (header + UDP_HEADER + answer));
-        Proof.say("%s: a line for curl with %s bytes, and one for datagrams", vip, download.path("bytes-to-client"));
+        Proof.say("%s: logged a download of %s bytes and a UDP flow", vip, download.path("bytes-to-client"));
     }
 
     private JsonNode line(String proxy) {
         return Await.present(
-                "a line about " + proxy,
+                "the access log has a line for " + proxy,
                 Await.LONG,
                 () -> lines().stream()
                         .filter(line -> line.path("proxy").asText().equals(proxy))
@@ -152,7 +152,7 @@ abstract class AccessLogCases {
         try {
             return JSON.readTree(line);
         } catch (IOException broken) {
-            throw new UncheckedIOException("no whole line: " + line, broken);
+            throw new UncheckedIOException("malformed log line: " + line, broken);
         }
     }
 }

@@ -60,7 +60,7 @@ abstract class AddressHookCases {
 
     private void awaitRouted(String addresses) {
         Await.until(
-                "the hook has taken " + addresses, () -> inCloud("cat routed").equals(addresses));
+                "the hook has routed " + addresses, () -> inCloud("cat routed").equals(addresses));
     }
 
     private List<String> failures() {
@@ -84,7 +84,7 @@ abstract class AddressHookCases {
         inCloud("rm refuse");
         reload(":mode :full-nat :source-addresses [\"10.0.0.81\" \"2001:db8:1::81\"]", "");
         awaitRouted("10.0.0.81 " + Site.VIP_V4 + " 2001:db8:1::81");
-        Await.until("the outage is over", () -> failures().isEmpty());
+        Await.until("the failure is cleared", () -> failures().isEmpty());
     }
 
     @Test
@@ -98,7 +98,7 @@ abstract class AddressHookCases {
 
         inCloud("rm hang");
         report("BACKUP");
-        Await.until("the call has ended", () -> !call.isAlive());
+        Await.until("the hook has exited", () -> !call.isAlive());
         assertThat(inCloud("cat routed")).isEmpty();
 
         report("MASTER");

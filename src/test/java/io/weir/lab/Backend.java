@@ -61,7 +61,6 @@ final class Backend implements AutoCloseable {
         return host.lab().closes(backend);
     }
 
-    /** Sets whether the server resets new connections. */
     void resets(boolean all) {
         resetting = all;
     }

@@ -60,7 +60,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             cluster.awaitRoutes(TWO, THREE, FOUR);
             Outcome outcome = allLive(client, 10_000);
             Proof.say(
-                    "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections live",
+                    "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections survive",
                     outcome.survivors(), outcome.total());
         }
     }
@@ -91,7 +91,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
             allLive(client, 10_000);
             Proof.say(
-                    "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that began %,d",
+                    "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that opened %,d",
                     outcome.survivors(), outcome.total(), ofTwo);
         }
     }
@@ -125,7 +125,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
                     // the servers, where a few health checks may have been counted too. So allow a small error.
                     .isCloseTo(CONNECTIONS - ofOne, within(4L));
             Proof.say(
-                    "full NAT: all live through a join and a standby; %d of %d outlive a node that began %d",
+                    "full NAT: all survive a join and a standby; %d of %d survive the failure of a node that opened %d",
                     outcome.survivors(), outcome.total(), ofOne);
         }
     }

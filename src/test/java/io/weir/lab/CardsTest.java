@@ -25,6 +25,6 @@ class CardsTest {
     void traffic_forwarded_between_different_NIC_drivers_arrives_intact() {
         String table = Run.command(("bash " + LAB).split(" "));
         assertThat(table).contains("4 rows right, 0 refused with a reason, 0 WRONG");
-        Proof.say("real cards: %s", table);
+        Proof.say("real NIC drivers: %s", table);
     }
 }

@@ -123,7 +123,7 @@ class ChangeStormTest {
                         Seed.replay(seed) + ", after " + operator.times() + " changes", failed.getCause());
             }
             Proof.say(
-                    "storm of seed %d: %d changes %s under %d connections, %d answers, none wrong; %d times nobody listened",
+                    "seed %d: %d changes %s during %d connections, %d responses, none wrong; %d connections refused",
                     seed, operator.times(), operator.done(), connections.get(), answers.get(), refused.get());
             assertThat(connections.get()).isGreaterThan(100);
             assertThat(operator.times()).isGreaterThan(100);
@@ -166,7 +166,7 @@ class ChangeStormTest {
                         site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + port, TIMEOUT_MS);
             } catch (ConnectException nobody) {
                 if (ledger.alwaysOpenSince(port, then)) {
-                    throw new IOException("it was listened on throughout; " + evidence(port, clientPort, then), nobody);
+                    throw new IOException("refused by an open listener; " + evidence(port, clientPort, then), nobody);
                 }
                 refused.incrementAndGet();
                 freePorts.add(clientPort);

@@ -63,7 +63,7 @@ abstract class CircuitCases {
         assertThat(console.reason(2)).startsWith("circuit open");
         assertThat(control.ask(200)).isEqualTo(Map.of("web1", 200));
         Proof.say(
-                "a server that %s was cut off after %d connections without an answer: %s",
+                "the circuit of a server that %s connections opened after %d failures: %s",
                 failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, console.reason(2));
     }
 

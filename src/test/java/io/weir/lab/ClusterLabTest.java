@@ -164,7 +164,7 @@ class ClusterLabTest {
             assertThat(get(number, "cluster/status").path("cluster-size").asInt())
                     .isEqualTo(2);
             Await.until(
-                    "it is ready",
+                    "the node is ready",
                     () -> node(number)
                             .run("curl -s http://127.0.0.1:8081/ready")
                             .contains("\"ready\":true"));
@@ -187,9 +187,9 @@ class ClusterLabTest {
     void starting_or_cancelling_a_drain_on_one_node_affects_both_nodes() {
         String target = SERVER + ":8080";
         drain(1, target);
-        Await.until("the other drains too", () -> drained(2, target));
+        Await.until("lb-2 drains the target too", () -> drained(2, target));
         console(1).delete("drains/" + target);
-        Await.until("the other serves again", () -> !drained(2, target));
+        Await.until("the drain is cancelled on lb-2", () -> !drained(2, target));
     }
 
     private static void drain(int node, String target) {
@@ -211,7 +211,7 @@ class ClusterLabTest {
         node(1).run("nft '" + SILENCE + "'");
         for (int number : List.of(1, 2)) {
             Await.until(
-                    "lb-" + number + " takes its peer for dead",
+                    "lb-" + number + " considers its peer dead",
                     () -> get(number, "cluster/nodes")
                             .at("/lb-" + (3 - number) + "/state")
                             .asText()
@@ -227,10 +227,10 @@ class ClusterLabTest {
 
                 long begun = System.nanoTime();
                 node(1).run("nft delete table inet silence");
-                Await.until("connections agree again", ClusterLabTest::haveBothConnections);
-                Await.until("facts agree again", () -> drained(2, target));
+                Await.until("both connections are replicated", ClusterLabTest::haveBothConnections);
+                Await.until("the drain has reached lb-2", () -> drained(2, target));
                 Duration took = Duration.ofNanos(System.nanoTime() - begun);
-                Proof.say("parted nodes agree %d ms after they can meet", took.toMillis());
+                Proof.say("the nodes converged %d ms after the partition ended", took.toMillis());
                 assertThat(took).isLessThanOrEqualTo(PUSH_PULL.multipliedBy(2));
                 assertThat(second.ask()).isEqualTo("web1");
             }
@@ -238,7 +238,7 @@ class ClusterLabTest {
             assertThat(first.ask()).isEqualTo("web1");
         }
         console(2).delete("drains/" + target);
-        Await.until("both serve again", () -> !drained(1, target) && !drained(2, target));
+        Await.until("the drain is cancelled on both nodes", () -> !drained(1, target) && !drained(2, target));
     }
 
     /**
@@ -266,21 +266,21 @@ class ClusterLabTest {
         assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
             assertThat(conversation.ask()).isEqualTo("web1");
-            Await.until("the other holds it ready", () -> shadows(2) >= 1);
+            Await.until("lb-2 has the replica", () -> shadows(2) >= 1);
 
             running.getFirst().stop();
             startAgain(1, keeping.replace(":keyring-file", ":sync-conntrack false :keyring-file"));
-            Await.until("the other forgets it", () -> shadows(2) == 0);
+            Await.until("lb-2 drops the replica", () -> shadows(2) == 0);
             assertThat(get(1, "cluster/status").at("/sync/unprotected").asInt()).isEqualTo(1);
             Await.until(
-                    "and waits for nothing",
+                    "lb-2 is in sync with lb-1",
                     () -> get(2, "cluster/nodes").at("/lb-1/in-sync").asBoolean());
             assertThat(get(2, "connections/count").path("count").asInt()).isZero();
             assertThat(conversation.ask()).isEqualTo("web1");
 
             running.getFirst().stop();
             startAgain(1, config(1));
-            Await.until("the other holds it ready again", () -> shadows(2) >= 1);
+            Await.until("lb-2 has the replica again", () -> shadows(2) >= 1);
             assertThat(conversation.ask()).isEqualTo("web1");
         }
     }
@@ -290,9 +290,9 @@ class ClusterLabTest {
     void a_node_takes_over_a_replicated_connection_when_the_owning_host_dies() throws Exception {
         try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
             assertThat(conversation.ask()).isEqualTo("web1");
-            Await.until("the other holds it ready", () -> shadows(2) == 1);
+            Await.until("lb-2 has the replica", () -> shadows(2) == 1);
             Await.until(
-                    "its owner tells it",
+                    "lb-1 reports one own flow",
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
             JsonNode explained =
                     get(2, "explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80");
@@ -307,10 +307,10 @@ class ClusterLabTest {
             assertThat(conversation.ask()).isEqualTo("web1");
             assertThat(conversation.ask()).isEqualTo("web1");
             Await.until(
-                    "it is told",
+                    "the takeover is counted",
                     () -> get(2, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
             Await.until(
-                    "the dead node is known to be dead",
+                    "lb-2 considers lb-1 dead",
                     () -> get(2, "cluster/nodes").at("/lb-1/state").asText().equals("dead"));
             assertThat(get(2, "events/recent").findValuesAsText("type")).contains("node-suspect", "node-dead");
             assertThat(conversation.ask()).isEqualTo("web1");
@@ -329,7 +329,7 @@ class ClusterLabTest {
                 Conversation idle = Conversation.tcp(client, VIP, 80)) {
             assertThat(talking.ask()).isEqualTo("web1");
             assertThat(idle.ask()).isEqualTo("web1");
-            Await.until("the other holds them ready", () -> shadows(1) >= 2);
+            Await.until("the peer has the replicas", () -> shadows(1) >= 2);
 
             running.getFirst().kill();
             die(2);
@@ -338,10 +338,10 @@ class ClusterLabTest {
             lead(node(1));
             assertThat(talking.ask()).isEqualTo("web1");
             Await.until(
-                    "it is told",
+                    "the takeover is counted",
                     () -> get(1, "cluster/status").at("/sync/promoted").asInt() == 1);
 
-            Await.until("the rest is its own, too", Duration.ofSeconds(60), () -> shadows(1) == 0);
+            Await.until("lb-1 has taken over the other flows", Duration.ofSeconds(60), () -> shadows(1) == 0);
             assertThat(idle.ask()).isEqualTo("web1");
             assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(1);
         }
@@ -366,7 +366,7 @@ class ClusterLabTest {
         });
         visits.forEach(lab::closes);
         Await.until(
-                "the other holds them ready",
+                "the peer has the replicas",
                 () -> shadows(2) >= visits.size()
                         && shadows(2)
                                 == get(1, "cluster/status").at("/sync/own").asLong());
@@ -380,7 +380,7 @@ class ClusterLabTest {
         for (Visit visit : visits) {
             visit.exchange();
         }
-        Proof.say("%d connections by server name live after the death of the process, and of the host", visits.size());
+        Proof.say("%d SNI-routed connections survived a process crash and a host failure", visits.size());
     }
 
     private static void die(int number) {

@@ -75,7 +75,7 @@ class ConsulTest {
         assertSteadyShares(consul, "one instance with the weight 20");
         consul.check(name(7), "warn");
         weights.put(name(7), 1);
-        assertSteadyShares(consul, "its weight for warnings");
+        assertSteadyShares(consul, "that instance has its warning weight");
 
         try (Conversation lasting = connect()) {
             String failing = lasting.ask();
@@ -85,7 +85,7 @@ class ConsulTest {
             assertThat(lasting.ask()).isEqualTo(failing);
             consul.check(failing, "pass");
             weights.put(failing, 1);
-            assertSteadyShares(consul, "it passes again");
+            assertSteadyShares(consul, "the instance passes again");
         }
 
         for (int number = 2; number < INSTANCES; number++) {
@@ -95,7 +95,7 @@ class ConsulTest {
         assertSteadyShares(consul, "all but two are deregistered");
         consul.deregister(name(1));
         weights.remove(name(1));
-        assertSteadyShares(consul, "one is left");
+        assertSteadyShares(consul, "one instance is left");
 
         // Weir must keep using the last instance after it is deregistered. Consul then answers NXDOMAIN, which Weir
         // treats as a failed lookup.
@@ -159,7 +159,7 @@ class ConsulTest {
     private void assertIncomplete(int dnsPort, String option) {
         String dig = "dig @127.0.0.1 -p %d +ignore %s SRV ".formatted(dnsPort, Consul.SERVICE);
         Await.until(
-                "Consul names all instances over TCP",
+                "Consul lists all instances over TCP",
                 () -> balancer.run(dig + "+tcp +short").lines().count() == weights.size());
         long records = balancer.run(dig + option + " +short").lines().count();
         Proof.say("dig %s gets %d of %d records", option, records, weights.size());
@@ -179,7 +179,7 @@ class ConsulTest {
         for (int round = 0; round < 3; round++) {
             // Wait for two more queries, because one lookup can take a UDP query and then a TCP query.
             long later = consul.lookups() + 2;
-            Await.until("Weir has asked again", () -> consul.lookups() >= later);
+            Await.until("Weir has repeated the lookup", () -> consul.lookups() >= later);
             assertThat(oneRound()).as(stage).isEqualTo(wanted);
         }
         Proof.say("%s: clients reach %d instances by their weights", stage, wanted.size());

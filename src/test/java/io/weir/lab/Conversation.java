@@ -77,7 +77,7 @@ abstract sealed class Conversation implements AutoCloseable {
     String ask(String question) throws IOException {
         Seen seen = seen(question);
         if (!seen.client().equals(local())) {
-            throw new AssertionError("the client is " + local() + ", but the answer was for " + seen);
+            throw new AssertionError("the client is " + local() + ", but the server reported " + seen);
         }
         return seen.server();
     }
@@ -98,7 +98,7 @@ abstract sealed class Conversation implements AutoCloseable {
     Seen seen(String question) throws IOException {
         String[] answer = exchange(question).split(" ", 4);
         if (answer.length != 4 || !answer[3].equals(question)) {
-            throw new AssertionError("asked " + question + ", answered " + String.join(" ", answer));
+            throw new AssertionError("sent " + question + ", received " + String.join(" ", answer));
         }
         return new Seen(
                 answer[0], new InetSocketAddress(InetAddress.ofLiteral(answer[1]), Integer.parseInt(answer[2])));

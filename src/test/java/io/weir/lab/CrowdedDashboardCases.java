@@ -31,7 +31,7 @@ abstract class CrowdedDashboardCases {
 
     private void openPage() {
         browser.go(crowd.rig.admin.url() + "/");
-        browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+        browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
     @Test
@@ -82,7 +82,7 @@ abstract class CrowdedDashboardCases {
                 new PerformanceObserver(list => list.getEntries().forEach(one => tasks.push(one.duration)))
                   .observe({ type: 'longtask' });
                 """);
-        browser.await("it was drawn again", "window.renders.length >= 4");
+        browser.await("the page has rendered four times", "window.renders.length >= 4");
         List<Double> renders = sorted(browser.run("return window.renders"));
         JsonNode tasks = browser.run("return window.tasks");
         JsonNode searches = browser.run("""
@@ -101,7 +101,7 @@ abstract class CrowdedDashboardCases {
                 """);
         List<Double> typed = sorted(searches);
         System.out.printf(
-                "dashboard: 1,000 targets are drawn again in %.1f ms (median of %d, longest %.1f), a search with its"
+                "dashboard: 1,000 targets are rendered in %.1f ms (median of %d, longest %.1f), a search with its"
                         + " layout takes %.1f ms (longest %.1f); tasks over 50 ms: %s; %.0f kB a second over the wire%n",
                 renders.get(renders.size() / 2),
                 renders.size(),
@@ -126,7 +126,7 @@ abstract class CrowdedDashboardCases {
         // Wait for the graphs in three steps, each with its own timeout, because a slow machine renders slowly.
         for (int length = 100; length <= 300; length += 100) {
             browser.await(
-                    "its graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);
+                    "the graphs grow", "document.querySelector('.tile .line').getAttribute('d').length > " + length);
         }
         browser.keep("thousand");
         browser.look(1440, 900, true);

@@ -63,15 +63,15 @@ abstract class DashboardAccessibilityCases {
         for (boolean dark : List.of(false, true)) {
             browser.look(1280, 900, dark);
             page.open();
-            browser.await("events are there", "document.querySelector('#event-list li')");
+            browser.await("the events are shown", "document.querySelector('#event-list li')");
             assertThat(browser.run(contrast)).as("dark: " + dark).isEmpty();
             browser.run(row("10.0.0.1") + ".querySelector('button').click()");
-            browser.await("it asks", "document.querySelector('#confirm').open");
+            browser.await("the dialog is open", "document.querySelector('#confirm').open");
             assertThat(browser.run(contrast)).as("dark: " + dark).isEmpty();
             browser.keep(dark ? "question-dark" : "question");
         }
         assertThat(browser.run("document.querySelector('#confirm-text').style.color = '#555'; " + contrast))
-                .as("what is too faint is found")
+                .as("low contrast is detected")
                 .isNotEmpty();
     }
 
@@ -79,7 +79,7 @@ abstract class DashboardAccessibilityCases {
     void the_page_has_landmarks_and_labels_and_never_scrolls_horizontally() {
         page.fails("10.0.0.1:8080", "connection refused");
         page.open();
-        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         JsonNode parts =
                 browser.run("return [...document.querySelectorAll('header, main:not([hidden]), h1, [role=table]')]"
                         + ".filter(one => one.checkVisibility()).map(one => one.tagName)");

@@ -80,7 +80,7 @@ abstract class DashboardActionCases {
 
     private void submitWeight(String weight) {
         browser.type("#confirm-weight", weight + ENTER);
-        browser.await("it is done", "!document.querySelector('#confirm').open");
+        browser.await("the dialog is closed", "!document.querySelector('#confirm').open");
     }
 
     @Test
@@ -88,20 +88,20 @@ abstract class DashboardActionCases {
         page.open();
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER);
-        browser.await("it asks", "document.querySelector('#confirm').open");
+        browser.await("the dialog is open", "document.querySelector('#confirm').open");
         assertThat(browser.text("#confirm"))
                 .contains("Drain 10.0.0.3:8080 in web?", "No other target of web for clients of 192.168.0.0/16");
         assertThat(browser.run("return document.activeElement.id").asText()).isEqualTo("confirm-no");
         assertThat(page.rig().operations.status().conditions().drains()).isEmpty();
 
         browser.press(TAB + ENTER);
-        browser.await("it is drained", row("10.0.0.3") + ".innerText.includes('Drained')");
+        browser.await("the target is drained", row("10.0.0.3") + ".innerText.includes('Drained')");
         assertThat(page.rig().operations.status().conditions().drains()).hasSize(1);
         assertThat(browser.text("#drains")).contains("10.0.0.3:8080 in web", "0 connections left");
 
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER + TAB + ENTER);
-        browser.await("it serves again", row("10.0.0.3") + ".innerText.includes('Not checked')");
+        browser.await("the target is undrained", row("10.0.0.3") + ".innerText.includes('Not checked')");
         assertThat(browser.complaints()).isEmpty();
     }
 
@@ -124,7 +124,7 @@ abstract class DashboardActionCases {
 
         browser.run("document.querySelector('#drain-list button').focus()");
         browser.press(ENTER + TAB + ENTER);
-        browser.await("one serves again", "document.querySelectorAll('#drain-list li').length === 1");
+        browser.await("one drain is cancelled", "document.querySelectorAll('#drain-list li').length === 1");
         assertThat(browser.run("return document.activeElement.tagName").asText())
                 .isNotEqualTo("BODY");
         assertThat(List.of("web", "api"))

@@ -65,7 +65,7 @@ abstract class DashboardCases {
         assertThat(proxy.path("volume").path("bytes-to-client").asLong()).isBetween(100_000L, 199_000L);
 
         browser.go(PAGE);
-        browser.await("the totals are there", "document.querySelector('#target-table [data-level]')");
+        browser.await("the totals are shown", "document.querySelector('#target-table [data-level]')");
         assertThat(DashboardStatisticsCases.cells(browser, "[data-level]", "Target", "Total", "Bytes in", "Bytes out"))
                 .singleElement(STRING)
                 .matches("web\\|5\\|1\\d\\d kB\\|1\\d\\d kB");
@@ -110,8 +110,8 @@ abstract class DashboardCases {
             browser.await("no drain is left", "!document.querySelector('#drains').checkVisibility()");
 
             control.server(2).close();
-            browser.await("its death is told", "document.querySelector('#problems').innerText.includes('refused')");
-            browser.await("it is out", "document.querySelector('#target-table').innerText.includes('Unhealthy')");
+            browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
+            browser.await("the target is unhealthy", "document.querySelector('#target-table').innerText.includes('Unhealthy')");
             browser.click("#events summary");
             browser.click("#path summary");
             assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");
@@ -139,7 +139,7 @@ abstract class DashboardCases {
                     target.toString());
             browser.click("#confirm-yes");
             browser.await(
-                    "it waits for the one connection",
+                    "the drain waits for one connection",
                     "document.querySelector('#drains').innerText.startsWith('Drains')"
                             + " && document.querySelector('#drain-list').innerText.includes('1 connection left')");
             browser.keep("lab-drain");

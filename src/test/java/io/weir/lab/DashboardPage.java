@@ -30,7 +30,7 @@ final class DashboardPage {
 
     void openFirstScreen() {
         browser.go(rig.admin.url() + "/");
-        browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+        browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
     void open() {

@@ -60,7 +60,7 @@ abstract class DashboardStatisticsCases {
 
     private void openPage() {
         browser.go(rig.admin.url() + "/");
-        browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+        browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
     /**

@@ -125,7 +125,7 @@ class DashboardTest {
 
         page.fails("10.0.0.1:8080", "connection refused");
 
-        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         assertThat(browser.text("#problems"))
                 .contains("1 problem, 1 warning", "10.0.0.1:8080 in web: unhealthy", "connection refused");
         assertThat(browser.run("return " + row("10.0.0.1") + ".innerText").asText())
@@ -182,7 +182,7 @@ class DashboardTest {
         page.rig().failures.add(Failure.UNANSWERED, 40_000, Instant.now());
 
         browser.await(
-                "the failures are a problem", "document.querySelector('#problems').innerText.includes('unanswered')");
+                "the failures are listed as a problem", "document.querySelector('#problems').innerText.includes('unanswered')");
         browser.keep("first-screen");
         assertThat(browser.text("header"))
                 .contains(
@@ -199,7 +199,7 @@ class DashboardTest {
 
         browser.click("#failed summary");
         browser.await(
-                "the latest are listed", "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
+                "recent failures are listed", "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
         assertThat(browser.complaints()).isEmpty();
     }
 
@@ -210,7 +210,7 @@ class DashboardTest {
         page.rig().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         page.fails("10.0.0.1:8080", "connection refused");
         page.open();
-        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         assertThat(browser.text("#target-table")).contains("server name api.example.com");
         assertThat(browser.text("#problems")).contains("1 problem", "10.0.0.1:8080 in web: unhealthy");
     }
@@ -219,7 +219,7 @@ class DashboardTest {
     void the_cluster_panel_lists_each_node_and_its_replicated_connections() {
         page.rig().cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
         page.open();
-        browser.await("the cluster is there", "document.querySelectorAll('#node-list li').length === 3");
+        browser.await("the cluster is shown", "document.querySelectorAll('#node-list li').length === 3");
         assertThat(browser.text("#cluster"))
                 .contains(
                         "this node",
@@ -236,13 +236,13 @@ class DashboardTest {
         // This test also checks that the dashboard hides its action buttons if the API key is read-only.
         page.restart(new Rig(withKeys()));
         browser.go(page.rig().admin.url() + "/");
-        browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
+        browser.await("the sign-in form is shown", "document.querySelector('#sign-in').checkVisibility()");
         assertThat(browser.text("#board")).isEmpty();
         browser.type("#key", "not-the-key" + ENTER);
-        browser.await("it is refused", "document.querySelector('#key-error').innerText.includes('not valid')");
+        browser.await("the key is refused", "document.querySelector('#key-error').innerText.includes('not valid')");
 
         browser.type("#key", READ_ONLY + ENTER);
-        browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+        browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
         assertThat(browser.text("#rights")).isEqualTo("Read-only");
         assertThat(browser.number("#target-table tbody button")).isZero();
         assertThat(browser.run(
@@ -251,20 +251,20 @@ class DashboardTest {
                 .isEqualTo("[\"" + READ_ONLY + "\",0,\"\",\"" + page.rig().admin.url() + "/\"]");
 
         browser.click("#forget");
-        browser.await("it asks for a key", "document.querySelector('#sign-in').checkVisibility()");
+        browser.await("the sign-in form is shown", "document.querySelector('#sign-in').checkVisibility()");
         assertThat(browser.run("return sessionStorage.getItem('weir-key')").isNull())
                 .isTrue();
         browser.type("#key", KEY + ENTER);
-        browser.await("the targets are there", "document.querySelector('#target-table tbody tr:not(.empty)')");
+        browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
         assertThat(browser.number("#target-table tbody button")).isEqualTo(6);
     }
 
     @Test
     void an_unreachable_node_is_marked_as_lost_and_shows_no_live_numbers() {
         page.open();
-        browser.await("it is live", "document.querySelector('#pulse').innerText.includes('Live')");
+        browser.await("the node is shown as live", "document.querySelector('#pulse').innerText.includes('Live')");
         page.rig().admin.close();
-        browser.await("it is lost", "document.querySelector('#pulse').innerText.includes('last seen')");
+        browser.await("the node is shown as lost", "document.querySelector('#pulse').innerText.includes('last seen')");
         assertThat(browser.text("#lost")).contains("is not responding");
         assertThat(browser.text("header")).doesNotContain("master");
         assertThat(browser.text("#problems-title")).startsWith("Last known: ");
@@ -282,7 +282,7 @@ class DashboardTest {
         String hostile = "<img src=x onerror=\"document.title='taken'\"><b>bold</b>";
         page.open();
         page.fails("10.0.0.1:8080", hostile);
-        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('onerror')");
+        browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('onerror')");
         assertThat(browser.text("#target-table")).contains(hostile);
         assertThat(browser.number("main img, main b")).isZero();
         assertThat(browser.run("return document.title").asText()).doesNotContain("taken");
@@ -302,7 +302,7 @@ class DashboardTest {
 
         page.rig().routeByName();
         page.fails("10.0.0.9:443", "connection refused");
-        browser.await("the failure is told", "document.querySelector('#problems').innerText.includes('refused')");
+        browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         browser.await("the hellos are shown", "!document.querySelector('#hellos').hidden");
 
         assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets are failing");

@@ -96,9 +96,9 @@ final class DetachCheck {
         String labName = weir.pins().getParent().getFileName().toString();
         assertThat(host.run("ls -AR /run/weir")).doesNotContain(labName, String.valueOf(PinLock.position(weir.pins())));
         assertThat(Traces.of(host)).containsExactlyElementsOf(before);
-        Await.until("nothing is left of " + ids, ids::areFreed);
+        Await.until("the kernel has freed " + ids, ids::areFreed);
         Proof.say(
-                "%s: detach took off %d maps, %d programs and %d links, and restored %d lines of settings",
+                "%s: detach removed %d maps, %d programs and %d links, and restored %d lines of settings",
                 end, ids.maps().size(), ids.programs().size(), ids.links().size(), changedLines);
         assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pins());
         open.forEach(Conversation::close);

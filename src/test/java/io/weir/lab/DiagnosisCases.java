@@ -159,7 +159,7 @@ abstract class DiagnosisCases extends ExplainCases {
         datagrams.ask();
         datagrams.ask();
         Await.until(
-                "the datagrams have ended",
+                "the UDP flow has expired",
                 () -> weir.directly(PinnedNode::status).targets().stream()
                         .anyMatch(target -> target.targetId().equals("10.80.2.2:82")
                                 && target.opened() == 1
@@ -188,7 +188,7 @@ abstract class DiagnosisCases extends ExplainCases {
         }
 
         Await.until(
-                "one of two is open",
+                "one of the two connections counts as open",
                 () -> console.get("traffic")
                         .path("targets")
                         .valueStream()
@@ -207,13 +207,13 @@ abstract class DiagnosisCases extends ExplainCases {
         long seconds = 2 + Duration.ofNanos(System.nanoTime() - began).toSeconds();
 
         Await.until(
-                "all are counted", () -> console.failures("flooded").equals(List.of("flooded - denied " + clients)));
+                "all failures are counted", () -> console.failures("flooded").equals(List.of("flooded - denied " + clients)));
         long omitted = console.get("connections/failed?limit=1").path("omitted").asLong();
         assertThat(clients - omitted)
-                .as("100 a second, and a few of processors that race")
+                .as("logged failures: 100 a second, plus a few from races between CPUs")
                 .isBetween(90L, 110 * seconds);
         Await.until(
-                "the log has each, or says how many it lacks",
+                "each failure is logged or counted as omitted",
                 () -> log().filter(line -> line.contains("\"flooded\"")).count() == clients - omitted
                         && log().filter(line -> line.contains("\"omitted\""))
                                         .mapToLong(line -> Long.parseLong(line.replaceAll(".*:|}", "")))
@@ -263,7 +263,7 @@ abstract class DiagnosisCases extends ExplainCases {
     void the_cli_on_a_vrrp_backup_says_that_the_other_node_has_the_traffic() throws IOException {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(
-                "it is the backup",
+                "the node is the backup",
                 () -> console.get("status").findValuesAsText("role").contains("backup"));
 
         // Run "weir top" as a separate process. Inside the test's JVM, it would take over that JVM's terminal.

@@ -92,7 +92,7 @@ abstract class DirectReturnChoiceCases {
         new Console(office.balancer).post("drains", "{\"target\": \"192.0.2.11:any\"}");
         assertThat(servers(open(office.client, IN_RANGE, 10))).containsOnly("near");
         assertThat(servers(held)).containsOnly("neighbour");
-        Await.until("the drain counts all", () -> drain("current-connections").equals("20"));
+        Await.until("the drain counts 20 connections", () -> drain("current-connections").equals("20"));
         assertThat(drain("status")).isEqualTo("draining");
 
         for (Conversation one : held) {

@@ -79,10 +79,10 @@ abstract class DiscoveryCases {
         } finally {
             balancer.run("nft delete table inet dns");
         }
-        Await.until("the outage is over", () -> outage().isEmpty());
+        Await.until("the error is cleared", () -> outage().isEmpty());
 
         dns(Stream.of("--srv-host=" + name));
-        Await.until("the target . empties the list", () -> ids().equals(List.of("srv:" + name)));
+        Await.until("the SRV target '.' empties the list", () -> ids().equals(List.of("srv:" + name)));
     }
 
     @Test

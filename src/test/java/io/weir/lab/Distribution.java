@@ -23,7 +23,7 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
         Distribution distribution = new Distribution(counts, List.of(weights));
         if (distribution.total()
                 != answers.values().stream().mapToInt(Integer::intValue).sum()) {
-            throw new AssertionError("others answered too: " + answers);
+            throw new AssertionError("unexpected servers responded: " + answers);
         }
         return distribution;
     }
@@ -52,7 +52,7 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
      */
     double probability() {
         if (weights.size() != 3) {
-            throw new IllegalStateException("known for three servers only");
+            throw new IllegalStateException("the p-value formula needs exactly three servers");
         }
         return Math.exp(-chiSquare() / 2);
     }

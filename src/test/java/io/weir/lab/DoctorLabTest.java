@@ -39,7 +39,7 @@ class DoctorLabTest {
             weir.begin(configuration(lab, weir, "10.0.0.80", "")).await(line -> line.contains(" ready: "));
             startBackup(lb);
             Await.until(
-                    "it is the backup",
+                    "the node is the backup",
                     () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
                             instanceof VipRole.Backup);
 

@@ -42,13 +42,13 @@ abstract class DrainCases {
         assertThat(last.ask()).isEqualTo("web2");
         last.close();
         Await.until(
-                "the drain is over",
+                "the drain has completed",
                 () -> console.drain(target).path("status").asText().equals("completed"));
         assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
 
         console.delete("drains/" + target);
         assertThat(control.ask(100)).containsKeys("web1", "web2");
-        Proof.say("a drain with %d connections at its start was over with the last of them", drained.size() + 1);
+        Proof.say("a drain completed when the last of its %d connections closed", drained.size() + 1);
     }
 
     @Test
@@ -71,7 +71,7 @@ abstract class DrainCases {
             conversation.close();
         }
         Await.until(
-                "the drain is over",
+                "the drain has completed",
                 () -> console.drain(target).path("status").asText().equals("completed"));
         console.delete("drains/" + target);
         assertThat(console.weights()).isEqualTo(List.of(30, 70));
@@ -90,7 +90,7 @@ abstract class DrainCases {
 
             assertThat(List.of(udp.ask(), udp.ask(), udp.ask(), udp.ask())).containsOnly("web1");
             Await.until(
-                    "the drain is over",
+                    "the drain has completed",
                     () -> console.drain(target).path("status").asText().equals("completed"));
         }
         console.delete("drains/" + target);

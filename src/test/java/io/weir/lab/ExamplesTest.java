@@ -205,7 +205,7 @@ class ExamplesTest {
             assertThat(answers(20)).doesNotContain(own);
             assertThat(established.ask()).isEqualTo(own);
             lb.routes("web").remove(clients);
-            Await.until("its own server answers again", () -> answers(20).contains(own));
+            Await.until("the original server answers again", () -> answers(20).contains(own));
             assertThat(established.ask()).isEqualTo(own);
         }
     }

@@ -117,7 +117,7 @@ abstract class ExplainCases extends TraceCases {
                         .isEqualTo("10.80." + made.seen().server().substring("web".length()) + ".2:80");
             }
             Await.until(
-                    "it is over",
+                    "the flow is closed",
                     () -> explain(Site.CLIENT_V4 + ":25000", "86")
                             .path("state")
                             .asText()

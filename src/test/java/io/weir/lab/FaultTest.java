@@ -77,7 +77,7 @@ class FaultTest {
             }
             long lost = weir.verdict("redirect_lost");
             assertThat(lost).isPositive();
-            Proof.say("a card that stopped taking frames lost %d, then all questions were answered by TC", lost);
+            Proof.say("a NIC refused %d redirected frames, then TC forwarded all requests", lost);
         } finally {
             site.serverHost(1).run("ethtool -K eth0 gro on");
         }
@@ -94,24 +94,24 @@ class FaultTest {
             AtomicBoolean over = new AtomicBoolean();
             AtomicLong answered = new AtomicLong();
             CompletableFuture<Void> talk = CompletableFuture.runAsync(() -> talk(busy, over, answered));
-            Await.until("somebody talks", () -> answered.get() > 0);
+            Await.until("the busy connection has a response", () -> answered.get() > 0);
 
             site.pullFront();
             long before = answered.get();
             site.plugFront();
             // Add the VIP only after the data path is attached. Otherwise the packets of established connections would
             // reach the host's own TCP stack, which would reset these connections.
-            Await.until("it is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
+            Await.until("the data path is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
             site.addressFront();
 
             Await.until("new connections are answered", () -> answers(Site.VIP_V4) && answers(Site.VIP_V6));
-            assertThat(cut.ask()).as("the connection lived through it").isEqualTo("web1");
-            Await.until("the one that talked goes on", () -> talk.isDone() || answered.get() > before);
+            assertThat(cut.ask()).as("the idle connection survived").isEqualTo("web1");
+            Await.until("the busy connection resumes", () -> talk.isDone() || answered.get() > before);
             over.set(true);
             talk.join();
             assertThat(answered).hasValueGreaterThan(before);
             assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
-            Proof.say("%s: front was pulled out and plugged in again under traffic, and works", mode);
+            Proof.say("%s: forwarding resumed after the interface was recreated under traffic", mode);
         }
     }
 
@@ -140,7 +140,7 @@ class FaultTest {
 
         open.forEach(Conversation::close);
 
-        Await.until("those that have ended are gone", () -> pinnedConnections() == 1);
+        Await.until("the closed connections have expired", () -> pinnedConnections() == 1);
         assertThat(connections()).isEqualTo(1);
         assertThat(kept.ask()).isEqualTo("web1");
         kept.close();
@@ -199,8 +199,8 @@ class FaultTest {
             assertThat(conversation.ask()).isEqualTo("web1");
         }
         Proof.say(
-                "a table for %d connections: %d more were answered beside it, %d packets counted as table_full, and all"
-                        + " %d inside live",
+                "a table for %d connections: %d more were served, %d packets counted as table_full, and all"
+                        + " %d earlier connections survived",
                 ROOM, answered, counted, ROOM);
         inside.forEach(Conversation::close);
         beyond.forEach(Conversation::close);

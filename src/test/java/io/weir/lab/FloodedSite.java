@@ -107,7 +107,7 @@ final class FloodedSite {
                 assertThat(idle.get(i).seen()).as("idle flow %d in %s", i, mode).isEqualTo(servers.get(i));
             }
             Proof.say(
-                    "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows live (%d questions answered); %d of %d new"
+                    "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows survived (%d requests answered); %d of %d new"
                             + " connections succeeded",
                     mode,
                     settings.maxConnections(),

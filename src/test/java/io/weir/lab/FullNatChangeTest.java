@@ -196,10 +196,10 @@ class FullNatChangeTest {
             }
             office.balancer.sysctl("net.ipv4.ip_local_port_range=32768 60999");
             office.balancer.ip("address add 192.0.2.2/32 dev eth0");
-            Await.until("the host has its ports again", () -> reserved().equals("2000"));
+            Await.until("the port reservation is released", () -> reserved().equals("2000"));
             office.balancer.sysctl("net.ipv4.ip_local_port_range=1024 65535");
             office.balancer.ip("address del 192.0.2.2/32 dev eth0");
-            Await.until("they are reserved again", () -> !reserved().equals("2000"));
+            Await.until("the ports are reserved again", () -> !reserved().equals("2000"));
             node.stop();
             office.weir.detach();
             assertThat(reserved()).isEqualTo("2000");
@@ -273,7 +273,7 @@ class FullNatChangeTest {
             }
             return most;
         });
-        Proof.say("%,d of 16,384 source ports were given out before the first refusal", served);
+        Proof.say("%,d of 16,384 source ports were allocated before the first refusal", served);
         assertThat(served).isBetween(10_000, 16_384);
     }
 }

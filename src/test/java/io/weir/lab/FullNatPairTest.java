@@ -55,15 +55,15 @@ class FullNatPairTest {
         Set<Integer> second = sourcePorts(drill, port);
         second.removeAll(first);
         assertThat(first)
-                .as("the share of the first node")
+                .as("source ports of the first node")
                 .hasSizeGreaterThan(CONNECTIONS / 2)
                 .allMatch(one -> one % 2 == 0);
         assertThat(second)
-                .as("the share of the second")
+                .as("source ports of the second node")
                 .hasSizeGreaterThan(CONNECTIONS / 2)
                 .allMatch(one -> one % 2 == 1);
         Proof.say(
-                "full NAT: %d connections live, VIPs on the other node after %.0f ms",
+                "full NAT: %d connections survived, VIPs on the other node after %.0f ms",
                 CONNECTIONS, result.movedMillis());
     }
 

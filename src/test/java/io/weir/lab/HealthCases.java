@@ -42,7 +42,7 @@ abstract class HealthCases {
         control.server(2).close();
         long killed = System.nanoTime();
         long[] last = {killed};
-        Await.until("the killed one has no weight", () -> {
+        Await.until("the killed server has weight 0", () -> {
             long asked = System.nanoTime();
             last[0] = control.ask(8).containsKey(ControlSite.NOBODY) ? asked : last[0];
             return console.weights().equals(List.of(100, 0));
@@ -52,7 +52,7 @@ abstract class HealthCases {
 
         control.startServer(2);
         List<String> steps = new ArrayList<>();
-        Await.until("it has recovered", () -> {
+        Await.until("the server has recovered", () -> {
             String reason = console.reason(2);
             if (!steps.contains(reason)) {
                 steps.add(reason);
@@ -62,8 +62,8 @@ abstract class HealthCases {
         assertThat(steps).containsSubsequence("recovering 25 %", "recovering 50 %", "recovering 75 %", "as configured");
         assertThat(control.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
         Proof.say(
-                "the last connection a killed server got began at most %d ms after its death; allowed are %d, on a"
-                        + " machine with time to spare; it came back by %s",
+                "a killed server got connections for at most %d ms; the limit is %d ms on an"
+                        + " idle machine; recovery steps: %s",
                 (last[0] - killed) / 1_000_000, INTERVAL_MS * THRESHOLD + TIMEOUT_MS + 50, steps);
     }
 
@@ -112,7 +112,7 @@ abstract class HealthCases {
             control.askUntilWeightsAre(100, 0);
             assertThat(console.reason(2)).isEqualTo("unhealthy: connection refused");
         }
-        Proof.say("an nginx was left alone for HTTP 500, while it hung, and when it was killed");
+        Proof.say("nginx was taken out of service for HTTP 500, a hang and a kill");
     }
 
     /** Also checks that the "connections_fail" alert ends as soon as a connection succeeds. */
@@ -153,6 +153,6 @@ abstract class HealthCases {
 
     private static void isWell(ControlSite control) {
         control.askUntilWeightsAre(50, 50);
-        Await.until("it is found well", () -> control.console().reason(2).equals("as configured"));
+        Await.until("the server has its configured weight", () -> control.console().reason(2).equals("as configured"));
     }
 }

@@ -166,7 +166,6 @@ public final class Host {
         sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
     }
 
-    /** Returns the first port of the host's ephemeral port range. */
     int firstPort() {
         return Integer.parseInt(run("sysctl -n net.ipv4.ip_local_port_range").split("\\s")[0]);
     }
@@ -263,7 +262,6 @@ public final class Host {
         }
     }
 
-    /** Switches IP forwarding on. */
     void forward() {
         sysctl("net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1");
     }

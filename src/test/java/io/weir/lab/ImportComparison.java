@@ -126,7 +126,7 @@ final class ImportComparison {
             original.build(tls::orElseThrow);
             Program program = original.startOriginal(file, imported.dialect());
             Await.until(
-                    "it listens",
+                    "the original program listens",
                     () -> !program.isAlive()
                             || !original.listeningSockets(program).isEmpty());
             if (!program.isAlive()) {

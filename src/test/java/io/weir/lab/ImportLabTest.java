@@ -130,7 +130,7 @@ class ImportLabTest {
                 for (String[] question : questions) {
                     AtomicReference<String> last = new AtomicReference<>();
                     try {
-                        Await.present("it answers", Await.LONG, () -> {
+                        Await.present("the responses match", Await.LONG, () -> {
                             last.set(ask(office.client, List.of(question[0].split(" ")), question[phase]));
                             return Optional.of(last.get()).filter(question[phase]::equals);
                         });

@@ -90,7 +90,7 @@ class KeepalivedLabTest {
         lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have created the FIFO already
         startKeepalived();
         Await.until(
-                "it is prepared",
+                "route_localnet is set on the new macvlan",
                 () -> lb.run("cat /proc/sys/net/ipv4/conf/vrrp.90/route_localnet")
                         .startsWith("1"));
         assertServes();
@@ -101,7 +101,7 @@ class KeepalivedLabTest {
     @Order(4)
     void the_node_reports_several_simultaneous_problems() throws IOException {
         Await.until(
-                "it has seen the VIP as the master",
+                "the node has been master for two seconds",
                 () -> get("8081/api/v1/status")
                         .matches("(?s).*\"role\":\"master\",\"since-ms\":([2-9][0-9]{3}|[0-9]{5,}).*"));
         lb.run("ip address del " + VIP + "/32 dev vrrp.90; sysctl -qw net.ipv4.conf.back1.forwarding=0");
@@ -139,7 +139,7 @@ class KeepalivedLabTest {
         IpAddress nobodys = IpAddress.parse("10.80.1.99");
         Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(
-                "only that one is unanswered",
+                "only the unassigned address is reported",
                 () -> lb.in(() -> UnansweredAddresses.ask(asked, HostAddresses.read()))
                         .equals(Set.of(nobodys)));
     }

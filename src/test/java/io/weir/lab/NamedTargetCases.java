@@ -28,7 +28,7 @@ abstract class NamedTargetCases {
             server.stop();
             server = Dnsmasq.serve(control.site().balancer(), record(control, 2));
             Await.until(
-                    "new connections go where the name is", () -> control.ask().equals("web2"));
+                    "new connections go to the new address", () -> control.ask().equals("web2"));
             assertThat(established.ask()).isEqualTo("web1");
 
             server.stop();
@@ -39,7 +39,7 @@ abstract class NamedTargetCases {
             assertThat(control.ask()).isEqualTo("web2");
             assertThat(established.ask()).isEqualTo("web1");
         }
-        Proof.say("a name moved, its server died and weir started again; one connection lived through it all");
+        Proof.say("a connection survived a DNS change, a DNS outage and a restart of Weir");
     }
 
     @Test
@@ -49,7 +49,7 @@ abstract class NamedTargetCases {
             Program.End end = new RestartableNode(control)
                     .begin(control.config(TARGET, "", ""))
                     .end();
-            assertThat(end.status()).as("not 2, after which systemd gives up").isEqualTo(1);
+            assertThat(end.status()).as("exit code; systemd would not restart after 2").isEqualTo(1);
             assertThat(end.errors())
                     .anyMatch(line ->
                             line.matches(".*weir\\.edn:[0-9]+: proxies\\[0]\\.default-target\\[0]\\.host: no address is"

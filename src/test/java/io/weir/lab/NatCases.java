@@ -170,7 +170,7 @@ abstract class NatCases {
         }
     }
 
-    @ParameterizedTest(name = "{0} is led to {2}")
+    @ParameterizedTest(name = "{0} is routed to {2}")
     @CsvSource({
         "203.0.113.9, 192.0.2.1, web1", // no route matches, so the default targets serve
         "198.51.100.1, 192.0.2.1, web2",
@@ -200,7 +200,7 @@ abstract class NatCases {
         // The probability that some server gets none of the 40 clients is one in three million.
         assertThat(servers).containsExactlyInAnyOrder("web1", "web2", "web3");
         Proof.say(
-                "session persistence: %d clients, 8 connections each, one server a client, %s in all",
+                "session persistence: %d clients, 8 connections each, one server per client; servers used: %s",
                 CLIENTS, servers);
     }
 

@@ -122,7 +122,6 @@ final class Office implements AutoCloseable {
         mode = next;
     }
 
-    /** Connects a host to the switch. */
     Link plug(Host host, At at) {
         Link link = cable(fabric, "p-" + host.role(), host);
         fabric.ip("link set p-" + host.role() + " master fabric");
@@ -145,7 +144,7 @@ final class Office implements AutoCloseable {
     }
 
     /**
-     * Returns the EDN configuration of one proxy per VIP. {@code keys} is extra EDN for each proxy, in which the word
+     * Returns the EDN configuration of one proxy per VIP. {@code extraEdn} is extra EDN for each proxy, in which the word
      * {@code TARGET} is replaced with the target's address.
      */
     static String proxies(int port, At target, int targetPort, String keys) {

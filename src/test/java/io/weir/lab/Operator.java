@@ -23,7 +23,6 @@ import java.util.TreeMap;
  */
 final class Operator {
 
-    /** The maximum number of proxies that one reload changes. */
     private static final int MOST_CHANGED = 6;
 
     /** The drain timeout. It is longer than the test, so that no drain times out. */
@@ -108,7 +107,6 @@ final class Operator {
         }
     }
 
-    /** The number of actions by kind. */
     Map<Action, Integer> done() {
         return done;
     }

@@ -64,7 +64,7 @@ abstract class OutliveCases {
             assertThat(download.isRunning()).isTrue();
             download.finish(asset);
         }
-        Proof.say("%d MB each over IPv4 and IPv6, checksums right, through %s", MEGABYTES, String.join(", ", seen));
+        Proof.say("%d MB each over IPv4 and IPv6, checksums correct, survived %s", MEGABYTES, String.join(", ", seen));
     }
 
     private Download download(String vip, String file) {

@@ -79,7 +79,7 @@ abstract class OutsiderCases {
         assertThat(locked(node.process())).isNotEmpty().allSatisfy(inode -> {
             assertThat(site.balancer().run("find /run/weir -inum " + inode)).isNotEmpty();
             assertThat(readable("/run/weir -inum " + inode))
-                    .as("what cannot be opened cannot be locked")
+                    .as("lock files that another user could open and lock")
                     .isEmpty();
         });
     }
@@ -122,10 +122,10 @@ abstract class OutsiderCases {
                 .run("ip addr flush dev lo; ip route add 127.0.0.0/8 via 192.0.2.1;"
                         + " sysctl -qw net.ipv4.conf.all.route_localnet=1 net.ipv4.conf.eth0.route_localnet=1");
 
-        assertThat(ask(Site.VIP_V4, LOCAL_PORT)).as("by the listener").isEqualTo("local");
+        assertThat(ask(Site.VIP_V4, LOCAL_PORT)).as("through the listener").isEqualTo("local");
         assertUnanswered("127.0.0.1", Site.SERVER_PORT, OTHER_PORT, API, METRICS);
         assertThat(call("--interface 192.0.2.1 ", "status"))
-                .as("by the host itself from another of its addresses")
+                .as("local request from a non-loopback address")
                 .isEqualTo("200");
     }
 
@@ -159,7 +159,7 @@ abstract class OutsiderCases {
         assertThat(call("-H 'Origin: https://page.example' " + drain, "drains")).isEqualTo("403");
         assertThat(call("-H 'Origin: null' " + drain, "drains")).isEqualTo("403");
         assertThat(call("-H 'Host: page.example:8081' ", "status"))
-                .as("a name that leads here")
+                .as("DNS rebinding")
                 .isEqualTo("403");
         assertThat(site.balancer().run("curl -s http://127.0.0.1:8081/api/v1/drains"))
                 .isEqualTo("[]");

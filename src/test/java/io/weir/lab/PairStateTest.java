@@ -83,7 +83,7 @@ class PairStateTest {
 
         service.moveVip(first, second);
         service.awaitOpen(second, 2);
-        Await.until("the former master has given them up", () -> service.established(first) == 0);
+        Await.until("the former master has released the flows", () -> service.established(first) == 0);
         for (Conversation conversation : idle) {
             assertThat(conversation.seen().server()).isEqualTo("server");
         }

@@ -63,18 +63,18 @@ class PairTest {
         rack.spread(Place.ONE);
         try {
             drill.client().hold(CONNECTIONS);
-            Await.until("the other node holds them ready", () -> two.held() == CONNECTIONS);
+            Await.until("the second node has all replicas", () -> two.held() == CONNECTIONS);
             List<String> seen = new ArrayList<>();
-            seen.add(move("to the other one alone", () -> rack.spread(Place.TWO)));
+            seen.add(move("routed to the second node only", () -> rack.spread(Place.TWO)));
             // All traffic now goes through node 2. Once a flow has bypassed node 1 for 2 s, node 1 stops owning it and
-            // keeps only a replica. Keep sending until node 1's replica count, held(), includes every flow.
-            Await.until("the first node has given them up", () -> {
+            // keeps only a replica. Keep sending until node 1's replica count includes every flow.
+            Await.until("the first node has released the flows", () -> {
                 drill.client().mark();
                 allAnswer();
                 return one.held() == CONNECTIONS;
             });
             seen.add(move("spread over both", () -> rack.spread(Place.ONE, Place.TWO)));
-            seen.add(move("spread anew", () -> rack.spread(Place.TWO, Place.ONE)));
+            seen.add(move("spread over both in reverse order", () -> rack.spread(Place.TWO, Place.ONE)));
             // ECMP hashes each direction separately, so a flow's requests and replies can reach different nodes.
             // Each node therefore receives packets of its peer's flows, and takes those flows over.
             Await.until("both nodes have taken over", () -> one.promoted() > 0 && two.promoted() > 0);
@@ -102,7 +102,7 @@ class PairTest {
         kill(drill.node(Place.ONE).balancer().processes());
         Outcome outcome = drill.client().survey(WATCH, Await.LONG);
         assertAllLive(outcome);
-        Await.until("nothing was sent again that had not arrived", () -> Resent.forNeed(drill.rack()) <= lost);
+        Await.until("all retransmissions turn out to be spurious", () -> Resent.forNeed(drill.rack()) <= lost);
         assertThat(ready(Place.ONE)).isEqualTo("ready");
         drill.node(Place.ONE).balancer().start();
         assertThat(drill.rack().hasVip(Place.ONE)).isTrue();
@@ -121,7 +121,7 @@ class PairTest {
         assertThat(drill.rack().in(Place.TWO.role(), "ip -o addr"))
                 .contains(Rack.VIP + "/", Rack.VIP6 + "/", Rack.GATEWAY + "/", Rack.GATEWAY6 + "/");
         Await.until(
-                "weir knows it",
+                "the second node reports the master role",
                 () -> weir(Place.TWO).metrics().contains("lb_vip_role{instance=\"clients\",role=\"master\"} 1"));
         assertThat(ask("status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         assertThat(ask("events/recent")).contains("\"vip-master\"");

@@ -149,7 +149,7 @@ class PathMtuTest {
         return link;
     }
 
-    /** Adds routes on the host {@code hosts.get(at)} to all subnets that are not directly connected to it. */
+    /** Adds routes on the host {@code hosts.get(index)} to all subnets that are not directly connected to it. */
     private static void route(List<Host> hosts, int at) {
         List<String> routes = new ArrayList<>();
         for (int i = 0; i < SUBNETS.size(); i++) {
@@ -242,7 +242,7 @@ class PathMtuTest {
         int clientLearned = client.pathMtu(family == 4 ? Site.VIP_V4 : Site.VIP_V6);
         int serverLearned = server.pathMtu(family == 4 ? CLIENTS.v4(1) : CLIENTS.v6(1));
         Proof.say(
-                "%s: %d MB there and back over IPv%d past 1,280 bytes at %s; the client learned %d, the server %d",
+                "%s: %d MB echoed over IPv%d with an MTU of 1,280 at %s; the client learned %d, the server %d",
                 mode, echo.megabytes(), family, place, clientLearned, serverLearned);
         assertThat(clientLearned).isEqualTo(NARROW);
         assertThat(serverLearned).isEqualTo(NARROW);

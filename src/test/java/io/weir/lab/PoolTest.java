@@ -117,11 +117,11 @@ class PoolTest {
         serve(8002, 1, 2);
         Map<String, List<Conversation>> first = burst(8002, 200);
         assertThat(first.get("web1").size())
-                .as("by weight, but for two processors that choose at once")
+                .as("split by weight, within 1 because two CPUs can choose concurrently")
                 .isBetween(149, 151);
 
         first.get("web1").forEach(Conversation::close);
-        Await.until("they have ended", () -> reason("least", 1).contains("; 0 of 999 connections"));
+        Await.until("web1 has no connections", () -> reason("least", 1).contains("; 0 of 999 connections"));
         assertThat(burst(8002, 100)).containsOnlyKeys("web1");
     }
 
@@ -158,7 +158,7 @@ class PoolTest {
 
         site.serverHost(1).run("nft delete table inet cut");
         Await.until(
-                "both changes are told",
+                "the notify command has run for both changes",
                 () -> site.balancer()
                         .run("cat " + site.lab().file("notes"))
                         .lines()
@@ -217,7 +217,7 @@ class PoolTest {
         String freed = server(held.getFirst());
         held.getFirst().close();
         Await.until(
-                "there is room",
+                "the target is below its limit",
                 () -> !reason("small", freed.equals("web1") ? 1 : 2).contains("full"));
         assertThat(ask(8009)).isEqualTo(freed);
     }
@@ -258,7 +258,7 @@ class PoolTest {
         assertThat(Crowd.ask(40, () -> Conversation.tcp(site.client(), "192.0.2.1", 8011)))
                 .containsOnlyKeys("web1", "web3");
         assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), "10.80.3.2", 8011)))
-                .as("routed through")
+                .as("transit traffic")
                 .containsOnlyKeys("web3");
 
         command("drain", "10.80.3.2");

@@ -58,7 +58,7 @@ abstract class RateLimitCases {
 
                 control.console().delete("rate-limits");
                 assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
-                Proof.say("of %d clients a limit for each %s let %d through", COMING, whose, answered);
+                Proof.say("%d connections, per-%s rate limit: %d accepted", COMING, whose, answered);
             }
         }
     }

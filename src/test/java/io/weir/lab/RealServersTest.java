@@ -117,7 +117,7 @@ class RealServersTest {
                   accept
                 """.formatted(site.lab().file("exim.pid")));
         host.start("exim4", "-bdf", "-oY", "-C", file.toString());
-        Await.until("it listens", () -> host.run("ss -Hltn sport = :26").contains(":26"));
+        Await.until("exim is listening", () -> host.run("ss -Hltn sport = :26").contains(":26"));
         passes(25, ":type :smtp");
         fails(26, ":type :smtp", "550");
     }
@@ -158,7 +158,7 @@ class RealServersTest {
         long cut = System.nanoTime();
         assertThat(waiting.end().errors()).anyMatch(line -> line.contains("connection to server was lost"));
         Proof.say(
-                "a client that waited for the primary was told %.1f s after it was cut off",
+                "a waiting client was reset %.1f s after the primary became unreachable",
                 (System.nanoTime() - cut) / 1e9);
         assertThat(psql("select 1").end().errors())
                 .as("without a primary")
@@ -166,7 +166,7 @@ class RealServersTest {
 
         replica.promote();
         Await.until(
-                "it writes again",
+                "an insert succeeds",
                 () -> psql("insert into seen select inet_server_addr()").end().status() == 0);
         assertThat(psql("select * from seen").finish()).containsExactly("10.80.1.2", "10.80.2.2");
     }

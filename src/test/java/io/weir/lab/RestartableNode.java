@@ -40,7 +40,6 @@ final class RestartableNode {
         return process.orElseThrow();
     }
 
-    /** Reloads the node, or starts it if it is not running. */
     void serve(String config) {
         if (process.filter(Program::isAlive).isPresent()) {
             control.weir().reconfigure(config);

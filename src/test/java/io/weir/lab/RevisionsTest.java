@@ -133,7 +133,7 @@ class RevisionsTest {
                 + " 192.0.2.80; ip -brief address";
         try {
             HOSTS[2].run("ip address add 192.0.2.80/32 dev eth0");
-            Await.until("it follows the first VIP", () -> HOSTS[2].run(follow).contains("192.0.2.81/32"));
+            Await.until("the master has the new VIP", () -> HOSTS[2].run(follow).contains("192.0.2.81/32"));
             assertThat(HOSTS[2].run("ip address del 192.0.2.80/32 dev eth0; " + follow))
                     .contains("192.0.2.2/24")
                     .doesNotContain("/32");
@@ -309,7 +309,7 @@ class RevisionsTest {
 
         NODES[1].await(line -> line.contains("outage config_unsaved"));
         NODES[2].await(line -> line.contains("outage config_differs"));
-        Await.until("the status says so", () -> api(2, "status", "").contains("lb-1 has a different configuration"));
+        Await.until("the status reports the mismatch", () -> api(2, "status", "").contains("lb-1 has a different configuration"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
         assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");

@@ -98,7 +98,7 @@ class ServersOnNodesTest {
         connect(client, DIRECT);
         connect(client, CROSS_FAMILY);
         connect(client, WITH_HEADER);
-        Await.until("the backup has all connections as shadows", () -> {
+        Await.until("the backup has replicas of all connections", () -> {
             askAll("at first"); // DSR needs 1 s of traffic to establish a UDP flow, so keep sending
             return shadows(second) == open.size() || connections(second) > 0;
         });

@@ -66,13 +66,13 @@ abstract class ShapeCases {
             }
         });
         assertThat(weir.verdict("fragment_unknown")).isZero();
-        Proof.say("%s: %d datagrams of 8 KB in fragments, and their answers, through %s", mode, 2 * FEW, vip);
+        Proof.say("%s: %d datagrams of 8 KB in fragments, and their replies, through %s", mode, 2 * FEW, vip);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void bulk_data_is_echoed_intact_through_the_vip(String vip) throws Exception {
         echo.returnsTo(site.client(), vip);
-        Proof.say("%s: %d MB there and back, byte for byte, through %s", mode, echo.megabytes(), vip);
+        Proof.say("%s: %d MB echoed intact through %s", mode, echo.megabytes(), vip);
     }
 }

@@ -119,7 +119,7 @@ abstract class SniCases {
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void a_partial_client_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
         assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
-                .as("more than its first window")
+                .as("ClientHello larger than the initial window")
                 .isEqualTo("exact");
         byte[] hello = hello("exact.a.test", 0);
         for (int cut = 1; cut < hello.length; cut++) {
@@ -216,10 +216,10 @@ abstract class SniCases {
         }
         disordered = sni.client.counter("TcpExtTCPOFOQueue") - disordered;
         assertThat(disordered)
-                .as("segments that the client has told of by SACK")
+                .as("out-of-order segments at the client")
                 .isPositive();
         assertThat(sni.server.counter("TcpExtTCPSACKDiscard") - discarded)
-                .as("SACK blocks that made no sense")
+                .as("invalid SACK blocks")
                 .isZero();
         ends.forEach(end -> assertThat(end.counter("TcpInCsumErrors")).isZero());
         Proof.say(

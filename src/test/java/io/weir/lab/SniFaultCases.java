@@ -135,7 +135,7 @@ abstract class SniFaultCases {
                     visit.exchange(1);
                     assertThat(sni.client.run(
                                     "ss -Hti sport = :" + visit.socket().getLocalPort()))
-                            .as(i == 0 ? "told by ICMP" : "offered no more")
+                            .as(i == 0 ? "MSS learned from ICMP" : "MSS advertised in the SYN-ACK")
                             .contains(" mss:1300 ");
                     sni.client.run("ip -6 route flush cache");
                 }
@@ -171,7 +171,7 @@ abstract class SniFaultCases {
             // The test is meaningful only if the flood had more SYNs than the table of pending ClientHellos can hold.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
             Proof.say(
-                    "a flood of %d SYNs, %d answered; all %d handshakes beside them succeeded",
+                    "a flood of %d SYNs, %d answered; all %d concurrent handshakes succeeded",
                     flood.get().syns(), answered, handshakes);
         }
     }

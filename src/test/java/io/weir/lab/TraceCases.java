@@ -96,7 +96,7 @@ abstract class TraceCases {
         assertThat(kept).hasContent("earlier frames");
         assertThat(second.errors().toString()).contains("another trace is running");
         assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
-                .as("others are not disturbed")
+                .as("connections from an untraced client")
                 .containsOnlyKeys("web1", "web2");
 
         site.client().in(() -> {

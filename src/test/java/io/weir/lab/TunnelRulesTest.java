@@ -60,8 +60,8 @@ class TunnelRulesTest {
                 "IP6-SENDTO:[fd00:1::2]:4",
                 "IP6-SENDTO:[fd00:1::2]:41",
                 "UDP6-SENDTO:[fd00:1::2]:6080")) {
-            assertThat(passes(node, tunnel)).as("the node by " + tunnel).isTrue();
-            assertThat(passes(stranger, tunnel)).as("a stranger by " + tunnel).isFalse();
+            assertThat(passes(node, tunnel)).as("from the node: " + tunnel).isTrue();
+            assertThat(passes(stranger, tunnel)).as("from an untrusted host: " + tunnel).isFalse();
         }
         assertThat(passes(stranger, "UDP6-SENDTO:[fd00:1::2]:53")).isTrue();
         assertThat(mss("192.0.2.80")).isEqualTo(1500 - 20 - 40);

@@ -53,7 +53,7 @@ record Visit(Socket socket) implements AutoCloseable {
         return new Visit(socket);
     }
 
-    /** Connects, sends the bytes {@code first}, and returns the name of the server that answers. */
+    /** Connects, sends the bytes {@code firstBytes}, and returns the name of the server that answers. */
     static String reached(Host client, String vip, int port, byte[] first) throws IOException {
         try (Visit visit = open(client, vip, port)) {
             return visit.greet(first);

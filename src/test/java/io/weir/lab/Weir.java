@@ -213,7 +213,7 @@ final class Weir {
         return ask("detach");
     }
 
-    /** Starts weir with these arguments. {@code before} is a wrapper command such as {@code setpriv}, or empty. */
+    /** Starts weir with these arguments. {@code wrapper} is a wrapper command such as {@code setpriv}, or empty. */
     Program start(List<String> before, String... arguments) {
         List<String> words = new ArrayList<>(before);
         words.addAll(words(arguments));

@@ -16,12 +16,12 @@ class PermissionAdviceTest {
             value = {
                 "root                                 | 000001ffffffffff | " + HOST + "        | true",
                 "root without CAP_SYS_RESOURCE        | 000001fffeffffff | " + HOST + "        | true",
-                "a service with just the three        | 000000c000001000 | " + HOST + "        | true",
+                "only the three needed capabilities   | 000000c000001000 | " + HOST + "        | true",
                 "an old kernel's CAP_SYS_ADMIN        | 0000000000201000 | " + HOST + "        | true",
                 "nobody                               | 0000000000000000 | " + HOST + "        | false",
                 "CAP_PERFMON is missing               | 0000008000001000 | " + HOST + "        | false",
                 "CAP_NET_ADMIN is missing             | 000000c000000000 | " + HOST + "        | false",
-                "root of a container's own users      | 000001ffffffffff | user:[4026532201] | false"
+                "root in a user namespace             | 000001ffffffffff | user:[4026532201] | false"
             })
     void a_permission_error_mentions_capabilities_only_if_the_process_lacks_them(
             String who, String effective, String users, boolean present) {

@@ -25,14 +25,14 @@ class AlignmentTest {
     static Stream<Arguments> changes() {
         return Stream.of(
                 Arguments.of("nothing changed", List.of(A, B, C), List.of(A, B, C), new int[] {0, 1, 2}),
-                Arguments.of("nothing was there", List.of(), List.of(A, B), new int[] {-1, -1}),
-                Arguments.of("all is gone", List.of(A, B), List.of(), new int[] {}),
-                Arguments.of("one came last", List.of(A, B), List.of(A, B, C), new int[] {0, 1, -1}),
-                Arguments.of("one came first", List.of(A, B), List.of(C, A, B), new int[] {-1, 0, 1}),
-                Arguments.of("one left", List.of(A, B, C), List.of(A, C), new int[] {0, 2}),
+                Arguments.of("initially empty", List.of(), List.of(A, B), new int[] {-1, -1}),
+                Arguments.of("all removed", List.of(A, B), List.of(), new int[] {}),
+                Arguments.of("one appended", List.of(A, B), List.of(A, B, C), new int[] {0, 1, -1}),
+                Arguments.of("one prepended", List.of(A, B), List.of(C, A, B), new int[] {-1, 0, 1}),
+                Arguments.of("one removed", List.of(A, B, C), List.of(A, C), new int[] {0, 2}),
                 Arguments.of("one was replaced", List.of(A, B, C), List.of(A, D, C), new int[] {0, -1, 2}),
-                Arguments.of("two changed places", List.of(A, B, C, D), List.of(A, C, B, D), new int[] {0, 2, 1, 3}),
-                Arguments.of("one stands twice", List.of(A, B), List.of(A, B, A, B), new int[] {0, 1, -1, -1}));
+                Arguments.of("two swapped", List.of(A, B, C, D), List.of(A, C, B, D), new int[] {0, 2, 1, 3}),
+                Arguments.of("duplicates", List.of(A, B), List.of(A, B, A, B), new int[] {0, 1, -1, -1}));
     }
 
     @ParameterizedTest(name = "{0}")

@@ -46,7 +46,7 @@ class PackageTest {
 
     /** Runs a command that must succeed, and returns its output. */
     private String run(String... words) throws IOException, InterruptedException {
-        Path said = Files.createTempFile(directory, "said", "");
+        Path said = Files.createTempFile(directory, "output", "");
         // Send the output to a file. A leftover child process could keep a pipe open, and reading it would never end.
         Process process = new ProcessBuilder(words)
                 .redirectErrorStream(true)

@@ -58,7 +58,7 @@ final class BindingRace {
         }
         all.forEach(Conversation::settle);
         assertThat(all.stream().filter(one -> one.delivered() < stream.length).count())
-                .as("connections that miss a byte, against the packets that are counted as dropped")
+                .as("connections with missing data must not outnumber the counted drops")
                 .isLessThanOrEqualTo(path.counters().since(before).reasons().getOrDefault(HELLO_DROPPED, 0L));
         for (Conversation one : all) {
             for (int i = 0; i < 3; i++) {

@@ -49,7 +49,7 @@ final class BindingRows {
                                     assertThat(story.path().hellos().waiting()).isEmpty();
                                 }),
                         Tenants.everywhere(
-                                "bytes that were acknowledged here are sent until the target has them all",
+                                "bytes that Weir acknowledged are resent until the target has them all",
                                 (story, caller) -> {
                                     caller.saying(ClientHello.ofLength(1801), TARGET)
                                             .isReplayed(1400);
@@ -90,7 +90,7 @@ final class BindingRows {
                                     caller.isAnswered();
                                 }),
                         List.of(Tenants.row(
-                                "the same ACK is left alone if the client has a direct connection from that port",
+                                "a stray target ACK passes if the client has a direct connection from that port",
                                 (story, caller) -> {
                                     story.at(
                                                     Hook.INGRESS,

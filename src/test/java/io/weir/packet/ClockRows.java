@@ -35,7 +35,7 @@ final class ClockRows {
                     story.asks(story.udp(CLIENT, VIP));
                     assertThat(story.halfOpen(CLIENT, VIP, UDP)).isPresent();
                 }),
-                Row.of("a SYN sent again a tick behind the first one goes to the same target", story -> {
+                Row.of("a retransmitted SYN keeps its target if the clock is one tick behind", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(Counters.Count.SYNS).sent(story.forwarded(syn));
                     story.weights(OTHER_TARGET);

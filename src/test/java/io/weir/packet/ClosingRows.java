@@ -302,7 +302,7 @@ final class ClosingRows {
                             assertStates(story, State.ESTABLISHED, 0);
                         })
                         .everywhere(),
-                Row.of("data a second after FIN of both sides and an RST revives nothing", story -> {
+                Row.of("data a second after FIN of both sides and an RST does not reopen the flow", story -> {
                     closed(story);
                     story.asks(story.tcp(CLIENT, VIP, RST));
                     story.later(1.2);

@@ -18,18 +18,18 @@ import org.junit.jupiter.api.Test;
 class CompletenessTest {
 
     private static final String ONLY_WHERE_PACKETS_COME_IN =
-            "the kernel has routed what leaves, and only replies are translated there";
+            "packets at egress are already routed, and only replies are translated there";
 
     /** The reason codes that no single-packet test can trigger, each with an explanation. */
     private static final Map<Reason, String> NOWHERE = Map.of(
             Reason.REWRITE_FAILED,
-            "every place that is written was found in the packet before",
+            "the parser has already validated every offset that is written",
             Reason.REDIRECT_LOST,
             "the kernel drops it after the program has ended",
             Reason.ENDED,
             "expiry ends connections for operators: see DeletedFlowsTest",
             Reason.FLOW_NO_MEMORY,
-            "the flow table has all its memory from the start; earlier versions counted it");
+            "the flow table is preallocated; only earlier versions counted this reason");
 
     private static final Set<Reason> ONLY_V6 =
             Set.of(Reason.EXTENSION_HEADER, Reason.LINK_LOCAL, Reason.LINK_UNREACHABLE);
@@ -66,7 +66,7 @@ class CompletenessTest {
             Map.entry(Reason.LOOPBACK, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.PROTECTED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(
-                    Reason.FRAGMENT_EARLY, "what this host sends is in order, and what it forwards waited at ingress"),
+                    Reason.FRAGMENT_EARLY, "local fragments are in order, and forwarded ones were held at ingress"),
             Map.entry(Reason.NO_SOURCE_PORT, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.SYN_CHALLENGED, ONLY_WHERE_PACKETS_COME_IN),
             Map.entry(Reason.BEFORE_HANDSHAKE, ONLY_WHERE_PACKETS_COME_IN),

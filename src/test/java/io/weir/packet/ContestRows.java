@@ -73,7 +73,7 @@ final class ContestRows {
                         },
                         Reason.PROMOTED),
                 Tenants.row(
-                        "a verified handshake ends a flow that found no room in the table",
+                        "a verified handshake ends a flow that did not fit in the table",
                         (story, caller) -> {
                             SpliceRows.becomesGuest(story, caller);
                             story.node(setup -> setup.withFull(Row.ROOMY));
@@ -142,7 +142,7 @@ final class ContestRows {
                     caller.asks(caller.bytes(50, 60));
                 }),
                 Tenants.row(
-                        "late copies of a connection's own SYN and hello do not begin it again", (story, caller) -> {
+                        "late copies of a connection's own SYN and hello do not restart it", (story, caller) -> {
                             caller.connects();
                             caller.getsCookie();
                             story.path().hellos().clear();

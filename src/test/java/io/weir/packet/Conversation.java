@@ -25,7 +25,7 @@ final class Conversation {
     private static final byte[] RESPONSE = ClientHello.noise(90);
 
     /**
-     * The leg of the path on which a packet is travelling. FED means that the data path has generated the packet and
+     * The leg of the path on which a packet is travelling. INJECTED means that the data path generated the packet and
      * injected it at ingress, as if the client had sent it.
      */
     enum Leg {
@@ -127,7 +127,7 @@ final class Conversation {
         path.hellos().tick();
         path.hellos().fed().forEach(this::feed);
         settle(Leg.FED);
-        assertThat(chosen != null || !model.isOverdue()).as("called in time").isTrue();
+        assertThat(chosen != null || !model.isOverdue()).as("SYN sent to the target in time").isTrue();
     }
 
     /** Delivers all packets in the order in which they were sent. Continues with any new packets until none is left. */
@@ -186,17 +186,17 @@ final class Conversation {
 
     private void judge(Tcp segment, Optional<Flight> result) {
         if (segment.has(SYN)) {
-            assertThat(result.map(Flight::leg)).as("greeting").contains(Leg.TO_CLIENT);
+            assertThat(result.map(Flight::leg)).as("SYN-ACK").contains(Leg.TO_CLIENT);
         } else if (!model.hears(client.place(segment.sequence()), segment.data().length, segment.has(FIN))) {
-            assertThat(result).as("what comes of a useless segment").isEmpty();
+            assertThat(result).as("output for an ignored segment").isEmpty();
         } else if (result.isPresent() && result.get().leg() == Leg.TO_TARGET) {
             assertThat(model.mayCall())
-                    .as("may call with %d bytes", model.whole())
+                    .as("may send the SYN after %d bytes", model.whole())
                     .isTrue();
             chosen = model.target();
         } else {
             assertThat(model.mustCall())
-                    .as("must call with %d bytes", model.whole())
+                    .as("must send the SYN after %d bytes", model.whole())
                     .isFalse();
             assertThat(result.map(ack -> client.place(Tcp.in(ack.frame()).acknowledgment())))
                     .as("acknowledged")

@@ -246,7 +246,7 @@ public final class DataPath implements AutoCloseable {
             return new Passage(verdict, result.packet());
         }
         if (!Arrays.equals(result.packet(), frame)) {
-            throw new AssertionError("XDP left a packet and changed it");
+            throw new AssertionError("XDP modified a packet that it passed to the kernel");
         }
         return pass(Hook.INGRESS, side, frame, segment);
     }

@@ -35,7 +35,7 @@ final class DirectReturnRows {
 
     private DirectReturnRows() {}
 
-    /** Sends a test case's packets with direct server return. {@code way} selects MAC rewriting or a tunnel. */
+    /** Sends a test case's packets with direct server return. The variant selects MAC rewriting or a tunnel. */
     record Direct(Story story, DirectWay way) {
 
         static Direct of(Story story, DirectWay way) {
@@ -211,7 +211,7 @@ final class DirectReturnRows {
                         .counting(Reason.NOT_SERVICE),
                 row(
                         way,
-                        "fragments follow their first",
+                        "all fragments go to the target of the first fragment",
                         direct -> direct.story()
                                 .udp(CLIENT, VIP, 100)
                                 .pieces(64)

@@ -33,7 +33,7 @@ final class DirectRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("a target in TIME-WAIT is reset by the client, whose next SYN it gets", story -> {
+                Row.of("a target in TIME-WAIT gets the client's RST and then its next SYN", story -> {
                             for (int flags : new int[] {ACK, FIN | ACK}) {
                                 synToVip(story);
                                 story.answers(bare(story, TARGET, CLIENT, flags));
@@ -42,7 +42,7 @@ final class DirectRows {
                             story.handshake();
                         })
                         .everywhere(),
-                Row.of("if that RST is lost, the SYN sent again keeps its target", story -> {
+                Row.of("a resent SYN keeps its target in TIME-WAIT if the client's RST is lost", story -> {
                     Packet syn = synToVip(story);
                     story.answers(bare(story, TARGET, CLIENT, ACK));
                     story.weights(TARGET, OTHER_TARGET);

@@ -133,7 +133,7 @@ final class ForwardRows {
                         })
                         .counting(Reason.REPLY_BY_STACK),
                 obstructed(
-                        "a tagged packet is translated and left to the tag's device",
+                        "a tagged packet is translated and left to the VLAN device",
                         Reason.VLAN,
                         packet -> packet.tagged(7)),
                 obstructed(
@@ -146,7 +146,7 @@ final class ForwardRows {
                                 packet -> packet.withOptions(ROUTER_ALERT))
                         .in(Family.V4),
                 obstructed(
-                                "so are hop-by-hop options",
+                                "a packet with hop-by-hop options is translated and left to the stack",
                                 Reason.IP_OPTIONS,
                                 packet -> packet.withExtensions(padding(Packet.HOP_BY_HOP)))
                         .in(Family.V6),
@@ -177,7 +177,7 @@ final class ForwardRows {
                                 })
                         .counting(Reason.REPLY_TTL_EXCEEDED),
                 Row.of(
-                                "a client's packet larger than the path is translated; the stack answers or fragments",
+                                "a client's packet above the path MTU is translated; the stack answers or fragments",
                                 story -> {
                                     story.weights(NARROW_TARGET);
                                     story.handshake(CLIENT, VIP, NARROW_TARGET);

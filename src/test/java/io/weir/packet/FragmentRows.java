@@ -62,7 +62,7 @@ final class FragmentRows {
                                 })
                         .in(Family.V4)
                         .counting(Reason.MTU_EXCEEDED),
-                Row.of("a late answer in fragments confirms the flow with its first fragment", story -> {
+                Row.of("a late fragmented reply confirms the flow with its first fragment", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             story.later(1.1);
                             Packet datagram = story.udp(TARGET, CLIENT, 1000);
@@ -82,7 +82,7 @@ final class FragmentRows {
                         })
                         .everywhere()
                         .counting(Reason.FRAGMENT_UNKNOWN),
-                Row.of("a later fragment that comes before the first one is sent to wait", story -> {
+                Row.of("a later fragment that comes before the first one is queued", story -> {
                             story.path().openLine();
                             Packet early =
                                     story.udp(CLIENT, VIP, 1400).pieces(PIECE).get(1);

@@ -51,14 +51,14 @@ final class FullNatRows {
 
     private static List<Row> forwarding() {
         return List.of(
-                Row.of("in full NAT the target sees this host's address, and its answers reach the client", story -> {
+                Row.of("in full NAT the target sees this host's address, and its replies reach the client", story -> {
                     Translated connection = fullNat(story).of(FAR_CLIENT).connects();
                     connection.exchanges();
                     connection.exchanges(); // uses the fast path, because the next hops are cached
                     connection.answers(connection.reply(FIN | ACK));
                     connection.asks(connection.request(FIN | ACK));
                 }),
-                Row.of("datagrams and their fragments get a source too", story -> {
+                Row.of("full NAT translates the source of datagrams and their fragments", story -> {
                     Translated flow = fullNat(story);
                     Packet datagram = story.udp(CLIENT, VIP, 100);
                     flow.asks(datagram);
@@ -98,7 +98,7 @@ final class FullNatRows {
                                     .toList();
                             both.forEach(Translated::exchanges);
                         }),
-                Row.of("no interface has to forward", story -> {
+                Row.of("full NAT works with IP forwarding disabled", story -> {
                     Translated connection = fullNat(story).connects();
                     story.node(setup -> setup); // reinstalling the setup clears the cached next hops
                     story.here(Side.QUIET, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
@@ -122,7 +122,7 @@ final class FullNatRows {
                                             .passed(Reason.NOT_SERVICE);
                                 })
                         .counting(Reason.NOT_SERVICE),
-                Row.of("a target on this host sees its client", story -> {
+                Row.of("a target on this host sees the client's address", story -> {
                             story.forwardBy(FULL_NAT);
                             story.weights(OWN_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
@@ -277,7 +277,7 @@ final class FullNatRows {
                                 })
                         .counting(Reason.PROMOTED, Reason.NO_SOURCE_PORT),
                 Row.of(
-                                "a peer's report takes the port of its earlier connection, but not that of an established one here",
+                                "a new replica takes the NAT port of an older replica, but not of an established local flow",
                                 story -> {
                                     Translated earlier = fullNat(story);
                                     Translated later = earlier.of(OTHER_CLIENT);

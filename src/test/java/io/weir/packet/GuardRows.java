@@ -57,7 +57,7 @@ final class GuardRows {
                             story.client(api.tagged(0, 7, 0)).passed(Reason.NOT_IP);
                         })
                         .counting(Reason.LOOPBACK, Reason.NOT_IP),
-                Row.of("this host itself uses its loopback addresses", story -> {
+                Row.of("local traffic between loopback addresses passes", story -> {
                             Packet api = toPort(story.syn(LOOPBACK_TARGET, LOOPBACK_TARGET), 8081);
                             story.here(Side.LOOPBACK, api).passed(Reason.NOT_SERVICE);
                         })

@@ -99,7 +99,7 @@ final class HandshakeRows {
                     story.later(Setup.SYN_SECONDS + 1);
                     story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
                 }),
-                Row.of("an acknowledgment of what the target never sent confirms nothing", story -> {
+                Row.of("an ACK of data that the target never sent establishes no flow", story -> {
                     opened(story);
                     for (int wrong : new int[] {Story.TARGET_ISN, 0, Story.TARGET_ISN + 1 + WINDOW}) {
                         Packet ack = story.tcp(CLIENT, VIP, ACK, Story.CLIENT_ISN + 1, wrong);
@@ -108,7 +108,7 @@ final class HandshakeRows {
                     assertThat(story.flow(CLIENT, VIP, TCP)).isEmpty();
                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isPresent();
                 }),
-                Row.of("an acknowledgment of data sent with the SYN-ACK confirms", story -> {
+                Row.of("an ACK of data sent with the SYN-ACK establishes the flow", story -> {
                     opened(story);
                     Packet ack = story.tcp(CLIENT, VIP, ACK, Story.CLIENT_ISN + 1, Story.TARGET_ISN + WINDOW);
                     story.client(ack)
@@ -116,7 +116,7 @@ final class HandshakeRows {
                             .confirming(TARGET)
                             .sent(story.forwarded(ack));
                 }),
-                Row.of("an acknowledgment before the SYN-ACK confirms nothing", story -> {
+                Row.of("an ACK before the SYN-ACK establishes no flow", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                     Packet ack = story.tcp(CLIENT, VIP, ACK, Story.CLIENT_ISN + 1, 0);
@@ -138,7 +138,7 @@ final class HandshakeRows {
                     story.client(reset).sent(story.forwarded(reset));
                     assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                 }),
-                Row.of("in a full bucket a half-open flow takes the place of the one silent for longest", story -> {
+                Row.of("in a full bucket a half-open flow evicts the one that was idle longest", story -> {
                             story.node(setup -> setup.withBuckets(1));
                             int room = room(story);
                             for (int i = 0; i <= room; i++) {
@@ -181,7 +181,7 @@ final class HandshakeRows {
                         story.later(i == 0 ? Setup.SYN_SECONDS + 1 : 0.5);
                     }
                 }),
-                Row.of("a forged SYN-ACK from the clients' side, and what acknowledges it, confirm nothing", story -> {
+                Row.of("a forged SYN-ACK from the clients' side and its ACK establish no flow", story -> {
                             unproven(story);
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).contains(halfOpen(story, State.SYN_SENT, 0));
                             story.asks(story.tcp(CLIENT, VIP, ACK));
@@ -199,7 +199,7 @@ final class HandshakeRows {
                         })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a VLAN tag does not make forged answers valid if the route to the target has no tag", story -> {
+                Row.of("a VLAN tag does not make forged replies valid if the route to the target has no tag", story -> {
                             opened(story);
                             for (int flags : new int[] {SYN | ACK, RST | ACK}) {
                                 Packet forged =
@@ -229,7 +229,7 @@ final class HandshakeRows {
                         })
                         .at(Hook.INGRESS)
                         .counting(Reason.REPLY_BY_STACK),
-                Row.of("a target's answer is verified against the interface that leads to that target", story -> {
+                Row.of("a target's reply is verified against the interface that leads to that target", story -> {
                             story.weights(NARROW_TARGET);
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn)
@@ -247,7 +247,7 @@ final class HandshakeRows {
                                     .sent(story.forwarded(ack, NARROW_TARGET));
                         })
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a connection with unverified answers has the established timeout", story -> {
+                Row.of("a connection with unverified replies has the established timeout", story -> {
                             unproven(story);
                             story.weights(OTHER_TARGET);
                             story.later(Setup.ESTABLISHED_SECONDS - 1);
@@ -257,7 +257,7 @@ final class HandshakeRows {
                         })
                         .everywhere()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a connection with unverified answers is evicted by a flood like any half-open flow", story -> {
+                Row.of("a connection with unverified replies is evicted by a flood like any half-open flow", story -> {
                             story.node(setup -> setup.withBuckets(1));
                             unproven(story);
                             int room = room(story);
@@ -271,7 +271,7 @@ final class HandshakeRows {
                         })
                         .counting(Reason.REPLY_UNPROVEN, Reason.HALF_OPEN_EVICTED),
                 Row.of(
-                                "a connection to a VIP that began elsewhere is adopted, and confirmed by the target's answer",
+                                "a connection to a VIP that began elsewhere is adopted, and confirmed by the target's reply",
                                 story -> {
                                     Packet data = story.tcp(CLIENT, VIP, ACK);
                                     story.client(data).noting(Reason.PICKED_UP).sent(story.forwarded(data));
@@ -285,7 +285,7 @@ final class HandshakeRows {
                                     assertThat(story.flow(TARGET, CLIENT, TCP)).contains(reply(story));
                                 })
                         .counting(Reason.PICKED_UP),
-                Row.of("the same at egress", story -> {
+                Row.of("an adopted connection is confirmed by the target's reply at egress", story -> {
                             Packet data = story.tcp(CLIENT, VIP, ACK);
                             story.client(data).noting(Reason.PICKED_UP).sent(story.forwarded(data));
                             Packet answer = story.tcp(TARGET, CLIENT, ACK);

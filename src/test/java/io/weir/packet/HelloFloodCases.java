@@ -66,7 +66,7 @@ abstract class HelloFloodCases extends HelloFixture {
                 path.hellos().fed().forEach(frame -> woken.add(Tcp.in(frame).sourcePort()));
             }
             assertThat(Set.copyOf(woken))
-                    .as("woken by the ticks of a second")
+                    .as("ports woken by one second of timer ticks")
                     .hasSize(Hellos.PLACES - 1)
                     .hasSameSizeAs(woken);
         });

@@ -67,7 +67,7 @@ final class HelloFormRows {
                         },
                         HELLO_DROPPED),
                 Tenants.row(
-                                "segments that the kernel has joined are read as one, and sent on in the target's size",
+                                "a hello in a GRO packet is read at once, and replayed with the target's MSS",
                                 (story, caller) -> {
                                     caller.saying(ClientHello.ofLength(3333), TARGET)
                                             .opens();

@@ -64,7 +64,7 @@ final class HelloRows {
                         "shop",
                         "example.org"),
                 named(
-                        "an impossible name has no route",
+                        "an invalid name has no route",
                         Outcome.UNKNOWN_NAME,
                         OTHER_TARGET,
                         "shop.example.com\0",
@@ -202,7 +202,7 @@ final class HelloRows {
     private static List<Row> routes() {
         return List.of(
                 Tenants.row(
-                        "the name comes before a source route, and that before the default target", (story, caller) -> {
+                        "the order of priority is SNI route, source route, default target", (story, caller) -> {
                             story.node(setup -> setup.with(new Setup.SourceRoute(
                                     Setup.PROXY,
                                     CLIENT.address(story.family()),
@@ -244,7 +244,7 @@ final class HelloRows {
                     calling.isAnswered();
                     acknowledged.isSettled();
                 }),
-                Row.of("a plain handshake is completed after the first SNI route has come", story -> {
+                Row.of("a plain handshake is completed after the first SNI route is added", story -> {
                             Packet syn = story.syn(CLIENT, VIP);
                             story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
                             story.routeByName();
@@ -256,7 +256,7 @@ final class HelloRows {
                                     .sent(story.forwarded(ack));
                         })
                         .everywhere(),
-                Row.of("neither datagrams nor connections of another proxy are read", story -> {
+                Row.of("SNI routing ignores datagrams, and connections of another proxy", story -> {
                     story.routeByName();
                     story.node(setup -> setup.withNames(Tenants.route(Tenants.NAME, Tenants.EXACT_GROUP))
                             .with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP)));

@@ -36,7 +36,7 @@ final class HelloTimeoutRows {
                     caller.isAcknowledged(caller.bytes(-1, -1), 0);
                     caller.calls(caller.hello(), Outcome.ROUTED);
                 }),
-                Tenants.row("a client is still silent after a PROXY header", (story, caller) -> {
+                Tenants.row("a client still counts as silent after a PROXY header", (story, caller) -> {
                     byte[] header = ProxyHeader.v2(9);
                     caller.saying(header, OTHER_TARGET).opens();
                     caller.isAcknowledged(caller.hello(), header.length);

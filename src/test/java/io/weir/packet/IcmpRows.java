@@ -167,7 +167,7 @@ final class IcmpRows {
                         .in(Family.V6)
                         .everywhere()
                         .counting(Reason.ICMP_UNMATCHED),
-                Row.of("an error about no flow of ours passes", story -> {
+                Row.of("an error about an unknown flow passes", story -> {
                             Packet stranger = story.tcp(OTHER_CLIENT, TARGET, ACK);
                             story.here(Side.SERVERS, error(story, SERVER_ROUTER, OTHER_CLIENT, stranger, 100))
                                     .passed(Reason.ICMP_UNMATCHED);
@@ -182,7 +182,7 @@ final class IcmpRows {
                         })
                         .everywhere()
                         .counting(Reason.ICMP_UNMATCHED),
-                Row.of("an error to another than the quoted packet's sender passes", story -> {
+                Row.of("an error not addressed to the quoted packet's sender passes", story -> {
                             story.handshake();
                             Packet data = story.tcp(CLIENT, TARGET, ACK);
                             story.here(Side.SERVERS, error(story, SERVER_ROUTER, OTHER_CLIENT, data, 100))
@@ -218,7 +218,7 @@ final class IcmpRows {
                         .everywhere()
                         .counting(Reason.TRUNCATED),
                 Row.of(
-                                "an error for a client that only the stack can reach is left alone, and translated where it leaves",
+                                "an error for a client that only the stack can reach is left alone, and translated at egress",
                                 story -> {
                                     story.handshake();
                                     Packet data = story.tcp(CLIENT, VIP, ACK);

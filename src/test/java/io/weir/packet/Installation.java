@@ -346,7 +346,7 @@ final class Installation implements AutoCloseable {
             for (Protocol protocol : listener.protocols()) {
                 int own = protocol == Protocol.TCP ? 1 : 2;
                 // A listener with several ports can keep each packet's destination port, so its targets may use the
-                // same ports. Therefore set both flags: "own" is PORT_LISTENER_*, and "own << 2" is PORT_TARGET_*.
+                // same ports. Therefore set both flags: PORT_LISTENER_*, and PORT_TARGET_* two bits higher.
                 int all = listener.ports().isOnePort() ? own : own | own << 2;
                 for (int port = listener.port(); port <= listener.lastPort(); port++) {
                     bits.merge(port, all, (a, b) -> a | b);

@@ -126,7 +126,7 @@ final class LeavingRows {
                     Packet datagram = story.udp(CLIENT, VIP);
                     story.client(datagram).ending(TARGET).sent(story.forwarded(datagram, OTHER_TARGET));
                 }),
-                Row.of("datagrams that can go nowhere else stay", story -> {
+                Row.of("a UDP flow keeps its target if no other is available", story -> {
                     story.exchange();
                     story.weights();
                     story.later(1.1);
@@ -157,7 +157,7 @@ final class LeavingRows {
                             .counting(Count.SYNS)
                             .sent(story.forwarded(syn));
                 }),
-                Row.of("a loopback client gets a target on a loopback address, even on its own", story -> {
+                Row.of("a loopback client gets a target on a loopback address, even its own address", story -> {
                             story.weights(LOOPBACK_TARGET);
                             Packet syn = story.syn(LOOPBACK_TARGET, VIP)
                                     .outOf(LOOPBACK_TARGET.address(story.family()), 1000);

@@ -29,7 +29,7 @@ final class OfferRows {
                     later.isOfferedSack = false;
                     later.connects();
                 }),
-                Tenants.row("SACK is offered again a day after the last answer by a SYN cookie", (story, caller) -> {
+                Tenants.row("SACK is offered again a day after a target's last SYN cookie", (story, caller) -> {
                     caller.targetOptions = BY_COOKIE;
                     caller.connects();
                     caller.isOfferedSack = false;

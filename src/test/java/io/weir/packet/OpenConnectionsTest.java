@@ -81,7 +81,7 @@ class OpenConnectionsTest extends SurroundedTest {
             awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);
             assertOpen(story, 1);
             story.later(Setup.TCP_MEMORY_SECONDS);
-            Await.until("the flow is forgotten", () -> story.path().tables().flowCount() == 0);
+            Await.until("the flow is removed", () -> story.path().tables().flowCount() == 0);
             assertOpen(story, 0);
         });
     }
@@ -178,14 +178,14 @@ class OpenConnectionsTest extends SurroundedTest {
     private static void assertOpen(Story story, int open) {
         DataPathCounts counts = counts(story);
         assertThat(counts.targets(Set.of(INDEX)).get(INDEX).active())
-                .as("of the target")
+                .as("target counter")
                 .isEqualTo(open);
-        assertThat(counts.connections().get(PLACE).active()).as("of the proxy").isEqualTo(open);
+        assertThat(counts.connections().get(PLACE).active()).as("proxy counter").isEqualTo(open);
         assertThat(counts.trafficByProxy(Set.of(INDEX)).get(PLACE).active())
-                .as("in the status")
+                .as("status count")
                 .isEqualTo(open);
         assertThat(new Counters(story.path().objects()::map).open(Setup.PROXY, INDEX))
-                .as("for a drain")
+                .as("drain count")
                 .isEqualTo(open);
         try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
             int[] listed = {0};
@@ -204,7 +204,7 @@ class OpenConnectionsTest extends SurroundedTest {
     private static void awaitSilent(Story story, int protocol, int timeoutSeconds) {
         story.later(timeoutSeconds + 1);
         story.path().objects().startExpiry();
-        Await.until("the flow is silent", () -> story.path().active(Setup.PROXY, INDEX) == 0);
+        Await.until("the flow is idle", () -> story.path().active(Setup.PROXY, INDEX) == 0);
         assertThat(story.flow(CLIENT, VIP, protocol).orElseThrow().state()).isEqualTo(State.SILENT);
     }
 

@@ -46,7 +46,7 @@ final class PerDatagramFeatureRows {
 
     private static List<Row> changes() {
         return List.of(
-                row(Mode.NAT, "turning the key on ends an existing flow within a second", socket -> {
+                row(Mode.NAT, "enabling the option ends an existing flow within a second", socket -> {
                     Story story = socket.story();
                     story.exchange();
                     socket.uses(TURNS, OTHER_TARGET, TARGET);
@@ -75,7 +75,7 @@ final class PerDatagramFeatureRows {
                                     .isEqualTo(2);
                         })
                         .at(Hook.XDP),
-                row(Mode.NAT, "with the key off again, a socket keeps one target, and late answers return", socket -> {
+                row(Mode.NAT, "with the option off, a socket keeps one target, and late replies return", socket -> {
                     socket.uses(TURNS, OTHER_TARGET, TARGET);
                     socket.reaches(OTHER_TARGET, TARGET);
                     socket.uses(Pooling.NONE, TARGET);
@@ -100,8 +100,8 @@ final class PerDatagramFeatureRows {
 
     private static List<Row> others() {
         return List.of(
-                row(Mode.NAT, "one socket gets the answers of 40 targets", PerDatagramFeatureRows::usesManyTargets),
-                row(Mode.NAT, "answers come from the VIP that the socket used last", socket -> {
+                row(Mode.NAT, "one socket gets the replies of 40 targets", PerDatagramFeatureRows::usesManyTargets),
+                row(Mode.NAT, "replies come from the VIP that the socket used last", socket -> {
                     Story story = socket.story();
                     story.node(setup -> setup.with(Setup.vip(OTHER_VIP, story.family(), Setup.PROXY, Setup.GROUP)));
                     socket.uses(TURNS, TARGET);
@@ -111,7 +111,7 @@ final class PerDatagramFeatureRows {
                     }
                     socket.hasRecords(1);
                 }),
-                row(Mode.NAT, "the answer of a target on this host is translated at egress", socket -> {
+                row(Mode.NAT, "the reply of a target on this host is translated at egress", socket -> {
                             socket.uses(TURNS, TARGET, OTHER_TARGET);
                             socket.reaches(TARGET, OTHER_TARGET);
                             socket.story().answers(socket.answer(TARGET));
@@ -191,7 +191,7 @@ final class PerDatagramFeatureRows {
                         story.later(0.2);
                     }
                 }),
-                row(Mode.FULL_NAT, "targets of the other family rotate, and their answers return", socket -> {
+                row(Mode.FULL_NAT, "targets of the other family rotate, and their replies return", socket -> {
                     socket.story().pool(TURNS);
                     Crossing first = Crossing.start(socket.story(), Crossing.MODES, TARGET, OTHER_TARGET);
                     List<Crossing> both = List.of(first, first.to(OTHER_TARGET));
@@ -224,7 +224,7 @@ final class PerDatagramFeatureRows {
             assertThat(story.path()
                             .pass(story.hook(), Side.SERVERS, answer.frame(), 0)
                             .frame())
-                    .as("answer of %s", target)
+                    .as("reply of %s", target)
                     .isEqualTo(Translated.usual(story).returned(answer).frame());
         }
     }

@@ -52,7 +52,7 @@ final class PerDatagramRows {
 
     private static List<Row> selection(Mode mode) {
         return List.of(
-                row(mode, "round robin rotates by weight, answers return, and no flow is ever confirmed", socket -> {
+                row(mode, "round robin rotates by weight, replies return, and no flow is ever confirmed", socket -> {
                     socket.uses(TURNS, TARGET, OTHER_TARGET, TARGET, THIRD_TARGET);
                     for (int round = 0; round < 3; round++) {
                         socket.reaches(TARGET, OTHER_TARGET, TARGET, THIRD_TARGET);
@@ -62,7 +62,7 @@ final class PerDatagramRows {
                     socket.isAnsweredBy(TARGET);
                     socket.hasRecords(3);
                 }),
-                row(mode, "without round robin, datagrams are scattered by weight", socket -> {
+                row(mode, "without round robin, datagrams are spread randomly by weight", socket -> {
                     socket.uses(RANDOM, TARGET, TARGET, OTHER_TARGET, TARGET);
                     List<Role> reached = Stream.generate(() -> socket.sends(socket.datagram()))
                             .limit(400)
@@ -72,7 +72,7 @@ final class PerDatagramRows {
                     assertThat(Collections.frequency(reached, OTHER_TARGET)).isBetween(39, 161);
                     socket.hasRecords(2);
                 }),
-                row(mode, "a light target keeps its share although its datagrams need the slow path", socket -> {
+                row(mode, "a low-weight target keeps its share although its datagrams need the slow path", socket -> {
                     Role[] slots = new Role[10];
                     Arrays.fill(slots, TARGET);
                     slots[3] = OTHER_TARGET;
@@ -111,7 +111,7 @@ final class PerDatagramRows {
                     assertThat(reached).containsOnly(TARGET, OTHER_TARGET);
                     socket.reaches(TARGET, OTHER_TARGET);
                 }),
-                row(mode, "a failed target gets no further datagram, but its late answer returns", socket -> {
+                row(mode, "a failed target gets no further datagram, but its late reply returns", socket -> {
                             socket.uses(TURNS, TARGET, OTHER_TARGET);
                             socket.reaches(TARGET, OTHER_TARGET);
                             socket.uses(TURNS, OTHER_TARGET);
@@ -121,7 +121,7 @@ final class PerDatagramRows {
                             socket.story().client(socket.datagram()).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                row(mode, "an ICMP error about an answer reaches a target", socket -> {
+                row(mode, "an ICMP error about a reply reaches a target", socket -> {
                     Story story = socket.story();
                     socket.uses(TURNS, TARGET);
                     socket.reaches(TARGET);
@@ -263,7 +263,7 @@ final class PerDatagramRows {
                     assertThat(story.path().tables().proxies(State.PER_DATAGRAM))
                             .containsExactly(Setup.OTHER_PROXY, Setup.OTHER_PROXY);
                 }),
-                row(mode, "a fragmented answer returns", socket -> {
+                row(mode, "a fragmented reply returns", socket -> {
                     socket.uses(TURNS, TARGET, OTHER_TARGET);
                     socket.reaches(TARGET, OTHER_TARGET);
                     Packet answer = socket.answer(TARGET);

@@ -31,7 +31,7 @@ final class PickUpRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("a connection picked up by its client's FIN is over when its target ends it too", story -> {
+                Row.of("a connection picked up by its client's FIN closes with the target's FIN", story -> {
                             adopt(story, FIN | ACK);
                             Packet fin = taking(story, FIN | ACK);
                             story.leaves(story.target(fin).confirming(TARGET), story.returned(fin));
@@ -60,7 +60,7 @@ final class PickUpRows {
                             FlowRows.assertStates(story, State.CLOSING, FIN_CLIENT | FIN_TARGET | OVER);
                         })
                         .counting(Reason.PICKED_UP),
-                Row.of("a FIN before the target's first answer on a picked-up connection is recorded", story -> {
+                Row.of("a FIN before the target's first reply on a picked-up connection is recorded", story -> {
                             adopt(story, ACK);
                             story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)

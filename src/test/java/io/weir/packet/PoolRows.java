@@ -131,7 +131,7 @@ final class PoolRows {
                         })
                         .counting(Reason.TARGET_FULL),
                 Row.of(
-                                "a connection that its client has reset frees its place at the target, and the port's next one needs a new place",
+                                "a connection that its client has reset no longer counts against the limit, and the port's next one counts as new",
                                 story -> {
                                     pool(story, oneEach, TARGET);
                                     connects(story, 1, TARGET);
@@ -193,7 +193,7 @@ final class PoolRows {
     private static List<Row> persistence() {
         return List.of(
                 Row.of(
-                        "a stored client keeps its server through new targets and a drain, until it is forgotten",
+                        "a stored client keeps its server through new targets and a drain, until its entry expires",
                         story -> {
                             pool(story, STORED, TARGET);
                             connects(story, 1, TARGET);

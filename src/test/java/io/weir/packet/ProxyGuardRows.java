@@ -44,7 +44,7 @@ final class ProxyGuardRows {
 
     private static List<Row> resets() {
         return List.of(
-                row("after a client's RST only guard probes reach the target, whatever the numbers", story -> {
+                row("after a client's RST only guard probes reach the target, for any sequence number", story -> {
                     opened(story).asks(request(story, RST, FIRST, NOTHING));
                     expectGuardProbe(story, request(story, ACK, FIRST - 28, DATA));
                     story.later(2);
@@ -124,7 +124,7 @@ final class ProxyGuardRows {
 
     private static List<Row> unconfirmed() {
         return List.of(
-                row("a young shadow with a header is probed first, and stays guarded once it is promoted", story -> {
+                row("a recent replica with a header is probed first, and stays guarded once it is promoted", story -> {
                             shadowed(story);
                             story.target(reply(story, SYN | ACK, 8)).dropped(Reason.HEADER_PENDING);
                             expectGuardProbe(story, data(story));
@@ -135,13 +135,13 @@ final class ProxyGuardRows {
                             expectGuardProbe(story, data(story));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.PROMOTED),
-                row("if another node gets the guard probe's answer, the retransmission promotes the shadow", story -> {
+                row("if another node gets the guard probe's reply, the retransmission promotes the replica", story -> {
                             expectGuardProbe(shadowed(story), data(story));
                             story.later(0.2);
                             story.client(data(story)).promoting(TARGET).sent(story.forwarded(data(story)));
                         })
                         .counting(Reason.HEADER_PENDING, Reason.PROMOTED),
-                row("a guest with a header is guarded too", story -> {
+                row("a flow with a header is guarded even if the table is full", story -> {
                             story.handshake(OTHER_CLIENT, VIP, TARGET);
                             Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
                             Packet ack = reply(story, ACK, FIRST);

@@ -150,7 +150,7 @@ final class ProxyProtocolRows {
                             }
                         })
                         .in(Family.V6),
-                Row.of("in full NAT the header names the client, and the packet has the source", story -> {
+                Row.of("in full NAT the header names the client, and the packet has the NAT source", story -> {
                     story.forwardBy(Modes.of(Flag.FULL_NAT, Flag.PROXY_V2));
                     Headed headed = new Headed(story, v2Header(story.family()));
                     Translated source = Translated.usual(story);
@@ -276,7 +276,7 @@ final class ProxyProtocolRows {
                             headed.sendsHeader(ACK, NOTHING).isAcknowledged();
                         })
                         .everywhere(),
-                Row.of("a listener with the PROXY protocol picks no connection up", story -> {
+                Row.of("a listener with the PROXY protocol resets mid-stream connections", story -> {
                             Packet data = Headed.v2(story).request(ACK, FIRST, NOTHING, DATA);
                             story.client(data).answered(Reason.CONNECTION_UNKNOWN, Translated.reset(data));
                         })

@@ -62,7 +62,7 @@ final class RangeRows {
                         })
                         .at(Hook.INGRESS)
                         .counting(Reason.NOT_SERVICE),
-                Row.of("a target with a port gets all ports of a range there", story -> {
+                Row.of("all ports of a range map to the fixed port of a target", story -> {
                     range(story, TARGET);
                     Packet first = at(FIRST, story.syn(CLIENT, OTHER_VIP));
                     story.client(first).counting(Count.SYNS).sent(story.forwarded(first));
@@ -74,7 +74,7 @@ final class RangeRows {
                                     .routed(Side.CLIENTS, OTHER_CLIENT));
                 }),
                 Row.of(
-                                "datagrams of one client's port to two ports of a range do not get in each other's way",
+                                "datagrams from one client port to two ports of a range form separate flows",
                                 story -> {
                                     range(story, OPEN_TARGET);
                                     Packet first = at(FIRST, story.udp(CLIENT, OTHER_VIP));
@@ -197,7 +197,7 @@ final class RangeRows {
                             assertThat(story.path().shadows().size()).isZero();
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("another target with a port at the same address takes none of its flows", story -> {
+                Row.of("a fixed-port target does not take the flows of a portless target at the same address", story -> {
                             range(story, OPEN_TARGET);
                             try (Neighbour _ = new Neighbour(story, FIRST + 3)) {
                                 handshake(story, FIRST + 3);
@@ -259,7 +259,6 @@ final class RangeRows {
                 .upTo(LAST);
     }
 
-    /** Returns the client's packet with a different destination port. */
     private static Packet at(int port, Packet packet) {
         return packet.toward(packet.destination(), port);
     }

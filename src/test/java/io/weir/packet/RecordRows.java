@@ -67,7 +67,7 @@ final class RecordRows {
                     }
                     assertThat(story.path().tables().read().totals()).isEmpty();
                 }),
-                Row.of("a flow that takes another's place begins with totals of its own", story -> {
+                Row.of("a flow that replaces another starts with new totals", story -> {
                     story.node(Setup::withTotals);
                     story.handshake();
                     story.later(2);

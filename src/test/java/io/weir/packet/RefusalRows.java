@@ -98,13 +98,13 @@ final class RefusalRows {
                             story.asks(one);
                         })
                         .counting(Reason.NOT_UNICAST),
-                Row.of("a VIP is taken however it was delivered", story -> {
+                Row.of("a packet to a VIP is forwarded even if sent to a multicast MAC", story -> {
                     Packet syn = story.syn(CLIENT, VIP);
                     story.client(syn.with(new Mac(0x0300_5e00_0001L), CLIENT.mac()))
                             .counting(Counters.Count.SYNS)
                             .sent(story.forwarded(syn));
                 }),
-                Row.of("a listener of one protocol takes no other", story -> {
+                Row.of("a TCP listener ignores UDP", story -> {
                             story.node(setup -> setup.withListeners(List.of(new Listener(
                                     Optional.of(VIP.address(story.family())),
                                     Side.CLIENTS,
@@ -150,7 +150,7 @@ final class RefusalRows {
                         .in(Family.V6)
                         .everywhere()
                         .counting(Reason.PROTOCOL),
-                Row.of("headers that end too early pass", story -> {
+                Row.of("truncated headers pass", story -> {
                             byte[] whole = story.syn(CLIENT, VIP).frame();
                             int network = story.v4() ? 20 : 40;
                             // Keep at least the IP header, because the kernel does not pass shorter packets to a TC

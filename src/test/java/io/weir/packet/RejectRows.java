@@ -64,7 +64,7 @@ final class RejectRows {
                             story.client(first).rejected(unreachable(first));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("options and extension headers are not in the answer, but in the quote", story -> {
+                Row.of("options and extension headers are quoted, but not copied to the reply's header", story -> {
                             nobody(story);
                             Packet syn = odd(story.syn(CLIENT, VIP));
                             story.client(syn).rejected(reset(syn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
@@ -72,7 +72,7 @@ final class RejectRows {
                             story.client(datagram).rejected(unreachable(datagram));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("the answer to a tagged packet has its tags", story -> {
+                Row.of("the reply to a tagged packet has the same VLAN tags", story -> {
                             nobody(story);
                             // The kernel moves the outermost VLAN tag from the frame to its metadata, which this test
                             // cannot see. The expected frames therefore lack that tag.
@@ -134,7 +134,7 @@ final class RejectRows {
                             }
                         })
                         .counting(Reason.NO_TARGET, Reason.LOOPBACK),
-                Row.of("a flood of datagrams gets a limited number of answers", story -> {
+                Row.of("a flood of datagrams gets a limited number of ICMP errors", story -> {
                     nobody(story);
                     byte[] datagram = story.udp(CLIENT, VIP).frame();
                     int answers = 0;
@@ -146,7 +146,7 @@ final class RejectRows {
                         answers++;
                     }
                     assertThat(answers)
-                            .as("answers, on as many CPUs as the test was moved to")
+                            .as("ICMP errors, summed over the CPUs that ran the test")
                             .isBetween(ICMP_ERRORS_AT_ONCE, 2 * ICMP_ERRORS_AT_ONCE * Cpus.possible());
                 }));
     }

@@ -60,7 +60,7 @@ final class RetryRows {
                         })
                         .counting(Reason.SYN_REFUSED),
                 Row.of(
-                                "a SYN that is repeated after silence goes to another target, but not a mere duplicate",
+                                "a SYN retransmitted after a timeout goes to another target, but a duplicate does not",
                                 story -> {
                                     begins(story, 1);
                                     story.asks(syn(story));
@@ -72,7 +72,7 @@ final class RetryRows {
                         .counting(Reason.RETRIED),
                 keepsTargetAfterOneLostPacket("stored", Pooling.NONE.storing(32, 128)),
                 keepsTargetAfterOneLostPacket("hashed", Pooling.of(Flag.PERSISTENT.bit())),
-                Row.of("a SYN that its target has answered stays there when it is repeated", story -> {
+                Row.of("a retransmitted SYN keeps its target after a SYN-ACK", story -> {
                     begins(story, 1);
                     PoolRows.accepts(story, CLIENT.port(), TARGET);
                     story.later(1);
@@ -92,7 +92,7 @@ final class RetryRows {
                             movesTo(story, OTHER_TARGET);
                         })
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED),
-                Row.of("if the copy of the SYN is gone, the client's own repetition goes to another target", story -> {
+                Row.of("if the copy of the SYN is gone, the client's retransmission goes to another target", story -> {
                             begins(story, 1);
                             Pooling.forgetAllButClients(story.path().objects());
                             story.target(refusal(story, TARGET))

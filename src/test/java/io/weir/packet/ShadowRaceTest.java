@@ -42,7 +42,7 @@ class ShadowRaceTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_and_their_counts_stay_correct_while_packets_race_with_replication(Family family) {
-        System.out.println("shadow race: seed " + seed);
+        System.out.println("replica race: seed " + seed);
         withDataPath(Row.ROOMY, path -> {
             path.install(Setup.usual());
             AtomicBoolean told = new AtomicBoolean();

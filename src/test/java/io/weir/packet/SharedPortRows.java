@@ -46,7 +46,7 @@ final class SharedPortRows {
                                     story.asks(story.tcp(CLIENT, VIP, ACK));
                                 })
                         .everywhere(),
-                Row.of("a SYN sent again goes where the weights lead now", story -> {
+                Row.of("a retransmitted SYN with a port conflict follows the current weights", story -> {
                     story.handshake();
                     Packet syn = begun(story);
                     story.node(setup -> setup.sending(Setup.OTHER_GROUP, OTHER_TARGET));

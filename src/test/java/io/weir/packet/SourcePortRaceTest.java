@@ -125,7 +125,7 @@ class SourcePortRaceTest extends SurroundedTest {
         int port = connection.translated().port();
         Role client = connection.translated().client();
         assertThat(holders.putIfAbsent(port, client))
-                .as("the holder of port %d", port)
+                .as("the owner of port %d", port)
                 .isNull();
         for (Segment reply : List.of(connection.reply(), connection.reply(), connection.reset())) {
             if (reply.equals(connection.reset())) {

@@ -47,7 +47,7 @@ final class SourcePortRows {
 
     private static List<Row> exhaustion() {
         return List.of(
-                Row.of("an established connection keeps its port, and a further target has all ports again", story -> {
+                Row.of("an established connection keeps its port, and each target has its own port pool", story -> {
                             Translated first = withPorts(story, 1).connects();
                             story.later(200);
                             story.client(first.of(OTHER_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
@@ -56,12 +56,12 @@ final class SourcePortRows {
                             first.exchanges();
                         })
                         .counting(Reason.NO_SOURCE_PORT),
-                Row.of("a repeated SYN keeps its port", story -> {
+                Row.of("a retransmitted SYN keeps its port", story -> {
                     Translated connection = begin(withPorts(story, 20), CLIENT_ISN);
                     connection.asks(connection.syn());
                     connection.completes();
                 }),
-                Row.of("a half-open flow gives its port up, and the answers go to the new client alone", story -> {
+                Row.of("a half-open flow can lose its port, and replies then reach only the new client", story -> {
                     Translated forged = withPorts(story, 1);
                     forged.begins();
                     story.later(3);
@@ -118,7 +118,7 @@ final class SourcePortRows {
                                 })
                         .counting(Reason.BEFORE_HANDSHAKE, Reason.NOT_SERVICE),
                 Row.of(
-                        "a flood takes the ports of its older flows, and leaves a handshake that is under way",
+                        "a flood takes the ports of its older flows, but not of a recent handshake",
                         story -> {
                             Translated any = withPorts(story, 8);
                             for (int port = 1; port <= 7; port++) {
@@ -161,7 +161,7 @@ final class SourcePortRows {
                             connection.asks(connection.request(RST));
                             assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         }),
-                Row.of("a node gives out only its share of the ports, and no listener's", story -> {
+                Row.of("a node allocates only its share of the ports, and skips listener ports", story -> {
                             story.node(setup -> setup.with(new Listener(
                                     Optional.empty(),
                                     Side.CLIENTS,

@@ -42,7 +42,7 @@ final class SpliceRows {
                                     }
                                 }),
                         List.of(Tenants.row(
-                                "the target is offered what the client has offered, and no larger segments",
+                                "the target gets the client's SYN options, and never a larger MSS",
                                 (story, caller) -> {
                                     for (int mss :
                                             new int[] {SynOptions.ABSENT, 536, 1220, 1359, 1360, 1439, 1440, 1460, 65535
@@ -73,7 +73,7 @@ final class SpliceRows {
                                     caller.isAnswered();
                                 }),
                         Tenants.everywhere(
-                                "a client's SACK blocks are translated wherever they stand, a target's are not",
+                                "a client's SACK blocks are translated at any offset, a target's are not",
                                 SpliceRows::sacks),
                         Tenants.everywhere(
                                 "an ICMP error quotes the sequence number that its receiver has sent",

@@ -197,7 +197,7 @@ public final class Step {
             return;
         }
         assertThat(frames.stream().map(Dissector::text).toList())
-                .as("what is made to come in")
+                .as("injected frames")
                 .isEqualTo(expected.stream().map(Dissector::text).toList());
         assertThat(frames.stream().map(HexFormat.of()::formatHex).toList())
                 .isEqualTo(expected.stream().map(HexFormat.of()::formatHex).toList());
@@ -206,7 +206,7 @@ public final class Step {
     private void check(Hook.Verdict verdict, byte[] expected) {
         if (!checksumsWrong) {
             assertThat(Dissector.wrongChecksums(expected))
-                    .as("checksums the row expects")
+                    .as("wrong checksums in the expected frame")
                     .isEmpty();
         }
         if (!Arrays.equals(outcome.frame(), expected)) { // describing frames is slow, so do it only for a failure

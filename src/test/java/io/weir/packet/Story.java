@@ -228,7 +228,7 @@ public final class Story {
                 .sent(forwarded(ack, target));
     }
 
-    /** Establishes a UDP flow by sending a request, its answer and a second request. */
+    /** Establishes a UDP flow by sending a request, its reply and a second request. */
     public void exchange() {
         asks(udp(Role.CLIENT, Role.VIP));
         answers(udp(Role.TARGET, Role.CLIENT));
@@ -294,7 +294,7 @@ public final class Story {
 
     /** Fails unless the test case has asserted what happened to the last packet that it sent. */
     void finish() {
-        assertThat(open).as("a packet whose fate is not said").isNull();
+        assertThat(open).as("a packet whose result was never asserted").isNull();
     }
 
     /** Returns the reason codes that were counted at the BPF hook under test. */

@@ -37,7 +37,7 @@ final class TablesDecoder {
         int state = record.number(FlowAbi.Flow.STATE);
         if (state == SHADOWED) {
             if (shadows.put(record.asked(), shadow(record)) != null) {
-                throw new AssertionError("a peer's flow stands twice: " + record.asked());
+                throw new AssertionError("duplicate replica: " + record.asked());
             }
         } else if (isHalfOpen(state)) {
             readHalfOpen(record);
@@ -91,7 +91,7 @@ final class TablesDecoder {
         Tables.Flow other = flows.put(record.asked(), forward);
         if ((other != null && other.state() != Tables.State.REPLACED)
                 || flows.put(record.answered(), flow(record, true)) != null) {
-            throw new AssertionError("a flow stands twice: " + record.asked());
+            throw new AssertionError("duplicate flow: " + record.asked());
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
@@ -124,7 +124,7 @@ final class TablesDecoder {
                 tcp ? record.number(FlowAbi.Flow.ACKNOWLEDGMENT) : 0,
                 seconds(idle));
         if (halfOpen.put(record.asked(), value) != null) {
-            throw new AssertionError("half open twice: " + record.asked());
+            throw new AssertionError("duplicate half-open flow: " + record.asked());
         }
     }
 

@@ -84,7 +84,7 @@ final class Tap implements AutoCloseable {
         while (!taken.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
             if (frames.consume(record -> taken.add(frame(record)), Integer.MAX_VALUE) == 0
                     && System.nanoTime() - since > TIMEOUT.toNanos()) {
-                throw new AssertionError("the marker has not come in");
+                throw new AssertionError("timed out waiting for the marker frame");
             }
         }
         return taken;

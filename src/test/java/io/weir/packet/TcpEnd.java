@@ -76,10 +76,10 @@ final class TcpEnd {
         assertThat(segment.flags() & (RST | ACK)).as("flags").isEqualTo(ACK);
         assertThat(place(segment.acknowledgment())).as("acknowledged").isBetween(0, sent);
         if (segment.has(SYN)) {
-            assertThat(from).as("place of a SYN").isEqualTo(-1);
+            assertThat(from).as("stream offset of a SYN").isEqualTo(-1);
             return true;
         }
-        assertThat(from).as("place").isBetween(0, expects.length + 1);
+        assertThat(from).as("stream offset").isBetween(0, expects.length + 1);
         assertThat(from == to || Arrays.equals(segment.data(), 0, to - from, expects, from, to))
                 .as("the bytes from %d on are right", from)
                 .isTrue();
@@ -89,7 +89,7 @@ final class TcpEnd {
                     .isBetween(1, sent);
         }
         if (segment.has(FIN)) {
-            assertThat(to++).as("place of the FIN").isEqualTo(expects.length);
+            assertThat(to++).as("stream offset of the FIN").isEqualTo(expects.length);
         }
         acknowledged = Math.max(acknowledged, place(segment.acknowledgment()));
         received.set(from, to);

@@ -116,7 +116,6 @@ record Translated(Story story, Role client, int clientPort, Role vip, Role targe
         return this;
     }
 
-    /** Completes the handshake. */
     Translated completes() {
         answers(reply(story.synAck(target, client)));
         story.client(request(ACK))

@@ -30,7 +30,6 @@ public sealed interface Transport {
         return this;
     }
 
-    /** A copy with another destination port. */
     default Transport to(int port) {
         return this;
     }

@@ -26,7 +26,7 @@ final class UdpRows {
                             .isEqualTo(State.UDP_NEW);
                     assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a flood of datagrams that nobody answers confirms nothing", story -> {
+                Row.of("a flood of unanswered datagrams does not confirm the flow", story -> {
                     Packet datagram = story.udp(CLIENT, VIP);
                     for (int i = 0; i < 5; i++) {
                         story.asks(datagram);
@@ -35,7 +35,7 @@ final class UdpRows {
                             .isEqualTo(State.UDP_NEW);
                     assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a question and its answers confirm nothing: the client's address may be forged", story -> {
+                Row.of("a request and its replies do not confirm the flow: the client's address may be forged", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             story.answers(story.udp(TARGET, CLIENT));
                             story.answers(story.udp(TARGET, CLIENT));
@@ -46,7 +46,7 @@ final class UdpRows {
                             assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
                         })
                         .everywhere(),
-                Row.of("the client's next datagram after an answer confirms the flow", story -> {
+                Row.of("the client's next datagram after a reply confirms the flow", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             story.answers(story.udp(TARGET, CLIENT));
                             story.weights(OTHER_TARGET);
@@ -72,7 +72,7 @@ final class UdpRows {
                     story.asks(datagram);
                     assertThat(story.halfOpen(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a target that answers one question for longer than a second confirms the flow", story -> {
+                Row.of("a target that replies to one request for longer than a second confirms the flow", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             Packet answer = story.udp(TARGET, CLIENT);
                             story.answers(answer);
@@ -81,7 +81,7 @@ final class UdpRows {
                             story.answers(answer);
                         })
                         .everywhere(),
-                Row.of("in a crowded table UDP flows stay half open and are served from there", story -> {
+                Row.of("above the high watermark, UDP flows stay half-open but are still forwarded", story -> {
                             story.node(setup -> setup.withHighWatermark(1));
                             story.handshake();
                             Packet datagram = story.udp(CLIENT, VIP);
@@ -120,7 +120,7 @@ final class UdpRows {
                             story.client(story.udp(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                Row.of("an answer from the clients' side confirms nothing", story -> {
+                Row.of("a reply on the clients' interface does not confirm the flow", story -> {
                             story.asks(story.udp(CLIENT, VIP));
                             Packet forged = story.udp(TARGET, CLIENT);
                             story.leaves(
@@ -139,7 +139,7 @@ final class UdpRows {
                             story.answers(story.udp(TARGET, CLIENT));
                         })
                         .everywhere(),
-                Row.of("answers keep a UDP flow alive", story -> {
+                Row.of("replies keep a UDP flow alive", story -> {
                     story.exchange();
                     story.weights(OTHER_TARGET);
                     for (int i = 0; i < 3; i++) {
@@ -148,7 +148,7 @@ final class UdpRows {
                     }
                     story.asks(story.udp(CLIENT, VIP));
                 }),
-                Row.of("a datagram without a checksum stays without", story -> {
+                Row.of("a datagram without a checksum is forwarded without one", story -> {
                             Packet bare = unchecked(story.udp(CLIENT, VIP));
                             story.asks(bare);
                             story.answers(unchecked(story.udp(TARGET, CLIENT)));

@@ -36,10 +36,8 @@ class WaitingTest extends SurroundedTest {
     private static final int PIECE = 512;
     private static final int MOST = 512;
 
-    /** The TC return code TC_ACT_REDIRECT. */
     private static final int SENT = 7;
 
-    /** The TC return code TC_ACT_SHOT. */
     private static final int DROPPED = 2;
 
     /** The offset of cb[3] in struct __sk_buff. cb[3] holds the time when a fragment was queued. */
@@ -53,7 +51,7 @@ class WaitingTest extends SurroundedTest {
             List<Packet> expected = story.udp(CLIENT, VIP, 1400).toward(TARGET).pieces(PIECE);
             TestRun.Result waiting = story.path().hand(Hook.INGRESS, Side.CLIENTS, frame(pieces, 1), 0);
             assertThat(waiting.action()).isEqualTo(SENT);
-            assertThat(waiting.packet()).as("the piece as it came").isEqualTo(frame(pieces, 1));
+            assertThat(waiting.packet()).as("the queued fragment is unchanged").isEqualTo(frame(pieces, 1));
             waiting = round(story, waiting);
             waiting = round(story, waiting);
             assertThat(waiting(story)).isEqualTo(1);
@@ -88,7 +86,7 @@ class WaitingTest extends SurroundedTest {
             assertThat(story.path()
                             .pass(Hook.INGRESS, Side.CLIENTS, frame(pieces, 2), 0)
                             .verdict())
-                    .as("the rest, once the first has come after all")
+                    .as("a later fragment, after the first fragment arrived late")
                     .isEqualTo(Hook.Verdict.SENT);
             assertThat(waiting(story)).isZero();
         });
@@ -112,7 +110,7 @@ class WaitingTest extends SurroundedTest {
 
             beSilent(story);
             story.client(piece).waiting();
-            assertThat(waiting(story)).as("the others are lost").isEqualTo(1);
+            assertThat(waiting(story)).as("queue length after the old fragments were presumed lost").isEqualTo(1);
         });
     }
 

@@ -45,7 +45,7 @@ class CircuitLoopTest {
                     .state();
             if (next instanceof Open != circuit instanceof Open) {
                 assertThat(now - openedAt)
-                        .as("%s after the last time, at %s", next, now)
+                        .as("time since the last opening, for %s at %s", next, now)
                         .isGreaterThanOrEqualTo(resetMs);
                 openedAt = next instanceof Open ? now : openedAt;
             }
@@ -95,7 +95,7 @@ class CircuitLoopTest {
         assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
-    @ParameterizedTest(name = "with {0} connections a second, well again after {1} seconds")
+    @ParameterizedTest(name = "with {0} connections a second, recovered after {1} seconds")
     @CsvSource({"20, 40", "20, 300", "1000, 100", "1, 300", "0.1, 900"})
     void the_circuit_breaker_closes_exactly_once_after_the_target_recovers(double perSecond, int seconds) {
         for (Behavior behavior : Behavior.values()) {

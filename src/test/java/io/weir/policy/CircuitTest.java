@@ -63,31 +63,31 @@ class CircuitTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             nothing happens                        | 1: 2: 90:                            | C C C
-            all is well                            | 1:100/100/0 2:100/100/0              | C C
+            no errors                              | 1:100/100/0 2:100/100/0              | C C
             too few errors                         | 1:4/4/4 2:                           | C C
-            too few of many                        | 1:100/100/49 2:                      | C C
-            half of many                           | 1:100/100/50                         | O
+            error rate below the threshold         | 1:100/100/49 2:                      | C C
+            error rate at the threshold            | 1:100/100/50                         | O
             few connections: the number decides    | 1:9/9/5                              | O
-            with enough of them the rate counts    | 1:11/11/5                            | C
+            many connections: the rate decides     | 1:11/11/5                            | C
             errors add up                          | 1:2/2/2 20:2/2/2 40:1/1/1            | C C O
             errors are forgotten after a minute    | 1:4/4/4 62:1/1/1                     | C C
             old successes are forgotten first      | 1:20/20/0 30:5/5/5 62: 63:1/1/0 64:1/1/1 | C C C C O
             resets just after good handshakes      | 1:12/12/0 2:0/0/6                    | C O
             failed checks of a target without connections | 1:0/1/1 2:0/1/1 3:0/1/1 4:0/1/1 5:0/1/1 | C C C C O
             errors while it is open change nothing | 1:5/5/5 2:0/9/9 30: 31:              | O O O H
-            passed                                 | 1:5/5/5 31: 32:3/3/0 33: 34:         | O H H H C
-            passed one by one                      | 1:5/5/5 31: 32:1/1/0 33:1/1/0 34:1/1/0 36: | O H H H H C
-            one of three fails                     | 1:5/5/5 31: 32:3/1/0 33:0/1/1        | O H H O
-            one is reset early                     | 1:5/5/5 31: 32:3/3/0 33:0/0/1        | O H H O
-            answers nothing                        | 1:5/5/5 31: 32:3/0/0 61: 62:0/3/3 92: | O H H H O H
-            a late answer from before it opened    | 1:5/5/5 31: 32:0/2/2                 | O H O
+            all trials succeed                     | 1:5/5/5 31: 32:3/3/0 33: 34:         | O H H H C
+            trials succeed one by one              | 1:5/5/5 31: 32:1/1/0 33:1/1/0 34:1/1/0 36: | O H H H H C
+            one of three trials fails              | 1:5/5/5 31: 32:3/1/0 33:0/1/1        | O H H O
+            a trial is reset early                 | 1:5/5/5 31: 32:3/3/0 33:0/0/1        | O H H O
+            trials time out                        | 1:5/5/5 31: 32:3/0/0 61: 62:0/3/3 92: | O H H H O H
+            late errors from before it opened      | 1:5/5/5 31: 32:0/2/2                 | O H O
             no outcomes at all                     | 1:5/5/5 31: 32:3/0/0 91: 92:         | O H H H O
             no trial connection                    | 1:5/5/5 31: 66: 67:                  | O H H C
             one successful trial connection        | 1:5/5/5 31: 40:1/1/0 66: 67:         | O H H H C
             one hanging trial connection           | 1:5/5/5 31: 40:1/0/0 67: 97:         | O H H H H
             opened and closed by the operator      | 1:OPEN 60: 61:CLOSE 62:              | O O C C
-            counts begin anew after a close        | 1:5/5/5 2:CLOSE 3:4/4/4 4:1/1/1      | O C C O
-            counts begin anew after a reset        | 1:4/4/4 2:RESET 3:4/4/4              | C C C
+            counters restart after a close         | 1:5/5/5 2:CLOSE 3:4/4/4 4:1/1/1      | O C C O
+            counters restart after a reset         | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
     void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(String situation, String script, String trail) {
@@ -133,14 +133,14 @@ class CircuitTest {
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            it had 60                 | 60      | 0  | 5
-            it had 60, a step later   | 60      | 3  | 10
-            it had 60, steps later    | 60      | 11 | 40
-            it had 60, in the end     | 60      | 15 | 100
-            it had very many          | 1000000 | 0  | 1
-            many, in the end          | 1000000 | 21 | 100
-            it had hardly any         | 5       | 0  | 25
-            nobody ever counted       | 0       | 0  | 25
+            baseline 60               | 60      | 0  | 5
+            baseline 60, second step  | 60      | 3  | 10
+            baseline 60, fourth step  | 60      | 11 | 40
+            baseline 60, last step    | 60      | 15 | 100
+            high baseline             | 1000000 | 0  | 1
+            high baseline, last step  | 1000000 | 21 | 100
+            low baseline              | 5       | 0  | 25
+            no baseline               | 0       | 0  | 25
             """)
     void a_half_open_circuit_admits_little_traffic_at_first_and_then_doubles_it(
             String situation, long usual, long seconds, long percent) {

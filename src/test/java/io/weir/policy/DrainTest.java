@@ -55,13 +55,13 @@ class DrainTest {
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
             all connections end        | 1000:7 2000:3 3000:0            | DRAINING DRAINING COMPLETED
-            there are none             | 1000:0                          | COMPLETED
+            no connections             | 1000:0                          | COMPLETED
             the last one ends too late | 29000:1 30000:1 31000:0         | DRAINING TIMED_OUT TIMED_OUT
             the last one ends in time  | 29999:1 30000:0                 | DRAINING COMPLETED
-            given back half-way        | 1000:7 2000:UNDRAIN 3000:0      | DRAINING CANCELLED CANCELLED
-            given back when done       | 1000:0 9000:UNDRAIN             | COMPLETED CANCELLED
-            longer, after time was up  | 30000:2 31000:START 32000:1 61000:1 | TIMED_OUT DRAINING DRAINING TIMED_OUT
-            out, back and out again    | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
+            undrain while draining     | 1000:7 2000:UNDRAIN 3000:0      | DRAINING CANCELLED CANCELLED
+            undrain after completion   | 1000:0 9000:UNDRAIN             | COMPLETED CANCELLED
+            restart after a timeout    | 30000:2 31000:START 32000:1 61000:1 | TIMED_OUT DRAINING DRAINING TIMED_OUT
+            drain, undrain, drain      | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
             connections after the end  | 1000:0 2000:4                   | COMPLETED COMPLETED
             """)
     void sequences_of_drain_events_lead_to_the_expected_states(String situation, String script, String trail) {

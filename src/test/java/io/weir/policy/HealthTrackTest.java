@@ -53,12 +53,12 @@ class HealthTrackTest {
      */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            a start in good health     | ++++       | HHHH
-            a start in bad health      | ----       | UUUU
-            a start in doubt           | +-+-+-     | HHHHHH
+            all checks pass            | ++++       | HHHH
+            all checks fail            | ----       | UUUU
+            alternating results        | +-+-+-     | HHHHHH
             one failure now and then   | ++-+--+--+ | HHHHHHHHHH
-            down and back              | ++---++    | HHHHUUH
-            not back at once           | ---+-+-++  | UUUUUUUUH
+            failure and recovery       | ++---++    | HHHHUUH
+            recovery needs two passes  | ---+-+-++  | UUUUUUUUH
             """)
     void the_health_status_follows_a_series_of_passed_and_failed_checks(
             String situation, String results, String trail) {

@@ -69,7 +69,7 @@ class LeastConnectionsLoopTest {
      */
     private static List<Double> swings(List<Double> distances) {
         List<Double> swings = new ArrayList<>();
-        // "furthest" is the largest distance from the ideal share in the current swing. The target starts with a share
+        // The peak is the largest distance from the ideal share in the current swing. The target starts with a share
         // of 100 %, whose log-odds would be infinite. So start with a large finite value.
         double furthest = Math.log(1000);
         boolean above = true;

@@ -12,12 +12,12 @@ class RecoveryTest {
     /** In every case, the target became healthy again at time 5,000 ms. */
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
-            just back                        | 10000 | 5000      | 25  | 15000
+            just recovered                   | 10000 | 5000      | 25  | 15000
             shortly before the second step   | 10000 | 14999     | 25  | 15000
             at the second step               | 10000 | 15000     | 50  | 25000
             at the third step                | 10000 | 25000     | 75  | 35000
-            shortly before all of it         | 10000 | 34999     | 75  | 35000
-            all of it                        | 10000 | 35000     | 100 | -
+            shortly before full weight       | 10000 | 34999     | 75  | 35000
+            full weight                      | 10000 | 35000     | 100 | -
             long after                       | 10000 | 999999999 | 100 | -
             two steps without a poll         | 10000 | 29000     | 75  | 35000
             recovery steps are disabled      | 0     | 5000      | 100 | -

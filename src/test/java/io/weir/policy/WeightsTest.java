@@ -31,8 +31,8 @@ class WeightsTest {
             the rounding remainder goes to the first | 1 1 1 1 1 1 1 1 1-u | 2 1 1 1 1 1 1 1 0
             a single target                        | 100               | 100
             a single target, unhealthy             | 100-u             | 100
-            a single target, cut off               | 100-c             | 100
-            a single target, on trial              | 100-h10           | 100
+            a single target, circuit open          | 100-c             | 100
+            a single target, half-open             | 100-h10           | 100
             a single target, recovering            | 100-r25           | 100
             a single target, drained               | 100-d             | 0
             a single target, drained and unhealthy | 100-du            | 0
@@ -42,17 +42,17 @@ class WeightsTest {
             all failed, the first is drained too   | 50-du 30-u 20-u   | 0 60 40
             all failed, the first is down          | 50-a 30-u 20-c    | 0 60 40
             all drained                            | 50-d 30-d 20-d    | 0 0 0
-            all definitely out                     | 50-d 30-a 20-i    | 0 0 0
+            all excluded without fallback          | 50-d 30-a 20-i    | 0 0 0
             all failed while one recovered before  | 50-ur25 30-u 20-u | 50 30 20
             one recovers, at 25 %                  | 50 30-r25 20      | 64 10 26
             one recovers, at 75 %                  | 50 30-r75 20      | 54 24 22
             both recover, at the same step         | 50-r50 50-r50     | 50 50
             one recovers, the other is unhealthy   | 50-r25 50-u       | 100 0
-            one on trial, with a tenth             | 50 50-h10         | 91 9
-            one on trial, with nothing more        | 50 50-h0          | 100 0
-            one on trial, the other cut off        | 50-h10 50-c       | 50 50
-            one on trial, the other recovers       | 50-h10 50-r50     | 17 83
-            on trial and recovering                | 50-h50r50 50      | 20 80
+            one half-open, at 10 %                 | 50 50-h10         | 91 9
+            one half-open, at 0 %                  | 50 50-h0          | 100 0
+            one circuit half-open, the other open  | 50-h10 50-c       | 50 50
+            one half-open, the other recovers      | 50-h10 50-r50     | 17 83
+            half-open and recovering               | 50-h50r50 50      | 20 80
             one with twice the factor              | 50-f2 50          | 67 33
             factors on top of weights              | 60-f0.5 40-f2     | 27 73
             a name with two addresses              | 50 50-s2 50-s2    | 50 25 25
@@ -184,7 +184,7 @@ class WeightsTest {
                 case 'r' -> candidate.recovering(Integer.parseInt(number));
                 case 'f' -> candidate.leastConnections(Double.parseDouble(number));
                 case 's' -> candidate.sharedAmong(Integer.parseInt(number));
-                default -> throw new IllegalArgumentException("no such mark: " + mark);
+                default -> throw new IllegalArgumentException("unknown flag: " + mark);
             };
         }
         return candidate;

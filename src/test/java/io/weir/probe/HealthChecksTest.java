@@ -118,12 +118,12 @@ class HealthChecksTest {
                 Arguments.of("HTTP/1.0", answering("HTTP/1.0 204 \r\n\r\n"), Optional.empty(), "HTTP 204"),
                 Arguments.of("no reason phrase, bare LF", answering("HTTP/1.1 200\n\n"), Optional.empty(), "HTTP 200"),
                 Arguments.of(
-                        "an interim answer before the final one",
+                        "an interim response before the final one",
                         answering("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + ok),
                         Optional.empty(),
                         "HTTP 200"),
                 Arguments.of(
-                        "a body without end",
+                        "an endless body",
                         (FakeServer.Behavior) HealthChecksTest::endlessBody,
                         Optional.empty(),
                         "HTTP 200"),
@@ -139,12 +139,12 @@ class HealthChecksTest {
                         Optional.of(CheckError.BAD_RESPONSE),
                         "the answer is not HTTP"),
                 Arguments.of(
-                        "a head without end",
+                        "oversized headers",
                         answering("HTTP/1.1 200 OK\r\n" + "X: y\r\n".repeat(5_000)),
                         Optional.of(CheckError.BAD_RESPONSE),
                         "the head of the answer is longer than 16384 bytes"),
                 Arguments.of(
-                        "half a head",
+                        "truncated headers",
                         answering("HTTP/1.1 200 OK\r\nX: "),
                         Optional.of(CheckError.CONNECTION_CLOSED),
                         "connected, but the connection was closed before the answer"),

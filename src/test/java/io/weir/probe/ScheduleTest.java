@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests {@link Schedule} with a simulated clock. The tests count in milliseconds, and multiply by {@code MILLI} to get
+ * Tests {@link Schedule} with a simulated clock. The tests count in milliseconds, and multiply by {@link #MILLI} to get
  * the nanoseconds that the schedule expects.
  */
 class ScheduleTest {

@@ -63,7 +63,7 @@ final class FactInvariants {
                         || node.engine().checks().awaitingCheck().containsKey(target);
                 require(
                         node.isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
-                        "a target is as healthy as this node finds it, unless an operator or a new failure says otherwise",
+                        "health follows the local checks, unless an operator or a peer's new failure overrides it",
                         target,
                         fact,
                         own);
@@ -72,7 +72,7 @@ final class FactInvariants {
                 require(
                         Optional.ofNullable(node.engine().conditions().forced().get(target))
                                 .equals(forced.healthy()),
-                        "what is forced is forced",
+                        "the local health override matches the shared state",
                         target,
                         fact);
             case SharedFact.Circuit circuit -> {
@@ -84,20 +84,20 @@ final class FactInvariants {
                                                 .conditions()
                                                 .circuit(target)
                                                 .isHeld(),
-                        "a circuit that was closed is closed, unless this node's own checks have opened it",
+                        "a circuit closed in the cluster is closed locally, unless local checks opened it",
                         target,
                         fact,
                         node.engine().circuit(target));
                 require(
                         !circuit.open() || !(node.engine().circuit(target) instanceof Circuit.Closed),
-                        "a circuit that was opened is not closed",
+                        "a circuit open in the cluster is not closed locally",
                         target,
                         fact);
             }
             case SharedFact.Drain drain -> {
                 require(
                         node.engine().conditions().isDrained(target) == drain.isDrained(),
-                        "what is drained is drained",
+                        "the local drain state matches the shared state",
                         target,
                         fact);
                 Optional.ofNullable(seenDrains.put(target, drain))
@@ -105,7 +105,7 @@ final class FactInvariants {
                         .ifPresent(undone -> require(
                                 drain.undone().isPresent()
                                         && drain.undone().get().compareTo(undone) >= 0,
-                                "a drain that was taken back stays so",
+                                "a cancelled drain stays cancelled",
                                 target,
                                 fact));
             }

@@ -143,7 +143,7 @@ class FactSimulationTest {
             cluster.plan().flip(witness, target);
             cluster.world().run(5_000);
 
-            // One node (the witness) cannot reach the target, so its circuit breaker keeps opening. Check for ten
+            // One node cannot reach the target, so its circuit breaker keeps opening. Check for ten
             // seconds that only this node stops using the target.
             for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);

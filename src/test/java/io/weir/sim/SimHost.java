@@ -143,7 +143,7 @@ final class SimHost implements Host {
             if (links.get(peer) == link) {
                 links.remove(peer);
                 peers.remove(peer);
-                world.note(() -> id + " hears that " + peer + " leaves");
+                world.note(() -> id + " learns that " + peer + " has left");
                 running.left(peer);
             }
         });

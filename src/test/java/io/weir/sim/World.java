@@ -26,7 +26,7 @@ public final class World {
     /** The start time of the wall clock. It is in 2026, so that a backward clock jump never gives a negative time. */
     private static final long EPOCH = 1_770_000_000_000L;
 
-    /** An unreachable peer is declared dead after a random time between DEATH_AFTER_MS and DEATH_UNTIL_MS. */
+    /** An unreachable peer is declared dead after a random time between these two bounds. */
     private static final int DEATH_AFTER_MS = 800;
 
     private static final int DEATH_UNTIL_MS = 3_000;
@@ -127,7 +127,7 @@ public final class World {
 
     /** Shuts a node down cleanly. Its reachable peers receive its leave message. */
     public void leave(NodeId id) {
-        note(() -> id + " says goodbye");
+        note(() -> id + " leaves");
         host(id).stop();
         others(id).forEach(other -> other.peerLeaves(id));
     }
@@ -188,7 +188,7 @@ public final class World {
 
     /** Ends all network faults and restarts all dead nodes. Then runs the simulation for the given time. */
     public void quiet(long milliseconds) {
-        note(() -> "quiet");
+        note(() -> "end of faults");
         faults = Faults.NONE;
         heal();
         all().stream().filter(id -> process(id).isEmpty()).forEach(this::restart);

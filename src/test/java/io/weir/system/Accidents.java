@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Injects a fault ("accident") into a node's files or configuration revisions, and repairs the files afterwards. The
+ * Injects a fault into a node's files or configuration revisions, and repairs the files afterwards. The
  * node must either keep its configuration, or refuse to start and report why.
  *
  * <p>The test first edits the access lists to block one client and allow another. Both rules must still apply after the
@@ -77,7 +77,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
                 write(backup, String.join("\n", site.nodes.getLast().command("history", "current")) + "\n");
                 goBack(node -> node.command("apply", "--restore", "--yes", backup.toString()));
             }
-            default -> throw new IllegalArgumentException(accident + " is no accident");
+            default -> throw new IllegalArgumentException(accident + " is not a configuration fault");
         }
         awaitNoAlarm();
     }
@@ -115,7 +115,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
     }
 
     private void typo(ListFiles lists) {
-        site.history.log("the lists get a typo");
+        site.history.log("adding a typo to the access lists");
         write(lists, service -> "10.19.0.0/244\n" + lists.text(service));
         Runnable repair = () -> write(lists, lists::text);
         Node restarted = site.steering.active();
@@ -150,7 +150,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
             }
         }
         Trial.letTrafficRun();
-        site.history.log("the lists and the weights are as before");
+        site.history.log("restoring the access lists and weights");
         write(lists, lists::text);
         site.apply(site.configuration());
         services().forEach(new Pools(site)::restore);
@@ -161,7 +161,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         Node victim = site.steering.active();
         Path file = victim.file("weir.edn");
         String text = Run.command("cat", file.toString());
-        site.history.log("the file of " + victim + " loses its second half, and is reloaded");
+        site.history.log("truncating and reloading the configuration file of " + victim);
         write(file, text.substring(0, text.length() / 2));
         Node.Answer answer = victim.request("POST", "reload", Map.of());
         if (answer.status() / 100 != 4 || !answer.body().toString().contains(file.toString())) {
@@ -171,7 +171,7 @@ record Accidents(Site site, Traffic traffic, Feature accident) {
         restart(node -> startOrRefuse(node, file, () -> write(file, text)));
     }
 
-    /** Stops a node, runs the shell command {@code damage} in its state directory, and starts the node again. */
+    /** Stops a node, runs the shell command {@code damageCommand} in its state directory, and starts the node again. */
     private void loseRevision(String damage) {
         String id = runningRevision().path("id").asText();
         restart(node -> {

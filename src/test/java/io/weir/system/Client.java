@@ -96,7 +96,7 @@ final class Client implements Runnable {
         }
         int server = read();
         if (server != connection.server) {
-            throw new ProtocolException("the first answer is " + server);
+            throw new ProtocolException("the first reply names the wrong server: " + server);
         }
     }
 
@@ -166,7 +166,7 @@ final class Client implements Runnable {
         } catch (SocketException reset) {
             return;
         }
-        throw new EOFException("a FIN in place of the server's RST");
+        throw new EOFException("expected an RST from the server, but got a FIN");
     }
 
     private void download() throws IOException {
@@ -195,13 +195,13 @@ final class Client implements Runnable {
     private void expect(int wanted) throws IOException {
         int next = read();
         if (next != wanted) {
-            throw new ProtocolException("byte " + next + " in place of " + wanted);
+            throw new ProtocolException("expected byte " + wanted + ", but got " + next);
         }
     }
 
     private void expectEnd() throws IOException {
         if (socket.getInputStream().read() >= 0) {
-            throw new ProtocolException("a byte in place of the end");
+            throw new ProtocolException("expected end of stream, but got data");
         }
     }
 }

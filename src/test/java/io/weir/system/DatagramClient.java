@@ -65,7 +65,7 @@ final class DatagramClient implements Runnable {
                 LockSupport.parkNanos((spreads ? Duration.ofMillis(random.nextInt(40)) : Client.PAUSE).toNanos());
                 int next = ask();
                 if (next != server && !spreads) {
-                    throw new IOException("it moved to server " + next);
+                    throw new IOException("the flow moved to server " + next);
                 }
             }
         } catch (ProtocolException wrong) {
@@ -135,7 +135,7 @@ final class DatagramClient implements Runnable {
         } while (!Arrays.equals(answer.getData(), 0, 7, question, 0, 7));
         int last = question.length - 1;
         if (answer.getLength() != question.length || !Arrays.equals(answer.getData(), 0, last, question, 0, last)) {
-            throw new ProtocolException("the answer differs from the question");
+            throw new ProtocolException("the reply differs from the request");
         }
         return answer.getData()[last];
     }

@@ -47,7 +47,7 @@ record Explanations(Site site, Traffic traffic) {
                 .stream().map(node -> node.get(question)).toList();
         Connection connection = plan.isDenied() ? prepared.start() : prepared.run();
         if (answers.stream().noneMatch(answer -> agrees(answer, connection))) {
-            throw EXPLAIN_AGREES.violated(connection + " from " + connection.peer + ", but explain said " + answers);
+            throw EXPLAIN_AGREES.violated(connection + " from " + connection.peer + ", but explain predicted " + answers);
         }
     }
 

@@ -109,14 +109,14 @@ record Judge(History history) {
         if (route == Route.DEFAULT
                 && one.plan.service().isBackup(one.server)
                 && !history.wasOpenIn(Rule.POOL_CHANGES, one)) {
-            return when(true, SERVER_IS_ELIGIBLE, one, "; that is a backup, and no server is out");
+            return when(true, SERVER_IS_ELIGIBLE, one, "; that is a backup, but all primaries are in service");
         }
         return when(
                 history.periods(Rule.FORBIDDEN, one)
                         .anyMatch(period -> period.from < one.began && one.served < period.to),
                 SERVER_IS_ELIGIBLE,
                 one,
-                "; that server was taken out");
+                "; that server was out of service");
     }
 
     private Optional<Violation> spread(Connection one) {
@@ -139,7 +139,7 @@ record Judge(History history) {
                 .forEach(one -> {
                     List<Connection> earlier = clients.computeIfAbsent(client(one.plan), _ -> new ArrayList<>());
                     if (!earlier.isEmpty() && !follows(earlier, one)) {
-                        found.add(PERSISTENCE_HOLDS.violated(one + "; before it, " + earlier.getLast()));
+                        found.add(PERSISTENCE_HOLDS.violated(one + "; previous connection: " + earlier.getLast()));
                     }
                     earlier.add(one);
                 });

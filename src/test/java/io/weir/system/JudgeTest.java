@@ -25,7 +25,7 @@ class JudgeTest {
 
     /**
      * With session persistence, a client must keep its server, but a drain may move it to another. Here, a client's two
-     * connections reach different servers. The judge must report a violation only if both were served before the drain.
+     * connections reach different servers. A violation must be reported only if both were served before the drain.
      * Times are in seconds, relative to the start of the drain.
      */
     @ParameterizedTest(name = "served at {0} s and {1} s")

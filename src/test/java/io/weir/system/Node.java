@@ -153,7 +153,7 @@ final class Node {
     List<String> command(String... arguments) {
         Program process = host.start(words(arguments));
         String name = this + ": weir " + String.join(" ", arguments);
-        OPERATIONS_SUCCEED.await(TIMEOUT, () -> Violation.unless(!process.isAlive(), name + " does not end"));
+        OPERATIONS_SUCCEED.await(TIMEOUT, () -> Violation.unless(!process.isAlive(), name + " does not exit"));
         Program.End end = process.stop();
         if (end.status() != 0) {
             throw OPERATIONS_SUCCEED.violated(name + " has failed: " + end);
@@ -176,7 +176,7 @@ final class Node {
 
     void awaitStart() {
         awaitStartOrEnd().ifPresent(end -> {
-            throw OPERATIONS_SUCCEED.violated(this + " has ended: " + end.errors());
+            throw OPERATIONS_SUCCEED.violated(this + " has exited: " + end.errors());
         });
     }
 

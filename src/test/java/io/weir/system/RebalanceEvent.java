@@ -114,13 +114,13 @@ final class RebalanceEvent {
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
             Node.Answer answer = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
-            return Violation.unless(answer.status() == status, service.name() + ": " + node + " plans " + answer);
+            return Violation.unless(answer.status() == status, service.name() + ": " + node + " responded to the plan request with " + answer);
         });
     }
 
     /** Opens many connections, and then closes those of one server. */
     private void unbalance(List<Service> services, int server) {
-        history.log("the clients of server " + server + " leave");
+        history.log("close the connections to server " + server);
         for (Service service : services) {
             Plan any = Stream.generate(() -> traffic.plan(service, Kind.LONG, Address.CLIENTS.getFirst()))
                     .filter(plan -> !plan.isDenied() && plan.route() == Service.Route.DEFAULT)

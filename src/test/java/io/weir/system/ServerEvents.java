@@ -114,7 +114,7 @@ record ServerEvents(Site site, History history, int server) {
         awaitEnd(open.stream().filter(this::isResetWhenUnhealthy));
         Trial.letTrafficRun();
         unused.end();
-        history.log("server " + server + " is taken in again");
+        history.log("server " + server + " is back in service");
         in.run();
         restore(changes, ending);
     }
@@ -150,7 +150,7 @@ record ServerEvents(Site site, History history, int server) {
         Trial.letTrafficRun();
         requireWaiting(node.get("drains"), open);
 
-        history.log("its clients leave");
+        history.log("disconnect the clients of the drained server");
         DRAINS_COMPLETE.await(DRAIN_TIME, () -> {
             sendClientsAway(node);
             return node.get("drains")

@@ -144,6 +144,6 @@ final class Site {
         OPERATIONS_SUCCEED.await(
                 SYNC,
                 () -> Violation.unless(
-                        observer.get("cluster/status").at("/nodes/dead").asInt() > 0, observer + " misses no peer"));
+                        observer.get("cluster/status").at("/nodes/dead").asInt() > 0, observer + " has not declared any peer dead"));
     }
 }

@@ -22,13 +22,13 @@ public final class SystemTestCommand implements Callable<Integer> {
     @Option(names = "--seed", paramLabel = "N", description = "The first seed. Default: a random one.")
     long seed = ThreadLocalRandom.current().nextInt(1_000_000_000);
 
-    @Option(names = "--minutes", paramLabel = "M", description = "Continue with the next seeds for so long.")
+    @Option(names = "--minutes", paramLabel = "M", description = "Run further seeds for this many minutes.")
     double minutes;
 
     @Option(names = "--against", paramLabel = "REV", description = "Test this revision or built checkout.")
     Optional<Path> against = Optional.empty();
 
-    @Option(names = "--accidents", description = "Do not leave the accidents out with --against.")
+    @Option(names = "--accidents", description = "Inject configuration faults even with --against.")
     boolean accidents;
 
     @Option(names = "--keep", paramLabel = "PART", split = ",", description = "Run only these services and features.")
@@ -37,7 +37,7 @@ public final class SystemTestCommand implements Callable<Integer> {
     @Option(
             names = "--shrink",
             paramLabel = "TRIALS",
-            description = "Spend at most so many trials on making a failure smaller. Default: 20, and 0 with --keep.")
+            description = "Maximum number of runs to minimize a failing scenario. Default: 20, and 0 with --keep.")
     Optional<Integer> shrink = Optional.empty();
 
     @Option(names = "--help", usageHelp = true, description = "Show this help.")

@@ -108,7 +108,7 @@ record TargetFiles(Site site) {
                 .toList();
         Predicate<Connection> isChanging = one -> changing.contains(one.plan.service());
         Predicate<Connection> isReset = isChanging.and(one -> one.plan.service().has(Feature.RESET_UNHEALTHY));
-        history.log("the files of targets lose server " + REMOVED + ", and are then deleted");
+        history.log("remove server " + REMOVED + " from the target files, then delete the files");
         Period changes = history.begin(
                 Rule.POOL_CHANGES, isChanging.and(one -> one.server == REMOVED || !Judge.staysWhenOthersFail(one)));
         Period ending = history.begin(
@@ -124,7 +124,7 @@ record TargetFiles(Site site) {
         Run.shell("cd " + site.directory + "; rm p*-DEFAULT.* p*-BY_SOURCE.* p*-BY_NAME.*");
         event.run();
         unused.end();
-        history.log("the files of targets return, with server " + REMOVED);
+        history.log("restore the target files, including server " + REMOVED);
         write(_ -> true);
         awaitComplete();
         changing.forEach(new Pools(site)::restore);
@@ -165,7 +165,7 @@ record TargetFiles(Site site) {
                                             .filter(service.targetIds(proxy, REMOVED)::contains)
                                             .count()
                                     < expected)
-                            .map(proxy -> proxy + ": server " + REMOVED + " does not return")
+                            .map(proxy -> proxy + ": server " + REMOVED + " is still missing")
                             .findFirst()));
         }
     }

@@ -202,12 +202,12 @@ final class Trial {
             case FORCE_UNHEALTHY -> servers.forceUnhealthy();
             case DELETE_CONNECTIONS -> servers.deleteConnections();
             case REBALANCE -> new RebalanceEvent(site, traffic).happen();
-            default -> throw new IllegalArgumentException(event + " is no event");
+            default -> throw new IllegalArgumentException(event + " is not an event");
         }
     }
 
     private void settle() {
-        history.log("no more connections begin");
+        history.log("stop opening connections");
         traffic.stop();
         history.connections().filter(one -> one.plan.kind() == Kind.UDP).forEach(one -> one.finishing = true);
         awaitEnd(
@@ -216,7 +216,7 @@ final class Trial {
                 one -> one.isDueForIdleReset(history.now() - RESET_DELAY_SEC) && !history.mayBeLost(one));
         Counts.await(site);
         site.scenario.services().forEach(new Explanations(site, traffic)::check);
-        history.log("all connections end");
+        history.log("close all connections");
         history.connections().forEach(one -> one.finishing = true);
         awaitEnd(BOTH_ENDS_LEARN, CLOSING, _ -> true);
         Counts.await(site);

@@ -111,7 +111,7 @@ public final class BackgroundProcess implements AutoCloseable {
                 return found.get();
             }
             if (!process.isAlive() && !reader.isAlive() || System.nanoTime() > deadline) {
-                throw new IllegalStateException("it did not say what was awaited, but: " + said);
+                throw new IllegalStateException("the expected line did not appear; output: " + said);
             }
             awaitNewLine();
         }

@@ -147,8 +147,8 @@ public final class Browser implements AutoCloseable {
         while (!run("return Boolean(" + expression + ")", arguments).asBoolean()) {
             long waited = System.nanoTime() - began;
             if (waited > TIMEOUT.toNanos()) {
-                throw new AssertionError("waited in vain, " + TIMEOUT.toSeconds() + " s, until " + what
-                        + "; the page says: " + text("body") + " " + complaints());
+                throw new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + what
+                        + "; page text: " + text("body") + " " + complaints());
             }
             // Poll less often as the wait gets longer. A poll is expensive, because it passes through three processes.
             LockSupport.parkNanos(Math.clamp(waited / 3, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));

@@ -50,7 +50,6 @@ public final class CannedCluster implements Cluster {
         gone = Set.of(peers);
     }
 
-    /** Sets the reason why the node is not ready. */
     public void waitFor(String reason) {
         waits = Optional.of(reason);
     }

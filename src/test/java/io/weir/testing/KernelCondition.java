@@ -17,7 +17,7 @@ final class KernelCondition implements ExecutionCondition {
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
         Optional<String> missing = missing();
         if (missing.isEmpty()) {
-            return ConditionEvaluationResult.enabled("the kernel can be reached");
+            return ConditionEvaluationResult.enabled("root and a BPF file system are available");
         }
         if ("true".equals(System.getenv("CI"))) {
             throw new IllegalStateException("this machine lacks " + missing.get() + ", which CI must have");

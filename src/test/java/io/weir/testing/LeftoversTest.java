@@ -59,7 +59,7 @@ class LeftoversTest {
     private static void awaitGuest(String name) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (Run.command("ip", "netns", "pids", name + "-host").isBlank()) {
-            assertThat(System.nanoTime()).as("waited in vain for the guest").isLessThan(deadline);
+            assertThat(System.nanoTime()).as("timed out waiting for a process in the namespace").isLessThan(deadline);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
     }

@@ -186,7 +186,7 @@ public final class MemoryDataplane implements Dataplane {
     private void fill(Write.PutSlots put) {
         slots.keySet().stream().filter(other -> overlaps(other, put.slice())).forEach(other -> {
             if (isStrict && groups.containsValue(other) && !put.slots().equals(slots.get(other))) {
-                throw new AssertionError(put.slice() + " is filled over " + other + ", which a group points at");
+                throw new AssertionError(put.slice() + " overwrites " + other + ", which a group points at");
             }
         });
         slots.keySet().removeIf(other -> overlaps(other, put.slice()));

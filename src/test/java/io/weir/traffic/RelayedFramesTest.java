@@ -84,7 +84,7 @@ class RelayedFramesTest {
                     String way = NetworkNamespace.run(lab.path("from"), () -> send(writes));
                     assertThat(way).isEqualTo("sent by AF_XDP, live frames refused: EPERM");
                     assertThat(read(numbers, 0)).isEqualTo(FRAMES);
-                    Await.until("all have come", () -> read(numbers, 1) == FRAMES * (FRAMES + 1L) / 2);
+                    Await.until("all frames have arrived", () -> read(numbers, 1) == FRAMES * (FRAMES + 1L) / 2);
                     assertThat(lab.in("from", "ip -o link")).doesNotContain("frames-near");
                 }
             }

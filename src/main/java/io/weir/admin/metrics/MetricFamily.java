@@ -66,7 +66,6 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         return time.toNanos() / 1e9;
     }
 
-    /** An estimate of the samples' heap usage. */
     long bytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
     }

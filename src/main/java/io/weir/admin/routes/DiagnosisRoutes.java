@@ -28,7 +28,7 @@ import java.util.function.Supplier;
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
     private static final Duration POLL = Duration.ofMillis(25);
-    /** The number of polls between heartbeats. Writing a heartbeat reveals whether the client has disconnected. */
+    /** Writing a heartbeat reveals whether the client has disconnected. */
     private static final int POLLS_TO_HEARTBEAT = 10;
 
     /**

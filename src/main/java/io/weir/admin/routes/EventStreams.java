@@ -115,7 +115,6 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    /** The subscriptions of one client. */
     private final class Sources implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);

@@ -23,7 +23,7 @@ import java.util.function.Function;
 /** An HTTP request as handlers see it, with the caller's rights and the heap memory that is reserved for it. */
 public record Request(Context context, Route route, Access rights, RequestMemoryLimits.Reservation reserve) {
 
-    /** The size limit for a request body, in bytes. It is enough for ten thousand proxies with one route each. */
+    /** Enough for ten thousand proxies with one route each. */
     public static final int MAX_BODY = 4 << 20;
 
     /**

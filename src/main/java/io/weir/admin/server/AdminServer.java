@@ -38,7 +38,7 @@ public final class AdminServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
-    /** Threads for socket I/O. Requests run on separate threads. */
+    /** Requests run on separate threads. */
     private static final int THREADS = 6;
 
     private static final int CONNECTIONS = 256;

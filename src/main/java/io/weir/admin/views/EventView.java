@@ -55,7 +55,7 @@ public record EventView(
     public static final List<String> DEFAULT_KINDS =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
-    /** The kinds of events that the event history keeps. Weight changes are too frequent to keep. */
+    /** Weight changes are too frequent to keep. */
     public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =

@@ -224,7 +224,7 @@ public record NodeAddress(
         };
     }
 
-    /** Detects a host name mismatch. For this error, the JDK throws a plain CertificateException without a cause. */
+    /** For a name mismatch, the JDK throws a plain CertificateException without a cause. */
     private static boolean isForAnotherName(CertificateException refused) {
         return refused.getClass() == CertificateException.class && refused.getCause() == null;
     }

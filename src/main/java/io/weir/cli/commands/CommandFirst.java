@@ -19,7 +19,6 @@ final class CommandFirst {
 
     private CommandFirst() {}
 
-    /** @param weir creates the parser for the top-level options */
     static String[] arrange(String[] arguments, Set<String> commands, Supplier<CommandLine> weir) {
         List<String> words = List.of(arguments);
         for (int i = 0; i < words.size(); i++) {

@@ -15,7 +15,7 @@ final class UsageProblem {
 
     private UsageProblem() {}
 
-    /** An invalid option value. The message gives the reason and a valid example. */
+    /** The message gives the reason and a valid example. */
     static final class WrongValue extends TypeConversionException {
 
         private static final long serialVersionUID = 1L;

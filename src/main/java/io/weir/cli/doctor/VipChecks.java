@@ -124,7 +124,6 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    /** Returns the VIPs for which no host answers ARP or NDP. */
     private Set<IpAddress> unanswered() {
         if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
             return Set.of();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Terminal implements AutoCloseable {
 
-    // The xterm control sequences that switch to the alternate screen and hide the cursor.
+    // xterm control sequences. The alternate screen is shown without a cursor.
     private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
 
     private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";

@@ -3,7 +3,7 @@ package io.weir.cluster.facts;
 import io.weir.model.NodeId;
 import io.weir.policy.Decision;
 
-/** A target's conflicting health check results on this node ({@code here}) and on a peer ({@code there}). */
+/** A target's conflicting health check results on this node and on a peer. */
 public record Disagreement(Decision.Checked here, NodeId peer, Decision.Checked there) {
 
     public String text(String peerName) {

@@ -30,7 +30,7 @@ public final class DrainWait {
     /** After a peer dies, a drain waits at least this long, so that other nodes can take over the peer's flows. */
     static final long MIN_HOLD_MS = 10_000;
 
-    /** Each node's number of open connections to a draining target. {@code drain} is the drain's start time. */
+    /** Each node's number of open connections to a draining target. */
     private static final class Counts {
         private final HybridTime drain;
         private final Map<NodeId, Long> peers = new TreeMap<>();

@@ -42,7 +42,7 @@ public record EngineFactListener(
         engine.accept(ClusterUpdate.ofDraining(self, peers));
     }
 
-    /** Reports each peer's open connections to a draining target. The timestamp {@code drain} identifies the drain. */
+    /** Reports each peer's open connections to a draining target. The start time identifies the drain. */
     void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
         engine.accept(ClusterUpdate.ofCounts(self, target, new PeersCounted(drain, connections)));
     }

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * <pre>
  * requesting node                   responding node
  * DIGEST of all its facts       →
- *                               ←   FACTS of the buckets that differ, WANTED for the same buckets, DONE
+ *                               ←   FACTS of the buckets that differ, BUCKET_REQUEST for the same buckets, DONE
  * FACTS                         →
  * </pre>
  *
@@ -70,6 +70,6 @@ sealed interface FactFrame {
 
     record Counts(List<Count> counts) implements FactFrame {}
 
-    /** The number of connections to a drained target. {@code drain} identifies the drain by its start time. */
+    /** The number of connections to a drained target. The start time identifies the drain. */
     record Count(ProxyTarget target, HybridTime drain, long connections) {}
 }

@@ -22,7 +22,7 @@ final class EncryptedFrameReader {
         this.cipher = cipher;
     }
 
-    /** Reads a frame of at most {@code limit} content bytes. Returns empty if the stream ends between two frames. */
+    /** Reads a frame of at most {@code maxBytes} of content. Returns empty if the stream ends between two frames. */
     Optional<EncryptedFrame> next(int limit) throws IOException {
         int read = in.readNBytes(head, 0, head.length);
         if (read == 0) {

@@ -33,7 +33,6 @@ record KeyExchange(
     private static final byte[] BY_CALLER = ClusterKey.ascii("weir link key of caller");
     private static final byte[] BY_CALLED = ClusterKey.ascii("weir link key of called");
 
-    /** Runs the exchange on the side that opened the connection. */
     SessionKeys call() throws IOException {
         readTag(GREETING);
         EphemeralKey own = ephemeralKeys.get();

@@ -67,7 +67,6 @@ public sealed interface ConfigFrame {
      */
     record Discovers(Map<String, String> lists) implements ConfigFrame {}
 
-    /** Asks a peer for the text of its running configuration, which it returns in {@link Served}. */
     record Show() implements ConfigFrame {}
 
     record Served(String text) implements ConfigFrame {}

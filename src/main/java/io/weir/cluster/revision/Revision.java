@@ -39,7 +39,7 @@ public record Revision(Header header, String stored) {
     /** Matches the comment lines in which {@code io.weir.config.StoredList} embeds access lists in a revision. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
-    /** Who created a revision, and on which node. {@code time} is that node's Unix time in milliseconds. */
+    /** Who created a revision, and on which node. {@code timeMs} is that node's Unix time. */
     public record Origin(String author, String node, long time, String note) {}
 
     /**
@@ -48,7 +48,7 @@ public record Revision(Header header, String stored) {
      * @param parent the id of the preceding revision; empty for an initial revision
      * @param content a hash of the configuration text, including its embedded access lists
      * @param withoutLists for an initial revision, a hash of the text without the access lists. For later revisions,
-     *     the same value as {@code content}
+     *     the same value as {@code textHash}
      * @param isFirstWithLists whether this is an initial revision with embedded access lists
      * @param confirmSeconds the time limit for confirming the revision before it is rolled back; 0 means no limit
      * @param settles the ids of conflicting revisions that an operator has agreed to discard

@@ -160,7 +160,6 @@ final class HaproxyFile {
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
-    /** Parses a section on its first use. */
     HaproxySection section(Directive section) {
         return read.computeIfAbsent(
                 section, _ -> new HaproxySection(draft, section, effective.getOrDefault(section, List.of()), this));

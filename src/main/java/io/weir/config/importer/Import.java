@@ -80,7 +80,6 @@ public final class Import {
      */
     public record VrrpFile(String text, Optional<String> notifyFifo, List<IpAddress> addresses, List<String> notes) {}
 
-    /** The maximum number of line numbers in one console warning. */
     private static final int MAX_LINES_NAMED = 12;
 
     private static final String UNKNOWN_FORMAT =

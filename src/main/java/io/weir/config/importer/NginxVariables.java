@@ -29,7 +29,7 @@ final class NginxVariables {
     private final Map<String, Directive> assigned = new HashMap<>();
     private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
     private final Set<String> inProgress = new HashSet<>();
-    /** Whether ssl_preread is on. Without it, the TLS server name is empty. */
+    /** Without ssl_preread, the TLS server name is empty. */
     boolean readsHello;
 
     /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */

@@ -31,7 +31,6 @@ final class ProxyText {
      */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
-    /** The options that apply only to TCP or only to UDP. */
     private static final Map<Protocol, Set<String>> OF_PROTOCOL = Map.of(
             Protocol.TCP, Set.of("connection-timeout-sec", "on-idle"),
             Protocol.UDP, Set.of("udp-timeout-sec", "per-datagram"));

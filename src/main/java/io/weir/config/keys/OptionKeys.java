@@ -53,7 +53,6 @@ final class OptionKeys {
                             keys.key(name, meaning).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
         }
 
-        /** Reads an option that may be absent. {@code otherwise} is the text for the manual's "default" column. */
         <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
             return keys.skipIfMissing(name)
                     ? Optional.empty()

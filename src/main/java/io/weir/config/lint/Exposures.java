@@ -27,7 +27,6 @@ public final class Exposures {
 
     private static final String ADMIN = "settings.admin-api";
 
-    /** Networks that cannot be reached from the Internet. */
     private static final List<Cidr> PRIVATE = Stream.of(
                     "10.0.0.0/8",
                     "172.16.0.0/12",

@@ -93,7 +93,6 @@ public final class Keys<R> {
                 section, defaults.map(part), restart, outer == null ? null : key -> outer.accept(key.within(part)));
     }
 
-    /** Starts the declaration of a key. {@code meaning} is its description in the manual. */
     public Declaration key(String name, String meaning) {
         return new Declaration(name, meaning);
     }

@@ -43,7 +43,6 @@ public record Structure<R>(
         return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
     }
 
-    /** Returns a copy in which these keys come first when the configuration is written. */
     public Structure<R> first(List<String> names) {
         List<Key<R, ?>> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparing(key -> !names.contains(key.name())));

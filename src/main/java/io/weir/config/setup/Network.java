@@ -33,7 +33,6 @@ public interface Network {
         return false;
     }
 
-    /** Whether a TCP connection to the endpoint succeeds. */
     default boolean accepts(Endpoint endpoint) {
         return false;
     }

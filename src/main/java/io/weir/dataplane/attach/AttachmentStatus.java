@@ -42,7 +42,6 @@ final class AttachmentStatus {
         refresh();
     }
 
-    /** Invalidates the cache, so that the next call of {@link #all} queries the kernel. */
     void refresh() {
         refreshedAt = System.nanoTime() - REFRESH.toNanos();
     }

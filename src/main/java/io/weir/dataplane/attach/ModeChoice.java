@@ -108,7 +108,7 @@ public final class ModeChoice {
     /**
      * Loads the XDP program as a separate step, so that a verifier error is not mistaken for missing driver support.
      *
-     * @param wanted the configured mode
+     * @param wanted the value of {@code :xdp-mode}
      * @return {@code chosen}, or TC if loading fails in {@code :auto} mode
      * @throws DataplaneException if loading fails in any other mode
      */

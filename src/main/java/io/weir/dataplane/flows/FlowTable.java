@@ -122,7 +122,7 @@ public final class FlowTable {
         return table.slices(BUCKETS_PER_READ);
     }
 
-    /** Returns the flows in the order of {@code positions}. */
+    /** Returns the flows in the order of {@code cursors}. */
     public List<TrackedFlow> find(List<Cursor> positions, FlowCommands commands) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {

@@ -43,7 +43,6 @@ public final class HalfOpenTargets {
     private long readAt;
     private long lastReadNanos;
 
-    /** @param clock the data path's clock, in jiffies */
     public HalfOpenTargets(BpfMaps maps, Jiffies jiffies, LongSupplier clock, LongSupplier nanos) {
         this.jiffies = jiffies;
         this.clock = clock;

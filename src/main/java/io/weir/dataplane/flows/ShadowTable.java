@@ -26,7 +26,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The flows that are replicated from peers (shadows). They are stored in the kernel's flow table, so they survive a
+ * The flows that are replicated from peers (replicas). They are stored in the kernel's flow table, so they survive a
  * restart, and the data path can take them over even while Weir is stopped. This class changes the table through
  * commands to a BPF program, because packets change the same table concurrently.
  *

@@ -95,7 +95,6 @@ public final class HostRecord {
         return pins;
     }
 
-    /** Throws if the data path is attached in another network namespace. */
     public void requireHere() {
         if (namespace().filter(here()::equals).isPresent()) {
             return;

@@ -109,7 +109,7 @@ public record MapSets(Path root) {
         return maps;
     }
 
-    /** The BPF maps pinned in one directory. {@code isOwnAbi} is true if their struct layouts match this build. */
+    /** The BPF maps pinned in one directory. {@code isCurrentAbi} is true if their struct layouts match this build. */
     public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {

@@ -37,7 +37,7 @@ public final class HostTables {
     private final BpfMaps maps;
     private final BpfMap links;
 
-    /** A NIC refused XDP frames, so redirects to it are suspended. {@code until} is a {@link System#nanoTime} value. */
+    /** Stops redirects to a NIC that refused XDP frames. {@code untilNanos} is a {@link System#nanoTime} value. */
     private record Refusal(long until, int times) {}
 
     public HostTables(BpfMaps maps) {

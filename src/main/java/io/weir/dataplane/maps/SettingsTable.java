@@ -118,7 +118,6 @@ public final class SettingsTable implements AutoCloseable {
         return new Jiffies((int) Math.max(1, read(Settings.HZ)));
     }
 
-    /** Invalidates all cached next hops. */
     public void raiseGeneration() {
         write(Settings.GENERATION, read(Settings.GENERATION) + 1);
     }

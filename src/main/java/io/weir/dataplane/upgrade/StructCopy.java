@@ -76,11 +76,7 @@ record StructCopy(List<Piece> pieces) {
         return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
     }
 
-    /**
-     * Copies the fields of each struct in an array. Other bytes of the destination stay unchanged.
-     *
-     * @param copies the number of structs
-     */
+    /** Copies the fields of each struct in an array. Other bytes of the destination stay unchanged. */
     void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
         for (int i = 0; i < copies; i++) {
             for (Piece piece : pieces) {

@@ -128,7 +128,7 @@ public final class Takeover implements AutoCloseable {
         boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
-            // Despite its name, refusal() loads the SNI program, which creates the SNI maps. Ignore any error that it
+            // As a side effect, this call loads the SNI program, which creates the SNI maps. Ignore any error that it
             // returns: a failure affects only SNI routing.
             objects.refusal(BpfObjects.HELLO);
         }

@@ -15,8 +15,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map that is split into 1,024 pieces by hash. A modified copy shares all unchanged pieces with the
- * original. Copying and comparing therefore take time only for the pieces that have changed.
+ * An immutable map that is split into 1,024 shards by hash. A modified copy shares all unchanged shards with the
+ * original. Copying and comparing therefore take time only for the shards that have changed.
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 

@@ -16,7 +16,6 @@ import java.util.function.LongSupplier;
 /** Adds up each target's {@link Downtime}. Only the engine's thread updates it; any thread can read it. */
 final class Downtimes {
 
-    /** @param earlierMs the downtime before {@code changedAt} */
     private record Period(boolean isDown, long changedAt, long earlierMs) {
 
         long totalMs(long now) {

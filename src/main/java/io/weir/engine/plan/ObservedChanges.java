@@ -121,7 +121,6 @@ public record ObservedChanges(
         return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
-    /** Whether the changes affect the target group of any of the proxy's source routes. */
     boolean touchesSourceRoutes(Proxy proxy) {
         if (isNone()) {
             return false;

@@ -27,10 +27,10 @@ public final class BpfLink extends BpfHandle {
     /** The index of lo in every network namespace. */
     private static final int LOOPBACK_INDEX = 1;
 
-    /** The flag BPF_F_BEFORE, used here to attach a program before all existing programs. */
+    /** Attaches a program before all existing programs. */
     private static final int FIRST = 8;
 
-    // The layout of struct bpf_link_create_opts: OPTIONS_BYTES is its size, and FLAGS is the offset of "flags".
+    // The layout of struct bpf_link_create_opts.
     private static final int OPTIONS_BYTES = 64;
     private static final int FLAGS = 8;
 

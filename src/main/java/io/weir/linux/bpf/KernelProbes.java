@@ -16,7 +16,6 @@ import java.util.Optional;
  */
 public final class KernelProbes {
 
-    /** BPF_PROG_TYPE_SCHED_CLS. */
     private static final int TC_PROGRAM = 3;
 
     /** The kernel's BPF_CMPXCHG operation, which goes into the immediate field of an atomic instruction. */

@@ -42,7 +42,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NUD_NOARP = 0x40;
     private static final int NUD_PERMANENT = 0x80;
 
-    /** USER_HZ, the unit in which the kernel reports the age of an entry. It is 100 on all supported architectures. */
+    /** The unit in which the kernel reports the age of an entry. It is 100 on all supported architectures. */
     private static final int TICKS_A_SECOND = 100;
 
     private final NetlinkSocket socket = NetlinkSocket.route();

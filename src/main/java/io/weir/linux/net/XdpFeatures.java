@@ -34,7 +34,6 @@ public record XdpFeatures(long bits) {
         return (bits & NDO_XMIT) != 0;
     }
 
-    /** Whether the interface accepts redirected frames that consist of several buffers. */
     public boolean takesScattered() {
         return (bits & NDO_XMIT_SG) != 0;
     }

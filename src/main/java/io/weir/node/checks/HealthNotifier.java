@@ -38,7 +38,6 @@ public final class HealthNotifier {
     private final ProcessReaper reaper;
     private Snapshot seen = Snapshot.NONE;
 
-    /** The targets that were last reported as unhealthy. */
     private final Set<ProxyTarget> down = new HashSet<>();
 
     /**

@@ -95,7 +95,7 @@ record FirewallWalk(Map<String, List<JsonNode>> rules, FirewallPacket packet, Ou
     /**
      * Applies a firewall rule's verdict. Returns empty to continue with the next rule.
      *
-     * <p>The caller is trying to prove that a packet gets the outcome {@code wanted}. A rule that may or may not match
+     * <p>The caller wants to prove that a packet gets the outcome {@code expected}. A rule that may or may not match
      * can be skipped if it would give that same outcome. If it would give another, the result is UNSURE.
      */
     private Optional<Outcome> applyVerdict(JsonNode rule, JsonNode verdict, FirewallMatch matches, int jumps) {

@@ -67,7 +67,6 @@ public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implemen
         }
     }
 
-    /** Returns the PID of the process that holds the lock. */
     public static Optional<Long> holder(Path pinPath) {
         try {
             return FILE.holder(position(pinPath));

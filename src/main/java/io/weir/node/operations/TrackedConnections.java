@@ -170,7 +170,6 @@ public final class TrackedConnections implements Connections {
         private int capacity;
         private Optional<SortedCursors> ahead = Optional.empty();
 
-        /** The key of the last connection that was looked up. */
         private Optional<Cursor> reached;
 
         /** The key of the next page's first connection. It is read ahead to find out whether a next page exists. */

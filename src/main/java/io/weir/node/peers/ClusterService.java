@@ -284,7 +284,7 @@ public final class ClusterService implements AutoCloseable {
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
-        // Check twice: orphans.obstacle() may resync with the peers, which can reveal more missing connections.
+        // Check twice: orphans.blocker() may resync with the peers, which can reveal more missing connections.
         return missingConnections().or(orphans::obstacle).or(this::missingConnections);
     }
 

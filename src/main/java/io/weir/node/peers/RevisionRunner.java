@@ -47,7 +47,6 @@ final class RevisionRunner implements Runner {
     private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
     private static final int LOGGED_CHANGES = 50;
 
-    /** The display name of this node. */
     final String self;
 
     private final EngineOperations engine;

@@ -35,7 +35,7 @@ public final class OutageWatch {
     private volatile List<Seen> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
-    /** A problem detector and the results of its last poll. The key of {@code seen} is {@link Outage#subject}. */
+    /** A problem detector and the results of its last poll. The key of {@code tracked} is {@link Outage#subject}. */
     private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
 
     private record Seen(Outage outage, long sinceNanos, boolean isReported) {}

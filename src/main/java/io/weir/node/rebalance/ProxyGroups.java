@@ -136,7 +136,7 @@ final class ProxyGroups {
         walk(flows, (member, _) -> member.open++);
     }
 
-    /** Finds each target's longest-idle connections. {@code wanted} specifies how many to find per target. */
+    /** Finds each target's longest-idle connections. {@code limits} specifies how many to find per target. */
     Map<Member, Queue<Flow>> idlest(TrackedFlows flows, Map<Member, Integer> wanted) {
         Map<Member, Queue<Flow>> found = new HashMap<>();
         walk(flows, (member, flow) -> {

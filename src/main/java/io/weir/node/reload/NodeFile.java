@@ -56,7 +56,7 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         return atStart(file, StoredClientLists::of);
     }
 
-    /** Reads the file at startup. If an allow or deny list is invalid or empty, uses a backup from {@code copies}. */
+    /** Reads the file at startup. If an allow or deny list is invalid or empty, uses a backup from {@code backups}. */
     static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
         ConfigFile read;
         try {

@@ -77,7 +77,7 @@ public final class OwnFile implements UnaryOperator<Wanted> {
 
     /**
      * Whether the operator has edited the cluster-wide part of the file. That part counts as unedited if it matches the
-     * file's previous version ({@code known}), the running configuration ({@code served}) or an empty configuration.
+     * file's previous version ({@code previous}), the running configuration ({@code running}) or an empty one.
      */
     static boolean hasSharedEdits(Desired file, Desired known, Desired served) {
         return Stream.of(known, served, new Desired(List.of(), Settings.DEFAULT))

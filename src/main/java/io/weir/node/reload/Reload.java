@@ -240,7 +240,6 @@ public final class Reload {
         private List<Change> changes = List.of();
         private boolean isReloading;
 
-        /** Stores the configuration that was loaded from the file, as the baseline for detecting unsaved changes. */
         public synchronized void read(Desired desired) {
             file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
             compared = Optional.empty();

@@ -165,8 +165,8 @@ public final class StateStore implements AutoCloseable {
             observed = StoredState.observations(state);
             observedState = state;
         }
-        // Write the observations file last. Older Weir versions kept the drains in it. If it were overwritten before
-        // the drains are saved in the decisions file, a crash in between would lose them.
+        // Write the health file last. Older Weir versions kept the drains in it. If it were overwritten before
+        // the drains are saved in the state file, a crash in between would lose them.
         observations.write(observed);
     }
 

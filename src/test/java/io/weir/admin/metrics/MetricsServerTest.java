@@ -138,7 +138,7 @@ class MetricsServerTest {
                 assertThat(isEnded(socket)).isTrue();
             }
             // On a busy machine a response can take longer than this server's timeout, so retry.
-            Await.until("somebody is answered", () -> isAnswered(impatient));
+            Await.until("a scrape succeeds", () -> isAnswered(impatient));
         } finally {
             for (Socket socket : dripping) {
                 socket.close();

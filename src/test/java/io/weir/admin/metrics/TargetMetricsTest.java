@@ -117,7 +117,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     /**
-     * Asserts that a histogram has two samples: one in the bucket {@code (above, atMost]}, and one in a higher bucket.
+     * Asserts that a histogram has two samples: one in the bucket {@code (lowerBound, upperBound]}, and one in a higher bucket.
      */
     private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
         Exposition text = read();

@@ -94,7 +94,7 @@ class FuzzTest {
 
     @Test
     void random_requests_cause_no_internal_error() {
-        // send() also checks that a refused request changes nothing.
+        // sendRandomRequest() also checks that a refused request changes nothing.
         Seed.times(1, random -> {
             try (Rig rig = new Rig()) {
                 RouteTable table = rig.table();

@@ -206,7 +206,7 @@ class EventsTest {
             assertThat(reader.route()).isEqualTo("web source-route-removed 172.20.0.0/16 to 10.0.0.8:443");
         }
         Await.until(
-                "they are remembered",
+                "all route events are recorded",
                 () -> Rig.json(rig.get("/api/v1/events/recent")).size() == 6);
         assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("route"))
                 .containsOnly("a.example", "172.20.0.0/16");
@@ -293,7 +293,7 @@ class EventsTest {
     void hundreds_of_route_events_do_not_evict_other_recent_events() throws IOException {
         force(false);
         Await.until(
-                "it is remembered",
+                "the health event is recorded",
                 () -> rig.get("/api/v1/events/recent").body().contains("target-forced"));
         try (Reader reader = new Reader("", "HTTP/1.0")) {
             rig.setSniRoutes(600);
@@ -303,7 +303,7 @@ class EventsTest {
             assertThat(reader.event().path("kind").asText()).isEqualTo("weights");
         }
         Await.until(
-                "the last is remembered",
+                "the last route event is recorded",
                 () -> rig.get("/api/v1/events/recent").body().contains("n599.example"));
         assertThat(Rig.json(rig.get("/api/v1/events/recent")).findValuesAsText("kind"))
                 .hasSize(21)

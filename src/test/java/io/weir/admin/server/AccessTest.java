@@ -86,7 +86,7 @@ class AccessTest {
             assertThat(mayChange(rig, "only-for-reading")).isFalse();
             assertThat(rig.send("POST", "/api/v1/trace", Optional.empty(), "X-API-Key", "only-for-reading")
                             .statusCode())
-                    .as("packets show payload")
+                    .as("a trace would reveal packet payloads")
                     .isEqualTo(403);
             assertThat(rig.send(
                                     "POST",

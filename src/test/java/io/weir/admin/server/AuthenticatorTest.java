@@ -124,7 +124,7 @@ class AuthenticatorTest {
         assertThat(callers.mayChange("https://ops.example")).isTrue();
         assertThat(callers.mayChange("https://evil.example")).isFalse();
         assertThat(callers(Optional.of(KEY), "*").mayChange("https://evil.example"))
-                .as("with a key, which the page has to show")
+                .as("any origin may write if it must send an API key")
                 .isTrue();
     }
 

@@ -49,7 +49,7 @@ class KeyGuessesTest {
         assertThat(attempt("198.51.100.7", KEY)).isEqualTo(WAIT);
         now += TimeUnit.SECONDS.toNanos(1);
         assertThat(attempt("198.51.100.7", KEY)).isEqualTo(RIGHT);
-        assertThat(attempt("198.51.100.7", KEY)).as("it costs nothing").isEqualTo(RIGHT);
+        assertThat(attempt("198.51.100.7", KEY)).as("the right key does not count towards the limit").isEqualTo(RIGHT);
     }
 
     @Test

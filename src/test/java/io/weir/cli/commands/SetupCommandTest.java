@@ -80,7 +80,7 @@ class SetupCommandTest {
     }
 
     /**
-     * The first argument of answer() is the user's input, with ";" for Enter. The leading ";" accepts the default port.
+     * The first argument of setupWithInput() has ";" for Enter. The leading ";" accepts the default port.
      */
     @Test
     void setup_prompts_only_for_missing_options() {

@@ -25,7 +25,7 @@ class TargetCommandsTest extends NodeCommandFixture {
     void waiting_for_a_drain_ends_when_the_last_connection_closes() throws Exception {
         rig.active.set(2);
         Thread ends = Thread.ofVirtual().start(() -> {
-            Await.until("the wait has begun", () -> out.toString().contains("2 left"));
+            Await.until("the command starts waiting", () -> out.toString().contains("2 left"));
             rig.active.set(0);
         });
 
@@ -48,7 +48,7 @@ class TargetCommandsTest extends NodeCommandFixture {
         assertThat(run("drain", FIRST.toString())).isEqualTo(ExitCode.FAILED);
         out.getBuffer().setLength(0);
         Thread ends = Thread.ofVirtual().start(() -> {
-            Await.until("the wait has begun", () -> out.toString().contains("2 left"));
+            Await.until("the command starts waiting", () -> out.toString().contains("2 left"));
             rig.active.set(0);
         });
 

@@ -45,7 +45,7 @@ class NetworkdChecksTest {
                                         + advice
                                         + " under [Network] in /etc/systemd/network/10-eth0.network.d/weir.conf");
         assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", moves).isPresent())
-                .as("no row keeps an IPv6 VIP")
+                .as("none of these settings protects an IPv6 VIP from removal")
                 .isEqualTo(state.equals("configured"));
         assertThat(networkd.of(vip, "eth1", moves)).isEmpty();
     }

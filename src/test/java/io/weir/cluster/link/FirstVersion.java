@@ -104,7 +104,7 @@ final class FirstVersion {
         int length = new DataInputStream(in).readInt();
         byte[] plain = cipher(Cipher.DECRYPT_MODE, receives, received++).doFinal(read(length));
         if (plain[0] != type) {
-            throw new IOException("a frame of type " + plain[0]);
+            throw new IOException("unexpected frame type " + plain[0]);
         }
         return Arrays.copyOfRange(plain, 1, plain.length);
     }
@@ -145,7 +145,7 @@ final class FirstVersion {
     private byte[] read(int bytes) throws IOException {
         byte[] read = in.readNBytes(bytes);
         if (read.length < bytes) {
-            throw new IOException("the other node hung up");
+            throw new IOException("the peer closed the connection");
         }
         return read;
     }

@@ -28,7 +28,7 @@ class HandshakeTest {
         try {
             Pair.handshake(Pair.CALLED, keyring)
                     .answer(nonces, () -> {}, new ByteArrayInputStream(bytes), new ByteArrayOutputStream());
-            throw new AssertionError("let in: " + HexFormat.of().formatHex(bytes));
+            throw new AssertionError("the handshake accepted: " + HexFormat.of().formatHex(bytes));
         } catch (RefusedLinkException refused) {
             return refused.refusal();
         }

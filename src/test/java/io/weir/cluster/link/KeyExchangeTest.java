@@ -142,13 +142,13 @@ class KeyExchangeTest {
         for (int place = 0; place < HELLO_BYTES + KEY_BYTES; place++) {
             Pipe changed = new Pipe().change(place);
             assertThatThrownBy(() -> pair(changed, new Pipe()))
-                    .as("byte %d of the caller", place)
+                    .as("byte %d from the client", place)
                     .isInstanceOf(IOException.class);
         }
         for (int place = 0; place < REPLY_BYTES + TAG_BYTES + KEY_BYTES; place++) {
             Pipe changed = new Pipe().change(place);
             assertThatThrownBy(() -> pair(new Pipe(), changed))
-                    .as("byte %d of the called node", place)
+                    .as("byte %d from the server", place)
                     .isInstanceOf(IOException.class);
         }
     }

@@ -58,23 +58,23 @@ class LinkSecurityTest {
             FirstVersion caller = firstVersion(old);
             caller.call(LinkKind.FACTS);
             caller.send(1, number(1));
-            Await.until("it is heard", () -> !arrived.isEmpty());
+            Await.until("the version 1 peer's frame arrives", () -> !arrived.isEmpty());
             assertThat(to.withoutForwardSecrecy()).containsExactly(Pair.CALLER.node());
             Links today = node("sender");
             today.send(address(to), LinkKind.CONTROL, number(2));
-            Await.until("a new node is heard", () -> arrived.size() == 2);
+            Await.until("the current node's frame arrives", () -> arrived.size() == 2);
             assertThat(to.withoutForwardSecrecy()).containsExactly(Pair.CALLER.node());
 
             to.use(new LinkSecurity(Pair.ONE, true));
-            assertThat(old.getInputStream().read()).as("its connection ends").isNegative();
-            Await.until("it is forgotten", () -> to.withoutForwardSecrecy().isEmpty());
+            assertThat(old.getInputStream().read()).as("the version 1 connection is closed").isNegative();
+            Await.until("the version 1 peer is no longer listed", () -> to.withoutForwardSecrecy().isEmpty());
             try (Socket again = new Socket("127.0.0.1", to.port())) {
                 assertThatThrownBy(() -> firstVersion(again).call(LinkKind.FACTS))
                         .isInstanceOf(IOException.class);
             }
-            Await.until("it is counted", () -> to.refused(LinkRefusal.NO_FORWARD_SECRECY) == 1);
+            Await.until("the refusal is counted", () -> to.refused(LinkRefusal.NO_FORWARD_SECRECY) == 1);
             today.send(address(to), LinkKind.CONTROL, number(3));
-            Await.until("the new node is heard as before", () -> arrived.size() == 3);
+            Await.until("the current node's frames still arrive", () -> arrived.size() == 3);
         }
     }
 
@@ -103,7 +103,7 @@ class LinkSecurityTest {
         Await.until("frames reach the member", () -> right.offer(number(1)) && !arrived.isEmpty());
         OutgoingLink wrong =
                 from.keep(DialTarget.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {});
-        Await.until("it is refused more than once", () -> from.refused(LinkRefusal.WRONG_NODE) > 1);
+        Await.until("the link is refused more than once", () -> from.refused(LinkRefusal.WRONG_NODE) > 1);
         assertThat(wrong.failure()).hasValue("is not the node that was called");
         assertThat(wrong.offer(number(2))).isFalse();
         assertThat(right.offer(number(3))).isTrue();

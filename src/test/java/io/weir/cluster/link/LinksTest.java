@@ -45,7 +45,7 @@ class LinksTest extends LinksFixture {
         for (int i = 0; i < 1000; i++) {
             assertThat(from.send(address(to), kind, number(i))).isTrue();
         }
-        Await.until("all are there", () -> arrived.size() == 1000);
+        Await.until("all frames arrive", () -> arrived.size() == 1000);
         assertThat(numbers()).isSorted();
     }
 
@@ -114,7 +114,7 @@ class LinksTest extends LinksFixture {
         to.use(new LinkSecurity(Pair.TWO, false));
         assertThat(link.offer(number(sent++))).isTrue();
         int all = sent;
-        Await.until("all are there", () -> arrived.size() == all);
+        Await.until("all frames arrive", () -> arrived.size() == all);
         assertThat(numbers()).isSorted();
         assertThat(downs).hasValue(0);
     }
@@ -145,7 +145,7 @@ class LinksTest extends LinksFixture {
             refused = !from.send(address(to), LinkKind.FLOWS, frame);
         }
         release.countDown();
-        assertThat(refused).as("a frame found no room").isTrue();
+        assertThat(refused).as("the send queue overflowed").isTrue();
     }
 
     @Test
@@ -169,9 +169,9 @@ class LinksTest extends LinksFixture {
                                     down.set(true);
                                 }
                             });
-            Await.until("it is up", up::get);
+            Await.until("the link is up", up::get);
             between.swallow();
-            Await.until("it is down", () -> {
+            Await.until("the link is down", () -> {
                 link.offer(number(1));
                 return down.get();
             });
@@ -187,11 +187,11 @@ class LinksTest extends LinksFixture {
             @Override
             public void up(Identity peer) {
                 if (ups.incrementAndGet() == 1) {
-                    throw new IllegalStateException("cannot be told");
+                    throw new IllegalStateException("simulated listener failure");
                 }
             }
         });
-        Await.until("frames go after all", () -> link.offer(number(1)) && !arrived.isEmpty());
+        Await.until("frames arrive after the reconnect", () -> link.offer(number(1)) && !arrived.isEmpty());
         assertThat(ups.get()).isEqualTo(2);
     }
 
@@ -207,13 +207,13 @@ class LinksTest extends LinksFixture {
                 downs.incrementAndGet();
             }
         });
-        Await.until("it has spoken", () -> {
+        Await.until("the peer's first frame arrives", () -> {
             link.offer(number(1));
             return boot.get() != null;
         });
         to.forget(boot.get(), address(from).address());
 
-        Await.until("it is cut off", () -> downs.get() == 1);
+        Await.until("the peer is disconnected", () -> downs.get() == 1);
     }
 
     @Test
@@ -236,7 +236,7 @@ class LinksTest extends LinksFixture {
             open.add(from);
             int number = i;
             from.send(address(to), LinkKind.FACTS, number(number));
-            Await.until("it is heard", () -> heard.contains(Optional.of(number)));
+            Await.until("the frame arrives", () -> heard.contains(Optional.of(number)));
         }
     }
 }

@@ -74,13 +74,12 @@ final class Pipe {
         return taken == 0 && length > 0 ? -1 : taken;
     }
 
-    /** Makes the pipe corrupt one byte by flipping a bit. {@code place} is the offset of that byte in the stream. */
+    /** Makes the pipe flip a bit in the byte at the given stream offset. */
     synchronized Pipe change(int place) {
         changed = place;
         return this;
     }
 
-    /** Everything that was written. */
     synchronized byte[] all() {
         return Arrays.copyOf(bytes, written);
     }

@@ -24,7 +24,7 @@ class RefusedConnectionsTest extends LinksFixture {
         Links to = listener(Pair.ONE);
         Links from = sender(Pair.TWO);
         from.send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("it is refused", () -> to.refused(LinkRefusal.NO_KEY) > 0 && from.refused(LinkRefusal.NO_KEY) > 0);
+        Await.until("both nodes count the refusal", () -> to.refused(LinkRefusal.NO_KEY) > 0 && from.refused(LinkRefusal.NO_KEY) > 0);
         assertThat(arrived).isEmpty();
     }
 
@@ -39,8 +39,8 @@ class RefusedConnectionsTest extends LinksFixture {
         Links from = sender(Pair.ONE);
         DialTarget address = address(to);
         from.send(address, LinkKind.FACTS, new byte[0]);
-        Await.until("it is counted", () -> to.refused(LinkRefusal.MALFORMED) == 1);
-        Await.until("others arrive", () -> {
+        Await.until("the refusal is counted", () -> to.refused(LinkRefusal.MALFORMED) == 1);
+        Await.until("later frames arrive", () -> {
             from.send(address, LinkKind.FACTS, number(7));
             return !arrived.isEmpty();
         });
@@ -57,12 +57,12 @@ class RefusedConnectionsTest extends LinksFixture {
             }
         }
         Await.until(
-                "all are counted",
+                "all refusals are counted",
                 () -> to.refused(LinkRefusal.MALFORMED) == 1
                         && to.refused(LinkRefusal.UNKNOWN_VERSION) == 1
                         && to.refused(LinkRefusal.TRUNCATED) == 1);
         sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("a peer is heard", () -> !arrived.isEmpty());
+        Await.until("the peer's frame arrives", () -> !arrived.isEmpty());
     }
 
     @Test
@@ -114,9 +114,9 @@ class RefusedConnectionsTest extends LinksFixture {
                 silent.add(new Socket("127.0.0.1", to.port()));
             }
             sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-            Await.until("a peer is heard", () -> !arrived.isEmpty());
+            Await.until("the peer's frame arrives", () -> !arrived.isEmpty());
             assertThat(to.waiting()).isLessThanOrEqualTo(2 * PendingHandshakes.LIMIT);
-            Await.until("all have gone", () -> to.waiting() == 0);
+            Await.until("no handshake is pending", () -> to.waiting() == 0);
             assertThat(to.refused(LinkRefusal.TIMED_OUT) + to.refused(LinkRefusal.CROWDED))
                     .isEqualTo(silent.size());
         } finally {
@@ -130,7 +130,7 @@ class RefusedConnectionsTest extends LinksFixture {
     void each_connection_that_sends_random_bytes_is_refused_and_counted_once() throws IOException {
         Links to = listener(Pair.ONE);
         sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("callers are counted, and not only let go as those that came too early", () -> !arrived.isEmpty());
+        Await.until("startup has finished, so refusals are counted", () -> !arrived.isEmpty());
         Seed.times(50, random -> {
             long before = total(to);
             try (Socket stranger = new Socket("127.0.0.1", to.port())) {
@@ -140,7 +140,7 @@ class RefusedConnectionsTest extends LinksFixture {
             } catch (SocketException reset) {
                 // Expected: if the node closes the connection without reading all our data, we get a reset.
             }
-            Await.until("it is counted", () -> total(to) == before + 1);
+            Await.until("the refusal is counted", () -> total(to) == before + 1);
         });
     }
 

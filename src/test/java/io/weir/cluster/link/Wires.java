@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * TCP proxies ("wires") between test nodes. To simulate a partition, a test can cut a wire, which then holds back its
+ * TCP relays between test nodes. To simulate a partition, a test can cut a relay, which then holds back its
  * data until the test heals it.
  */
 public final class Wires implements AutoCloseable {

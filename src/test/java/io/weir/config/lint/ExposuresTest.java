@@ -60,9 +60,9 @@ final class ExposuresTest {
             delimiter = '|',
             value = {
                 "the simple case | :admin-api {:enabled true} :metrics {:enabled true}",
-                "what is off | :admin-api {:bind \"0.0.0.0\" :api-key \"12345678\"} :metrics {:bind \"0.0.0.0\"} :cluster {:insecure true}",
+                "disabled sections | :admin-api {:bind \"0.0.0.0\" :api-key \"12345678\"} :metrics {:bind \"0.0.0.0\"} :cluster {:insecure true}",
                 "named origins | :admin-api {:enabled true :allowed-origins [\"https://ops.example\"]}",
-                "any origin, with a key to show | :admin-api {:enabled true :port 9000 :api-key \"12345678\" :allowed-origins [\"*\"]}",
+                "any origin, with an API key | :admin-api {:enabled true :port 9000 :api-key \"12345678\" :allowed-origins [\"*\"]}",
                 "TLS | :admin-api {:enabled true :bind \"0.0.0.0\" :api-key \"12345678\" :tls {:cert \"/c\" :key \"/k\"}}",
                 "an address for the monitoring | :metrics {:enabled true :bind \"10.0.0.251\"}",
                 "a cluster that weir run refuses | :cluster {:enabled true}",

@@ -7,7 +7,7 @@ import io.weir.dataplane.maps.SourceTable;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Creates tables of replicated flows (shadows) for tests that load the BPF programs without running a node. */
+/** Creates tables of replicated flows for tests that load the BPF programs without running a node. */
 public final class ShadowTables {
 
     private ShadowTables() {}

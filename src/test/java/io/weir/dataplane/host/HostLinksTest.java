@@ -46,7 +46,7 @@ class HostLinksTest {
 
     @Test
     void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
-        // The NIC named CARD has a VLAN device, and the NIC named PORT has none. host(_ -> true) simulates a host whose
+        // The NIC eth0 has a VLAN device, and the bridge port eth3 has none. host(_ -> true) simulates a host whose
         // NICs all strip VLAN tags.
         assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();

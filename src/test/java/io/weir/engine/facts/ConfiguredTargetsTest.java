@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class ConfiguredTargetsTest {
 
-    @ParameterizedTest(name = "{0} → {1}: {2} left")
+    @ParameterizedTest(name = "{0} → {1}: {2} removed")
     @CsvSource(
             delimiter = '|',
             value = {

@@ -134,7 +134,7 @@ class ScenarioTest {
                                     + hook.attached().map(Object::toString).orElse("-") + ": "
                                     + hook.why()));
                 case "status" -> status();
-                default -> throw new IllegalArgumentException("no such line: " + line);
+                default -> throw new IllegalArgumentException("unknown scenario command:" + line);
             }
             rig.dataplane.takeWrites().forEach(write -> print(WriteText.of(write)));
         }

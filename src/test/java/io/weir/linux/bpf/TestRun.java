@@ -108,7 +108,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
             MemorySegment out = arena.allocate(Math.max(1, room));
             // The kernel supports no output for LIVE_FRAMES runs and SEC("syscall") programs. Such runs have an output
-            // buffer size ("room") of 0, and must not ask for the resulting context either.
+            // buffer size of 0, and must not ask for the resulting context either.
             boolean contextOut = context.length > 0 && room > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);

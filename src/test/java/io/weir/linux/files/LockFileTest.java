@@ -54,7 +54,7 @@ class LockFileTest {
         others.forEach(Process::destroyForcibly);
     }
 
-    /** Runs the Perl script {@code LOCKER} as the given user, and returns its first line of output. */
+    /** Runs the Perl script {@code LOCK_SCRIPT} as the given user, and returns its first line of output. */
     private String other(String user, Path path, String mode, int position) throws IOException {
         Process process = new ProcessBuilder(
                         "setpriv",
@@ -80,12 +80,12 @@ class LockFileTest {
         try (LockFile.Held _ = file.tryLock(7).orElseThrow()) {
             assertThat(file.holder(7)).contains(ProcessHandle.current().pid());
             assertThat(other("65534", former, "read", 7))
-                    .as("it can no longer be opened")
+                    .as("another user can no longer open the legacy file")
                     .isEqualTo("null");
             assertThat(other("65534", directory.resolve("pins.lock"), "read", 7))
                     .isEqualTo("null");
         }
-        assertThat(file.holder(7)).as("a stranger is no holder").isEmpty();
+        assertThat(file.holder(7)).as("another user's read lock is ignored").isEmpty();
     }
 
     @Test

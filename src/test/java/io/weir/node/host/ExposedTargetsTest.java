@@ -62,10 +62,10 @@ class ExposedTargetsTest {
                 .as("on the clients' own link")
                 .isEmpty();
         assertThat(warning(OPEN, "lo", "eth1", "10.0.0.1"))
-                .as("for this host alone")
+                .as("listener on loopback")
                 .isEmpty();
         assertThat(warning(OPEN, "eth7", "eth1", "10.0.0.1"))
-                .as("on another host")
+                .as("listener interface missing on this host")
                 .isEmpty();
         assertThat(warning(OPEN, "eth0", "eth1", "fe80::1%eth1"))
                 .as("link-local")

@@ -163,7 +163,7 @@ class HostWatchTest {
     private static void await(BooleanSupplier condition) {
         long deadline = System.nanoTime() + Duration.ofSeconds(30).toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("the deadline of what is awaited").isLessThan(deadline);
+            assertThat(System.nanoTime()).as("timed out").isLessThan(deadline);
             LockSupport.parkNanos(1_000_000);
         }
     }

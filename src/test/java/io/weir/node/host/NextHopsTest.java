@@ -25,19 +25,19 @@ class NextHopsTest {
             value = {
                 "a target on a link is its own next hop | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2",
                 "a target behind a router has its gateway | 10.1.0.5:80 | main 10.1.0.0/16 0 via 10.0.0.1 dev 2 | 10.0.0.1@2",
-                "gateways lead to clients, too | 10.0.0.5:80 | main 0.0.0.0/0 0 via 192.0.2.1 dev 3; main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2 192.0.2.1@3",
-                "the most specific route counts | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 dev 3 | 10.0.0.5@3",
-                "the most specific route counts when it comes first | 10.0.0.5:80 | main 10.0.0.5/32 0 dev 3; main 10.0.0.0/24 0 dev 2 | 10.0.0.5@3",
-                "the lowest metric counts | 10.0.0.5:80 | main 10.0.0.0/24 100 dev 2; main 10.0.0.0/24 50 dev 3 | 10.0.0.5@3",
-                "a gateway for one host hides its link | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 via 10.0.0.1 dev 2 | 10.0.0.1@2",
+                "gateways towards clients are included | 10.0.0.5:80 | main 0.0.0.0/0 0 via 192.0.2.1 dev 3; main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2 192.0.2.1@3",
+                "the most specific route wins | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 dev 3 | 10.0.0.5@3",
+                "the most specific route wins when it comes first | 10.0.0.5:80 | main 10.0.0.5/32 0 dev 3; main 10.0.0.0/24 0 dev 2 | 10.0.0.5@3",
+                "the lowest metric wins | 10.0.0.5:80 | main 10.0.0.0/24 100 dev 2; main 10.0.0.0/24 50 dev 3 | 10.0.0.5@3",
+                "a host route via a gateway overrides the connected route | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 via 10.0.0.1 dev 2 | 10.0.0.1@2",
                 "a rule may choose any table | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; 100 10.0.0.0/24 0 dev 7 | 10.0.0.5@2 10.0.0.5@7",
-                "all paths of a route count | 10.1.0.5:80 | main 10.1.0.0/16 0 via 10.0.0.1 dev 2 via 10.2.0.1 dev 3 | 10.0.0.1@2 10.2.0.1@3",
-                "paths of IPv6 come one by one | [fd00::5]:80 | main fd00::/64 256 dev 2; main fd00::/64 256 dev 3 | fd00::5@2 fd00::5@3",
+                "all paths of a multipath route are included | 10.1.0.5:80 | main 10.1.0.0/16 0 via 10.0.0.1 dev 2 via 10.2.0.1 dev 3 | 10.0.0.1@2 10.2.0.1@3",
+                "IPv6 lists each path as a separate route | [fd00::5]:80 | main fd00::/64 256 dev 2; main fd00::/64 256 dev 3 | fd00::5@2 fd00::5@3",
                 "an IPv4 route can have an IPv6 gateway | 10.1.0.5:80 | main 10.1.0.0/16 0 via fe80::1 dev 2 | fe80::1@2",
-                "an own address is on no link | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; local 10.0.0.5/32 0 local dev 2 | ''",
-                "a rejected target has none | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 | ''",
+                "a local address has no next hop | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; local 10.0.0.5/32 0 local dev 2 | ''",
+                "a reject route has no next hop | 10.0.0.5:80 | main 10.0.0.0/24 0 dev 2; main 10.0.0.5/32 0 | ''",
                 "a link-local target has the interface of its zone | [fe80::5%eth1]:80 | main fe80::/64 256 dev 2 | fe80::5@9",
-                "two ports are one neighbour | 10.0.0.5:80 10.0.0.5:81 | main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2"
+                "two ports of one address share a next hop | 10.0.0.5:80 10.0.0.5:81 | main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2"
             })
     void the_next_hops_of_targets_are_derived_from_the_routing_table(
             String why, String targets, String routes, String expected) {

@@ -81,7 +81,7 @@ class ObstaclesTest {
                                 + " accept");
         assertThat(of(WEB, Endpoint.of("10.1.0.1", 8080), true)).hasSize(1);
         assertThat(of(WEB, Endpoint.of("127.0.0.1", 81), true))
-                .as("open for TCP, which may be all")
+                .as("TCP is accepted, and the target may not use UDP")
                 .isEmpty();
         assertThat(of(listen("10.0.0.80", Set.of(Protocol.UDP)), Endpoint.of("127.0.0.1", 81), true))
                 .singleElement()

@@ -137,7 +137,7 @@ class ReadyFileTest {
     }
 
     private void awaitText(String text) {
-        Await.until("the file says " + text, () -> text().equals(text));
+        Await.until("the file contains " + text, () -> text().equals(text));
     }
 
     private String text() {

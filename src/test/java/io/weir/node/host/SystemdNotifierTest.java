@@ -59,7 +59,7 @@ class SystemdNotifierTest {
         Path received = directory.resolve("received");
         Process receiver = new ProcessBuilder("socat", "-u", "UNIX-RECVFROM:" + socket, "CREATE:" + received).start();
         try {
-            Await.until("somebody listens", () -> Files.exists(socket));
+            Await.until("the socket exists", () -> Files.exists(socket));
             NotifySocket.send(socket.toString(), "READY=1\nSTATUS=büro");
             receiver.waitFor();
             assertThat(Files.readString(received)).isEqualTo("READY=1\nSTATUS=büro");

@@ -48,7 +48,7 @@ class ConnectionPagesTest {
 
         @Override
         public void end(List<Flow> ended) {
-            throw new AssertionError("a list ends nothing");
+            throw new AssertionError("listing must not terminate flows");
         }
     };
 

@@ -37,7 +37,7 @@ class PeerReadinessTest {
                 .contains(THREE);
     }
 
-    /** Also checks that {@code lacking()} ignores peers that are out of service. */
+    /** Also checks that the search ignores peers that are out of service. */
     @Test
     void a_node_detects_which_peer_is_missing_replicated_connections() {
         Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));

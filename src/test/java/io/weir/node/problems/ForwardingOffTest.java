@@ -12,7 +12,7 @@ class ForwardingOffTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            # targets,                  switched off,      named, unready, gives the VIPs up
+            # targets,                  switched off,      reported, unready, releases the VIPs
             10.0.0.1,                   ipv4/conf/eth0,    true,  true,    true
             2001:db8::1,                ipv6/conf/all,     true,  true,    true
             2001:db8::1,                ipv6/conf/eth0,    true,  true,    true

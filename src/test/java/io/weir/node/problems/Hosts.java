@@ -59,7 +59,7 @@ final class Hosts {
                 0);
     }
 
-    /** Returns the addresses of a test host. Its eth0 has the address {@link #OWN}, plus those in {@code more}. */
+    /** Returns the addresses of a test host. Its eth0 has the address {@link #OWN}, plus those in {@code extra}. */
     static HostAddresses host(String... more) {
         Map<IpAddress, String> ethernet =
                 Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));

@@ -141,7 +141,7 @@ class VipWatchTest {
             send(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
             first.await();
             Thread stop = Thread.ofPlatform().start(stopping::close);
-            Await.until("it waits for its reader", () -> stop.getState() == Thread.State.WAITING);
+            Await.until("close() waits for the reader thread", () -> stop.getState() == Thread.State.WAITING);
             closing.complete(null);
             stop.join();
             try (VipWatch watch = watch()) {

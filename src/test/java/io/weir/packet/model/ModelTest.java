@@ -81,8 +81,8 @@ class ModelTest {
                 return null;
             });
         } finally {
-            System.out.println("model: " + packets + " packets in " + histories + " histories, of flows of peers "
-                    + promoted + ", given way " + evicted + ", seed " + seed);
+            System.out.println("model: " + packets + " packets in " + histories + " sequences, promoted "
+                    + promoted + ", evicted " + evicted + ", seed " + seed);
         }
         assertThat(promoted).isPositive();
         assertThat(evicted).isPositive();
