@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ArchitectureTest {
 
     /** Maps each top-level package to the packages that it may use. The highest layer comes first. */
-    private static final Map<String, List<String>> MAY_USE = Map.ofEntries(
+    private static final Map<String, List<String>> ALLOWED_DEPENDENCIES = Map.ofEntries(
             uses(
                     "cli",
                     "node",
@@ -67,22 +67,22 @@ class ArchitectureTest {
             uses("model"),
             uses("linux"));
 
-    private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();
+    private static final List<CompiledClass> PRODUCT_CLASSES = CompiledClass.productClasses();
 
-    private static Map.Entry<String, List<String>> uses(String name, String... others) {
-        return Map.entry(name, List.of(others));
+    private static Map.Entry<String, List<String>> uses(String name, String... dependencies) {
+        return Map.entry(name, List.of(dependencies));
     }
 
     static Stream<String> topLevelPackages() {
-        return MAY_USE.keySet().stream().sorted();
+        return ALLOWED_DEPENDENCIES.keySet().stream().sorted();
     }
 
     @ParameterizedTest
     @MethodSource("topLevelPackages")
     void each_top_level_package_depends_only_on_its_allowed_packages(String name) {
         assertUsesOnly(
-                in(name + ".."),
-                used -> topLevel(used).equals(name) || MAY_USE.get(name).contains(topLevel(used)));
+                inPackages(name + ".."),
+                used -> topLevel(used).equals(name) || ALLOWED_DEPENDENCIES.get(name).contains(topLevel(used)));
     }
 
     /**
@@ -101,14 +101,14 @@ class ArchitectureTest {
         "dataplane.abi.., model.. engine linux.. dataplane.abi..",
     })
     void kernel_independent_packages_use_only_their_allowed_dependencies(String name, String allowed) {
-        assertUsesOnly(in(name), in(allowed.split(" ")));
+        assertUsesOnly(inPackages(name), inPackages(allowed.split(" ")));
     }
 
     @Test
     void the_api_stats_and_cli_packages_do_not_use_engine_internals() {
         assertUsesOnly(
-                in("admin..", "api..", "stats..", "cli.commands.."),
-                in("engine").or(in("engine..").negate()));
+                inPackages("admin..", "api..", "stats..", "cli.commands.."),
+                inPackages("engine").or(inPackages("engine..").negate()));
     }
 
     @Test
@@ -119,16 +119,16 @@ class ArchitectureTest {
 
     @Test
     void every_package_has_a_dependency_rule_and_a_package_info_file() {
-        assertThat(WEIR.stream().map(type -> topLevel(type.name())).distinct().filter(name -> !name.isEmpty()))
-                .hasSameElementsAs(MAY_USE.keySet());
-        assertThat(WEIR.stream().map(type -> packageOf(type.name())).distinct())
+        assertThat(PRODUCT_CLASSES.stream().map(type -> topLevel(type.name())).distinct().filter(name -> !name.isEmpty()))
+                .hasSameElementsAs(ALLOWED_DEPENDENCIES.keySet());
+        assertThat(PRODUCT_CLASSES.stream().map(type -> packageOf(type.name())).distinct())
                 .allSatisfy(name -> assertThat(Path.of("src/main/java", name.replace('.', '/'), "package-info.java"))
                         .isRegularFile());
     }
 
     @Test
     void class_names_are_unique_except_in_the_released_java_api() {
-        Map<String, Set<String>> classesByName = WEIR.stream()
+        Map<String, Set<String>> classesByName = PRODUCT_CLASSES.stream()
                 .filter(type -> !type.name().contains("$") && !type.shortName().equals("package-info"))
                 .collect(groupingBy(CompiledClass::shortName, mapping(CompiledClass::name, toSet())));
         assertThat(classesByName.keySet().stream()
@@ -147,12 +147,12 @@ class ArchitectureTest {
     }
 
     /** Asserts that the classes selected by {@code dependents} depend only on those selected by {@code allowed}. */
-    private static void assertUsesOnly(Predicate<String> users, Predicate<String> allowed) {
+    private static void assertUsesOnly(Predicate<String> dependents, Predicate<String> allowed) {
         List<CompiledClass> checked =
-                WEIR.stream().filter(type -> users.test(type.name())).toList();
+                PRODUCT_CLASSES.stream().filter(type -> dependents.test(type.name())).toList();
         assertThat(checked).isNotEmpty();
         assertThat(checked.stream()
-                        .flatMap(type -> type.uses().stream()
+                        .flatMap(type -> type.dependencies().stream()
                                 .filter(allowed.negate())
                                 .map(used -> type.name() + " uses " + used)))
                 .isEmpty();
@@ -163,24 +163,24 @@ class ArchitectureTest {
      * or if no package uses it. Removing such packages repeatedly must leave the graph empty.
      */
     private static void assertNoCycle(UnaryOperator<String> packageOfClass) {
-        Map<String, Set<String>> uses = new HashMap<>();
-        for (CompiledClass type : WEIR) {
-            uses.computeIfAbsent(packageOfClass.apply(type.name()), _ -> new HashSet<>())
-                    .addAll(type.uses().stream().map(packageOfClass).toList());
+        Map<String, Set<String>> graph = new HashMap<>();
+        for (CompiledClass type : PRODUCT_CLASSES) {
+            graph.computeIfAbsent(packageOfClass.apply(type.name()), _ -> new HashSet<>())
+                    .addAll(type.dependencies().stream().map(packageOfClass).toList());
         }
-        uses.forEach((name, used) -> used.remove(name));
+        graph.forEach((name, used) -> used.remove(name));
         Predicate<String> isOutsideCycles =
-                name -> uses.get(name).isEmpty() || uses.values().stream().noneMatch(used -> used.contains(name));
-        while (uses.keySet().removeIf(isOutsideCycles)) {
-            uses.values().forEach(used -> used.retainAll(uses.keySet()));
+                name -> graph.get(name).isEmpty() || graph.values().stream().noneMatch(used -> used.contains(name));
+        while (graph.keySet().removeIf(isOutsideCycles)) {
+            graph.values().forEach(used -> used.retainAll(graph.keySet()));
         }
-        assertThat(uses)
+        assertThat(graph)
                 .as("packages in a cycle, with the packages that they use")
                 .isEmpty();
     }
 
     /** Selects the classes of packages below io.weir. A name that ends in two dots includes the subpackages. */
-    private static Predicate<String> in(String... packages) {
+    private static Predicate<String> inPackages(String... packages) {
         return type -> Stream.of(packages)
                 .map(name -> "io.weir." + name)
                 .anyMatch(name -> name.endsWith("..")

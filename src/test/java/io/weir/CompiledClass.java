@@ -20,20 +20,20 @@ import java.util.stream.Stream;
  * A parsed class file, for the architecture tests. A library such as ArchUnit would make them ten times slower.
  *
  * @param name the binary name, such as {@code io.weir.model.Flow$Peer}
- * @param uses the binary names of all Weir classes that appear in this class's code, signatures or annotations
+ * @param dependencies the binary names of all Weir classes that appear in this class's code, signatures or annotations
  */
-public record CompiledClass(String name, Set<String> uses, ClassModel model) {
+public record CompiledClass(String name, Set<String> dependencies, ClassModel model) {
 
     private static final Pattern WEIR_CLASS = Pattern.compile("io/weir/([a-z0-9]+/)*[A-Z][\\w$]*");
 
     /** Reads all classes of the program, without the tests. */
-    public static List<CompiledClass> ofProgram() {
+    public static List<CompiledClass> productClasses() {
         try (Stream<Path> files = Files.walk(directoryOf(LoadBalancer.class))) {
             return files.filter(file -> file.toString().endsWith(".class"))
                     .map(CompiledClass::read)
                     .toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -50,26 +50,26 @@ public record CompiledClass(String name, Set<String> uses, ClassModel model) {
     private static CompiledClass read(Path file) {
         try {
             ClassModel model = ClassFile.of().parse(file);
-            Set<String> uses = new HashSet<>();
+            Set<String> dependencies = new HashSet<>();
             for (PoolEntry entry : model.constantPool()) {
                 if (entry instanceof Utf8Entry text && text.stringValue().contains("io/weir/")) {
                     WEIR_CLASS
                             .matcher(text)
                             .results()
-                            .forEach(used -> uses.add(used.group().replace('/', '.')));
+                            .forEach(match -> dependencies.add(match.group().replace('/', '.')));
                 }
             }
-            return new CompiledClass(model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(uses), model);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return new CompiledClass(model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(dependencies), model);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Whether this class file refers to {@code type}, which may also be a library or JDK class. */
-    public boolean mentions(Class<?> type) {
-        String wanted = type.getName().replace('.', '/');
+    public boolean references(Class<?> type) {
+        String internalName = type.getName().replace('.', '/');
         for (PoolEntry entry : model.constantPool()) {
-            if (entry instanceof Utf8Entry text && text.stringValue().contains(wanted)) {
+            if (entry instanceof Utf8Entry text && text.stringValue().contains(internalName)) {
                 return true;
             }
         }

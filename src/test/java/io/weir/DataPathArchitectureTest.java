@@ -34,10 +34,10 @@ final class DataPathArchitectureTest {
             "hook/.*|sni/.*|proxy/.*|order/.*",
             "[^/]*");
 
-    private static final Pattern ONLY_AT_XDP = Pattern.compile("hook/xdp\\.h|fast_\\w+\\.h");
-    private static final Pattern MAY_NAME_MODES =
+    private static final Pattern XDP_ONLY_HEADERS = Pattern.compile("hook/xdp\\.h|fast_\\w+\\.h");
+    private static final Pattern MODE_AWARE_FILES =
             Pattern.compile("mode/.*|sni/.*|proxy/.*|order/.*|weir_hello\\.bpf\\.c");
-    private static final List<String> FIRST_STATES = List.of(
+    private static final List<String> INITIAL_STATES = List.of(
             "FLOW_NONE", "FLOW_SYN_SENT", "FLOW_PICKED_UP", "FLOW_UDP_NEW", "FLOW_PER_DATAGRAM", "FLOW_SHADOWED");
 
     private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
@@ -53,7 +53,7 @@ final class DataPathArchitectureTest {
     private static final Map<String, String> SOURCES = new TreeMap<>();
 
     @BeforeAll
-    static void read() throws IOException {
+    static void readSources() throws IOException {
         Path root = Path.of("bpf");
         try (Stream<Path> files = Files.walk(root)) {
             for (Path file :
@@ -68,46 +68,46 @@ final class DataPathArchitectureTest {
     void each_header_compiles_alone() {
         List<String> headers = SOURCES.keySet().stream()
                 .filter(file ->
-                        file.endsWith(".h") && !ONLY_AT_XDP.matcher(file).matches())
+                        file.endsWith(".h") && !XDP_ONLY_HEADERS.matcher(file).matches())
                 .toList();
         assertThat(headers).contains("balance.h", "hook/tc.h");
         // If a.h starts by including b.h, then compiling a.h also proves that b.h compiles alone. So skip b.h.
-        List<String> leading = headers.stream()
-                .flatMap(header -> found(LEADING_INCLUDE, SOURCES.get(header)))
+        List<String> leadingIncludes = headers.stream()
+                .flatMap(header -> findAll(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
-        compile(headers.stream().filter(header -> !leading.contains(header)).toList(), "-UHOOK_XDP");
-        compile(SOURCES.keySet().stream().filter(ONLY_AT_XDP.asMatchPredicate()).toList(), "-DHOOK_XDP");
+        compile(headers.stream().filter(header -> !leadingIncludes.contains(header)).toList(), "-UHOOK_XDP");
+        compile(SOURCES.keySet().stream().filter(XDP_ONLY_HEADERS.asMatchPredicate()).toList(), "-DHOOK_XDP");
     }
 
     @Test
     void no_bpf_file_includes_a_header_from_a_higher_layer() {
-        List<String> against = SOURCES.keySet().stream()
+        List<String> violations = SOURCES.keySet().stream()
                 .flatMap(file -> includes(file).stream()
                         .filter(included -> layer(included) > layer(file))
                         .map(included -> file + " includes " + included))
                 .toList();
-        assertThat(against).isEmpty();
+        assertThat(violations).isEmpty();
     }
 
     @Test
     void no_header_includes_itself_directly_or_indirectly() {
-        assertThat(reachedFrom("balance.h", new TreeSet<>())).contains("abi/base.h");
+        assertThat(transitiveIncludes("balance.h", new TreeSet<>())).contains("abi/base.h");
         assertThat(SOURCES.keySet())
-                .filteredOn(file -> reachedFrom(file, new TreeSet<>()).contains(file))
+                .filteredOn(file -> transitiveIncludes(file, new TreeSet<>()).contains(file))
                 .isEmpty();
     }
 
     @Test
     void generic_bpf_code_never_calls_the_functions_of_a_forwarding_mode_directly() {
-        List<String> ofModes = SOURCES.keySet().stream()
+        List<String> modeFunctions = SOURCES.keySet().stream()
                 .filter(file -> file.startsWith("mode/") && !file.startsWith("mode/mode_"))
-                .flatMap(file -> found(FUNCTION, SOURCES.get(file)))
+                .flatMap(file -> findAll(FUNCTION, SOURCES.get(file)))
                 .toList();
-        assertThat(ofModes).contains("nat_rewrite", "splice_packet");
+        assertThat(modeFunctions).contains("nat_rewrite", "splice_packet");
         List<String> calls = SOURCES.keySet().stream()
-                .filter(MAY_NAME_MODES.asMatchPredicate().negate())
-                .flatMap(file -> found(CALL, SOURCES.get(file))
-                        .filter(ofModes::contains)
+                .filter(MODE_AWARE_FILES.asMatchPredicate().negate())
+                .flatMap(file -> findAll(CALL, SOURCES.get(file))
+                        .filter(modeFunctions::contains)
                         .map(function -> file + " calls " + function))
                 .toList();
         assertThat(calls).isEmpty();
@@ -116,29 +116,29 @@ final class DataPathArchitectureTest {
     @Test
     void only_the_state_machine_changes_the_state_of_an_existing_flow() {
         assertThat(statesWritten("open_flow.h")).contains("FLOW_SYN_SENT");
-        List<String> derived = SOURCES.keySet().stream()
+        List<String> violations = SOURCES.keySet().stream()
                 .filter(file -> !file.equals("flow/state.h"))
                 .flatMap(file -> statesWritten(file)
-                        .filter(state -> !FIRST_STATES.contains(state))
+                        .filter(state -> !INITIAL_STATES.contains(state))
                         .map(state -> file + " writes " + state + " instead of applying an event"))
                 .toList();
-        assertThat(derived).isEmpty();
+        assertThat(violations).isEmpty();
     }
 
     /**
      * Compiles each header on its own. The warnings about unused and undefined functions are disabled, because other
      * files call or define those functions.
      */
-    private static void compile(List<String> headers, String hook) {
-        List<String> words = new ArrayList<>(List.of(Clang.compiler(), hook, "-target", "bpf", "-fsyntax-only"));
-        words.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
-        words.addAll(
+    private static void compile(List<String> headers, String hookFlag) {
+        List<String> command = new ArrayList<>(List.of(Clang.compiler(), hookFlag, "-target", "bpf", "-fsyntax-only"));
+        command.addAll(List.of("-Wall", "-Wextra", "-Werror", "-Wno-unused-function", "-Wno-undefined-internal"));
+        command.addAll(
                 List.of("-Ibpf", "-I/usr/include/" + Run.command("uname", "-m").strip() + "-linux-gnu", "-xc"));
         // For speed, compile all headers in one process. clang starts a process for each ordinary file argument, so
         // pass only the first header that way, and the rest with -Xclang. Each is still compiled separately.
-        words.add("bpf/" + headers.getFirst());
-        headers.stream().skip(1).forEach(header -> words.addAll(List.of("-Xclang", "bpf/" + header)));
-        Run.command(words.toArray(String[]::new));
+        command.add("bpf/" + headers.getFirst());
+        headers.stream().skip(1).forEach(header -> command.addAll(List.of("-Xclang", "bpf/" + header)));
+        Run.command(command.toArray(String[]::new));
     }
 
     private static int layer(String file) {
@@ -149,27 +149,27 @@ final class DataPathArchitectureTest {
     }
 
     private static List<String> includes(String file) {
-        List<String> included = found(INCLUDE, SOURCES.get(file)).toList();
+        List<String> included = findAll(INCLUDE, SOURCES.get(file)).toList();
         assertThat(included)
                 .as("includes of %s, by their paths below bpf/", file)
                 .isSubsetOf(SOURCES.keySet());
         return included;
     }
 
-    private static Set<String> reachedFrom(String file, Set<String> reached) {
+    private static Set<String> transitiveIncludes(String file, Set<String> visited) {
         for (String included : includes(file)) {
-            if (reached.add(included)) {
-                reachedFrom(included, reached);
+            if (visited.add(included)) {
+                transitiveIncludes(included, visited);
             }
         }
-        return reached;
+        return visited;
     }
 
     private static Stream<String> statesWritten(String file) {
-        return found(STATE_WRITE, SOURCES.get(file)).flatMap(write -> found(STATE, write));
+        return findAll(STATE_WRITE, SOURCES.get(file)).flatMap(write -> findAll(STATE, write));
     }
 
-    private static Stream<String> found(Pattern pattern, String text) {
+    private static Stream<String> findAll(Pattern pattern, String text) {
         return pattern.matcher(text).results().map(match -> match.group(1));
     }
 }

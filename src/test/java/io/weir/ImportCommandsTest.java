@@ -40,61 +40,61 @@ class ImportCommandsTest {
         return new Cli(new LocalServices(), new PrintWriter(out), new PrintWriter(err)).run(arguments);
     }
 
-    private String file(String name, String text) throws IOException {
+    private String writeFile(String name, String text) throws IOException {
         Files.createDirectories(etc.resolve(name).getParent());
         return Files.writeString(etc.resolve(name), text).toString();
     }
 
     @Test
     void import_exits_with_1_if_the_converted_configuration_would_behave_differently() throws IOException {
-        assertThat(weir("import", file("good", KEEPALIVED))).isZero();
+        assertThat(weir("import", writeFile("good", KEEPALIVED))).isZero();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
         assertThat(err.toString()).contains("vrrp_instance one", "weir_ready").doesNotContain("virtual_server");
 
-        assertThat(weir("import", file("tls", "listen s\nbind :443 ssl\nserver a 10.0.0.1")))
+        assertThat(weir("import", writeFile("tls", "listen s\nbind :443 ssl\nserver a 10.0.0.1")))
                 .isOne();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
 
-        assertThat(weir("import", "--from", "nginx", file("wrong", KEEPALIVED))).isEqualTo(2);
+        assertThat(weir("import", "--from", "nginx", writeFile("wrong", KEEPALIVED))).isEqualTo(2);
         assertThat(out.toString()).isEmpty();
     }
 
     @Test
     void import_with_the_vrrp_option_prints_only_the_keepalived_configuration() throws IOException {
-        assertThat(weir("import", "--vrrp", file("good", KEEPALIVED))).isZero();
+        assertThat(weir("import", "--vrrp", writeFile("good", KEEPALIVED))).isZero();
         assertThat(out.toString())
                 .contains("vrrp_instance one", "weir_ready")
                 .doesNotContain("virtual_server", ":proxies");
 
-        assertThat(weir("import", "--vrrp", file("alone", KEEPALIVED.substring(KEEPALIVED.indexOf("virtual_server")))))
+        assertThat(weir("import", "--vrrp", writeFile("alone", KEEPALIVED.substring(KEEPALIVED.indexOf("virtual_server")))))
                 .isEqualTo(2);
         assertThat(err.toString()).contains("has no vrrp_instance");
     }
 
     @Test
     void undoing_a_setup_restores_the_keepalived_file_from_its_backup() throws IOException {
-        String old = file("keepalived/keepalived.conf", KEEPALIVED);
-        file("keepalived/keepalived.conf.old", "older");
+        String oldConfig = writeFile("keepalived/keepalived.conf", KEEPALIVED);
+        writeFile("keepalived/keepalived.conf.old", "older");
 
-        assertThat(weir("setup", "--from", old, "--peer", "203.0.113.252", "--etc", etc.toString(), "--yes", "--diff"))
+        assertThat(weir("setup", "--from", oldConfig, "--peer", "203.0.113.252", "--etc", etc.toString(), "--yes", "--diff"))
                 .as(err.toString())
                 .isZero();
 
         assertThat(out.toString()).contains("-virtual_server 192.0.2.80 80 {", "To switch over", "weir setup --undo");
-        assertThat(Path.of(old + ".old.2")).hasContent(KEEPALIVED);
-        assertThat(Path.of(old)).content().contains("weir_ready").doesNotContain("virtual_server");
+        assertThat(Path.of(oldConfig + ".old.2")).hasContent(KEEPALIVED);
+        assertThat(Path.of(oldConfig)).content().contains("weir_ready").doesNotContain("virtual_server");
         assertThat(ConfigFile.load(etc.resolve("weir/weir.edn")).proxies()).hasSize(1);
         assertThat(etc.resolve("weir/keyring")).exists();
 
         assertThat(weir("setup", "--undo", "--etc", etc.toString(), "--yes")).isZero();
-        assertThat(Path.of(old)).hasContent(KEEPALIVED);
+        assertThat(Path.of(oldConfig)).hasContent(KEEPALIVED);
     }
 
     @Test
     void setup_writes_no_files_if_the_imported_configuration_would_behave_differently() throws IOException {
-        String old = file("nginx.conf", "server { listen 80; limit_conn z 1; proxy_pass a:1; }");
+        String oldConfig = writeFile("nginx.conf", "server { listen 80; limit_conn z 1; proxy_pass a:1; }");
 
-        assertThat(weir("setup", "--from", old, "--etc", etc.toString(), "--yes"))
+        assertThat(weir("setup", "--from", oldConfig, "--etc", etc.toString(), "--yes"))
                 .isOne();
 
         assertThat(out.toString()).contains("nginx.conf:1: breaks: limit_conn");

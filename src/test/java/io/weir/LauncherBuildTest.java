@@ -87,7 +87,7 @@ class LauncherBuildTest {
     void the_package_timestamp_is_the_commit_time_even_if_another_user_owns_the_checkout(@TempDir Path directory)
             throws Exception {
         assumeTrue(LauncherTest.isRoot(), "chown requires root");
-        String script = COMMIT + """
+        String script = COMMIT_FUNCTION + """
                 unset SUDO_UID; export HOME=$1
                 ROOT=$1/weir; commit $ROOT; touch $ROOT/pom.xml
                 chown -R 1000:1000 $ROOT
@@ -101,7 +101,7 @@ class LauncherBuildTest {
             throws Exception {
         // Put Weir's sources inside an unrelated git repository. Expect the file's mtime, not that repository's commit
         // time.
-        String script = COMMIT + """
+        String script = COMMIT_FUNCTION + """
                 ROOT=$1/other/weir; commit $1/other; mkdir $ROOT
                 touch -d @1600000000 $ROOT/pom.xml
                 commit_time
@@ -109,7 +109,7 @@ class LauncherBuildTest {
         assertThat(bash(script, directory)).isEqualTo("1600000000\n");
     }
 
-    private static final String COMMIT = """
+    private static final String COMMIT_FUNCTION = """
             commit() {
                 git init -q $1
                 GIT_COMMITTER_DATE='1700000000 +0000' git -C $1 -c user.name=any -c user.email=any commit -q --allow-empty -m any

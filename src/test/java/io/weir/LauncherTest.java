@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the checks that the launcher script makes before it builds anything. */
 class LauncherTest {
 
-    record Ended(int status, String output) {}
+    record ProcessResult(int status, String output) {}
 
     @ParameterizedTest
     @ValueSource(
@@ -30,9 +30,9 @@ class LauncherTest {
     void the_test_command_refuses_an_unknown_class_and_suggests_similar_names(String names) throws Exception {
         List<String> command = new ArrayList<>(List.of("./weir", "test"));
         command.addAll(List.of(names.split(" ")));
-        Ended ended = run(command);
-        assertThat(ended.status()).as(ended.output()).isEqualTo(2);
-        assertThat(ended.output())
+        ProcessResult result = run(command);
+        assertThat(result.status()).as(result.output()).isEqualTo(2);
+        assertThat(result.output())
                 .startsWith("weir: test: there is no test class 'NodeComands")
                 .contains("near it: ", "NodeCommandsTest")
                 .hasLineCount(1);
@@ -52,18 +52,18 @@ class LauncherTest {
                 ""
             })
     void the_test_command_accepts_class_names_and_wildcard_patterns(String names) throws Exception {
-        Ended ended = run(List.of(
+        ProcessResult result = run(List.of(
                 "bash",
                 "-c",
                 "ROOT=$PWD; say() { echo \"$*\"; }; . src/launcher/check.sh; require_tests \"$1\"; echo taken",
                 "bash",
                 names));
-        assertThat(ended.output()).isEqualTo("taken\n");
+        assertThat(result.output()).isEqualTo("taken\n");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"LC_ALL=C", "LANG=C LC_CTYPE=POSIX", "-u LANG -u LC_ALL"})
-    void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path java) throws Exception {
+    void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path javaHome) throws Exception {
         String script = """
                 mkdir -p $1/bin; printf '#!/bin/sh\\necho $LC_ALL\\n' >$1/bin/java; chmod +x $1/bin/java
                 JAVA_HOME=$1 TARGET=$1 JVM_OPTIONS=()
@@ -73,9 +73,9 @@ class LauncherTest {
                 """;
         List<String> command = new ArrayList<>(List.of("env"));
         command.addAll(List.of(locale.split(" ")));
-        command.addAll(List.of("bash", "-c", script, "bash", java.toString()));
+        command.addAll(List.of("bash", "-c", script, "bash", javaHome.toString()));
 
-        assertThat(run(command)).isEqualTo(new Ended(0, "C.UTF-8\n"));
+        assertThat(run(command)).isEqualTo(new ProcessResult(0, "C.UTF-8\n"));
     }
 
     @Test
@@ -92,8 +92,8 @@ class LauncherTest {
                 touch $ROOT/src/main/Main.java; say newer; built
                 rm $ROOT/src/main/Main.java; say gone
                 """;
-        Ended ended = run(List.of("bash", "-c", script, "bash", tree.toString()));
-        assertThat(ended.output().lines())
+        ProcessResult result = run(List.of("bash", "-c", script, "bash", tree.toString()));
+        assertThat(result.output().lines())
                 .containsExactly("never: stale", "now: built", "newer: stale", "newer: stale", "gone: stale");
     }
 
@@ -109,7 +109,7 @@ class LauncherTest {
                 build_program_now true
                 """;
         assertThat(run(List.of("bash", "-c", script, "bash", tree.toString())))
-                .isEqualTo(new Ended(0, "io/Main.class\n"));
+                .isEqualTo(new ProcessResult(0, "io/Main.class\n"));
     }
 
     @Test
@@ -122,12 +122,12 @@ class LauncherTest {
                 JAVA_HOME=$1/new; find_java; echo ${JAVA_HOME#$1/}
                 JAVA_HOME=$1/old; find_java; echo ${JAVA_HOME#$1/}
                 """;
-        List<String> taken = run(List.of("bash", "-c", script, "bash", homes.toString()))
+        List<String> selectedHomes = run(List.of("bash", "-c", script, "bash", homes.toString()))
                 .output()
                 .lines()
                 .toList();
-        assertThat(taken.getFirst()).isEqualTo("new");
-        assertThat(taken.getLast()).isNotEqualTo("old");
+        assertThat(selectedHomes.getFirst()).isEqualTo("new");
+        assertThat(selectedHomes.getLast()).isNotEqualTo("old");
     }
 
     @ParameterizedTest
@@ -144,29 +144,29 @@ class LauncherTest {
                 directory.toString(),
                 archive.toString(),
                 state));
-        String sum = state.equals("of another sum")
+        String checksum = state.equals("of another sum")
                 ? "0".repeat(64)
                 : HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(archive)));
-        HttpServer vendor = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
-        String place = "http://127.0.0.1:" + vendor.getAddress().getPort();
-        String assets = "[ {\"binary\": {\"os\": \"linux\", \"package\": {\"checksum\": \"" + sum
-                + "\", \"checksum_link\": \"" + place + "/sum\", \"link\": \"" + place + "/jdk.tar.gz\"}}} ]";
-        answer(vendor, "/v3/assets/latest/25/hotspot", assets.getBytes(StandardCharsets.UTF_8));
-        answer(vendor, "/jdk.tar.gz", Files.readAllBytes(archive));
-        vendor.start();
+        HttpServer mirror = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+        String baseUrl = "http://127.0.0.1:" + mirror.getAddress().getPort();
+        String assets = "[ {\"binary\": {\"os\": \"linux\", \"package\": {\"checksum\": \"" + checksum
+                + "\", \"checksum_link\": \"" + baseUrl + "/sum\", \"link\": \"" + baseUrl + "/jdk.tar.gz\"}}} ]";
+        serve(mirror, "/v3/assets/latest/25/hotspot", assets.getBytes(StandardCharsets.UTF_8));
+        serve(mirror, "/jdk.tar.gz", Files.readAllBytes(archive));
+        mirror.start();
         try {
             String script = "TARGET=$1/target WEIR_JDK_MIRROR=$2; say() { :; }; give_back() { :; };"
                     + " . src/launcher/host.sh; fetch_java 2>/dev/null &&"
                     + " jdk_version $TARGET/jdk || echo none; ls $TARGET";
-            assertThat(run(List.of("bash", "-c", script, "bash", directory.toString(), place))
+            assertThat(run(List.of("bash", "-c", script, "bash", directory.toString(), baseUrl))
                             .output())
                     .isEqualTo(state.equals("whole") ? "25\njdk\n" : "none\n");
         } finally {
-            vendor.stop(0);
+            mirror.stop(0);
         }
     }
 
-    private static void answer(HttpServer server, String path, byte[] body) {
+    private static void serve(HttpServer server, String path, byte[] body) {
         server.createContext(path, exchange -> {
             exchange.sendResponseHeaders(200, body.length);
             try (exchange) {
@@ -187,14 +187,14 @@ class LauncherTest {
     @Test
     void lint_fails_if_a_linter_reports_a_problem(@TempDir Path tree) throws Exception {
         for (String linter : List.of("shellcheck", "biome", "actionlint")) {
-            Ended ended = lint(tree, linter + "() { [[ $1 == --version ]]; }");
-            assertThat(ended.status()).as(ended.output()).isEqualTo(1);
-            assertThat(ended.output()).endsWith("lint: " + linter + " found the problems above\n");
+            ProcessResult result = lint(tree, linter + "() { [[ $1 == --version ]]; }");
+            assertThat(result.status()).as(result.output()).isEqualTo(1);
+            assertThat(result.output()).endsWith("lint: " + linter + " found the problems above\n");
         }
     }
 
     /** Lints a source tree with fake linters that print their arguments. */
-    private static Ended lint(Path tree, String replacement) throws Exception {
+    private static ProcessResult lint(Path tree, String replacement) throws Exception {
         String script = """
                 set -e
                 ROOT=$1
@@ -220,7 +220,7 @@ class LauncherTest {
      *
      * @param change a shell command that modifies the tree before the check
      */
-    private static Ended checkTree(Path tree, String change) throws Exception {
+    private static ProcessResult checkTree(Path tree, String change) throws Exception {
         String script = """
                 set -euo pipefail
                 ROOT=$1/weir TARGET=$1/weir/target
@@ -247,13 +247,13 @@ class LauncherTest {
                 "chmod 777 $1                          | belongs to root and has the mode 777"
             })
     void as_root_the_launcher_refuses_a_source_tree_that_other_users_can_modify(
-            String change, String said, @TempDir Path tree) throws Exception {
+            String change, String expectedMessage, @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "chown requires root");
-        Ended ended = checkTree(tree, change);
-        assertThat(ended.status()).isEqualTo(1);
-        assertThat(ended.output())
+        ProcessResult result = checkTree(tree, change);
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(result.output())
                 .startsWith("root does not run")
-                .contains(said, "go-w")
+                .contains(expectedMessage, "go-w")
                 .hasLineCount(1);
     }
 
@@ -281,14 +281,14 @@ class LauncherTest {
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
-    void the_launcher_skips_its_file_ownership_check_in_a_ci_container(String variable, String said, @TempDir Path tree)
+    void the_launcher_skips_its_file_ownership_check_in_a_ci_container(String variable, String expectedMessage, @TempDir Path tree)
             throws Exception {
         assumeTrue(isRoot(), "chown requires root");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";
-        Ended ended = run(List.of("bash", "-c", script, "bash", tree.toString()));
-        assertThat(ended.status()).isEqualTo(1);
-        assertThat(ended.output()).contains(said);
+        ProcessResult result = run(List.of("bash", "-c", script, "bash", tree.toString()));
+        assertThat(result.status()).isEqualTo(1);
+        assertThat(result.output()).contains(expectedMessage);
     }
 
     @Test
@@ -309,13 +309,13 @@ class LauncherTest {
     }
 
     /** Runs a command in the root directory of this checkout. */
-    static Ended run(List<String> command) throws IOException, InterruptedException {
+    static ProcessResult run(List<String> command) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(command)
                 .directory(Path.of("").toAbsolutePath().toFile())
                 .redirectErrorStream(true)
                 .start();
         process.getOutputStream().close();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        return new Ended(process.waitFor(), output);
+        return new ProcessResult(process.waitFor(), output);
     }
 }

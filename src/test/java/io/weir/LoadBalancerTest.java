@@ -24,11 +24,11 @@ class LoadBalancerTest {
     @Test
     void an_insecure_configuration_is_refused_before_any_bpf_object_is_pinned() {
         Path pins = directory.resolve("pins");
-        Desired open = ConfigFile.parse(
+        Desired insecureConfig = ConfigFile.parse(
                 "{:proxies [] :settings {:pin-path \"" + pins
                         + "\" :cluster {:enabled true :bind-address \"0.0.0.0\"}}}",
                 "open.edn");
-        assertThatThrownBy(() -> LoadBalancer.start(open))
+        assertThatThrownBy(() -> LoadBalancer.start(insecureConfig))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("anyone can join");
         assertThat(pins).doesNotExist();
@@ -38,7 +38,7 @@ class LoadBalancerTest {
     void a_second_node_on_the_same_pin_path_is_refused() {
         Path pins = directory.resolve("pins");
         try (PinLock _ = PinLock.acquire(pins)) {
-            assertThatThrownBy(() -> LoadBalancer.start(nothing(pins)))
+            assertThatThrownBy(() -> LoadBalancer.start(emptyConfig(pins)))
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessage("a load balancer of this process runs on " + pins + ": close it first");
         }
@@ -48,14 +48,14 @@ class LoadBalancerTest {
     @Test
     void a_failed_start_releases_the_pin_lock() {
         Path pins = directory.resolve("pins");
-        for (int start = 0; start < 2; start++) {
-            assertThatThrownBy(() -> LoadBalancer.start(nothing(pins)))
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assertThatThrownBy(() -> LoadBalancer.start(emptyConfig(pins)))
                     .hasMessageContaining("does not lie in a BPF file system");
         }
         PinLock.acquire(pins).close();
     }
 
-    private static Desired nothing(Path pins) {
+    private static Desired emptyConfig(Path pins) {
         return new Desired(List.of(), Settings.DEFAULT.withPinPath(pins));
     }
 }

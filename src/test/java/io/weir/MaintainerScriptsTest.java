@@ -19,16 +19,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the Debian maintainer scripts in a fake root directory, with stub commands that record their arguments. */
 class MaintainerScriptsTest {
 
-    private static final String NOTE = "echo \"$(basename \"$0\") $*\" >>\"$CALLS\"\n";
+    private static final String RECORD_CALL = "echo \"$(basename \"$0\") $*\" >>\"$CALLS\"\n";
 
     @TempDir
-    private Path host;
+    private Path root;
 
     private Path calls;
 
     @BeforeEach
-    void prepare() throws IOException {
-        calls = Files.createFile(host.resolve("calls"));
+    void createFakeRoot() throws IOException {
+        calls = Files.createFile(root.resolve("calls"));
         for (String directory : List.of(
                 "bin",
                 "etc/weir",
@@ -37,46 +37,46 @@ class MaintainerScriptsTest {
                 "sys/fs/bpf/weir/tables-1",
                 "usr/lib/weir",
                 "var/lib/systemd/deb-systemd-helper-masked")) {
-            Files.createDirectories(host.resolve(directory));
+            Files.createDirectories(root.resolve(directory));
         }
-        Files.writeString(host.resolve("usr/lib/weir/tables"), "tables-1\n");
+        Files.writeString(root.resolve("usr/lib/weir/tables"), "tables-1\n");
         for (String name : List.of("deb-systemd-helper", "deb-systemd-invoke", "systemd-sysusers", "chgrp")) {
-            command(name, NOTE);
+            stubCommand(name, RECORD_CALL);
         }
-        command("ischroot", "exit ${CHROOT:-1}\n");
-        command("weir", NOTE + "exit ${WEIR:-0}\n");
-        command("systemctl", NOTE + """
+        stubCommand("ischroot", "exit ${CHROOT:-1}\n");
+        stubCommand("weir", RECORD_CALL + "exit ${WEIR:-0}\n");
+        stubCommand("systemctl", RECORD_CALL + """
                 case "$*" in
                     *is-active*) case "$*" in *--quiet*) ;; *) echo "$STATE" ;; esac; [ "$STATE" = active ] ;;
                 esac
                 """);
     }
 
-    private void command(String name, String script) throws IOException {
-        Path file = Files.writeString(host.resolve("bin").resolve(name), "#!/bin/sh\n" + script);
+    private void stubCommand(String name, String script) throws IOException {
+        Path file = Files.writeString(root.resolve("bin").resolve(name), "#!/bin/sh\n" + script);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
 
     private int run(String script, Map<String, String> environment, String... arguments) throws Exception {
         Path file = Files.writeString(
-                host.resolve(script),
+                root.resolve(script),
                 Files.readString(Path.of("packaging/debian", script))
                         .replace(". packaging/lifecycle.sh", Files.readString(Path.of("packaging/lifecycle.sh")))
-                        .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", host + "/$1/"));
+                        .replaceAll("(?<![\\w.])/(run|sys|etc|var|usr)/", root + "/$1/"));
         ProcessBuilder builder = new ProcessBuilder("sh", file.toString());
         builder.command().addAll(List.of(arguments));
         builder.environment().clear(); // keep the developer's variables from affecting the stub commands
         builder.environment().putAll(environment);
         builder.environment().put("CALLS", calls.toString());
-        builder.environment().put("PATH", host.resolve("bin") + ":/usr/bin:/bin");
+        builder.environment().put("PATH", root.resolve("bin") + ":/usr/bin:/bin");
         Process process = builder.redirectErrorStream(true)
-                .redirectOutput(host.resolve("output").toFile())
+                .redirectOutput(root.resolve("output").toFile())
                 .start();
         assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
         return process.exitValue();
     }
 
-    private List<String> changes() throws IOException {
+    private List<String> startAndStopCalls() throws IOException {
         return Files.readAllLines(calls).stream()
                 .filter(call -> call.matches("(deb-systemd-invoke|systemctl) (re)?(start|stop).*"))
                 .toList();
@@ -92,26 +92,26 @@ class MaintainerScriptsTest {
     void an_upgrade_does_not_start_a_service_that_the_operator_has_stopped(
             String state, boolean wasRemoved, String expected) throws Exception {
         if (wasRemoved) {
-            Files.createFile(host.resolve("var/lib/systemd/deb-systemd-helper-masked/weir.service"));
+            Files.createFile(root.resolve("var/lib/systemd/deb-systemd-helper-masked/weir.service"));
         }
         assertThat(run("postinst", Map.of("STATE", state), "configure", "0.1")).isZero();
-        assertThat(changes()).isEqualTo(expected == null ? List.of() : List.of(expected));
+        assertThat(startAndStopCalls()).isEqualTo(expected == null ? List.of() : List.of(expected));
     }
 
     @Test
     void an_upgrade_keeps_the_api_key_and_custom_systemd_drop_in_files() throws Exception {
-        Path key = Files.writeString(host.resolve("etc/weir/api-key"), "mine\n");
-        Path own = host.resolve("run/systemd/system/weir.service.d/own.conf");
-        Files.createDirectories(own.getParent());
-        Files.writeString(own, "[Service]\nNice=1\n");
-        Files.createDirectories(host.resolve("sys/fs/bpf/weir/tables-0"));
+        Path key = Files.writeString(root.resolve("etc/weir/api-key"), "mine\n");
+        Path customDropIn = root.resolve("run/systemd/system/weir.service.d/own.conf");
+        Files.createDirectories(customDropIn.getParent());
+        Files.writeString(customDropIn, "[Service]\nNice=1\n");
+        Files.createDirectories(root.resolve("sys/fs/bpf/weir/tables-0"));
         assertThat(run("postinst", Map.of("STATE", "active"), "configure", "0.1"))
                 .isZero();
         // An upgrade restarts the service twice. The first restart grants CAP_SYS_ADMIN, which Weir needs to read the
         // previous version's BPF maps. The second restart drops that capability again.
-        assertThat(changes()).hasSize(2);
+        assertThat(startAndStopCalls()).hasSize(2);
         assertThat(key).hasContent("mine");
-        assertThat(own.getParent().toFile().list()).containsExactly("own.conf");
+        assertThat(customDropIn.getParent().toFile().list()).containsExactly("own.conf");
     }
 
     /**
@@ -120,68 +120,68 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
-    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String hasProxies, boolean starts)
+    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String hasProxies, boolean expectsStart)
             throws Exception {
-        Files.createFile(host.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
-        command("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
+        Files.createFile(root.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
+        stubCommand("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "HAS_PROXIES", hasProxies), "configure"))
                 .isZero();
-        assertThat(changes()).isEqualTo(starts ? List.of("deb-systemd-invoke start weir.service") : List.of());
-        assertThat(Files.readString(host.resolve("output")).contains("would interrupt this host's traffic"))
-                .isNotEqualTo(starts);
+        assertThat(startAndStopCalls()).isEqualTo(expectsStart ? List.of("deb-systemd-invoke start weir.service") : List.of());
+        assertThat(Files.readString(root.resolve("output")).contains("would interrupt this host's traffic"))
+                .isNotEqualTo(expectsStart);
     }
 
     @Test
     void installing_the_package_does_not_interrupt_a_data_path_with_unpinned_tc_filters() throws Exception {
-        Path records = Files.createDirectories(host.resolve("run/weir/data-paths"));
-        String name = host.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
+        Path records = Files.createDirectories(root.resolve("run/weir/data-paths"));
+        String name = root.resolve("sys/fs/bpf/weir").toString().substring(1).replace("/", "%2f");
         Files.writeString(records.resolve(name), "namespace\t1\t\ninterface\teth0\t2\n");
-        command("weir", "[ $2 != --has-proxies ] || echo false\n");
+        stubCommand("weir", "[ $2 != --has-proxies ] || echo false\n");
         assertThat(run("postinst", Map.of("STATE", "inactive"), "configure")).isZero();
-        assertThat(changes()).isEmpty();
+        assertThat(startAndStopCalls()).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"/opt/weir/weir, false", "/usr/bin/weir, true"})
-    void postinst_starts_the_service_only_if_its_unit_runs_the_packaged_binary(String program, boolean starts)
+    void postinst_starts_the_service_only_if_its_unit_runs_the_packaged_binary(String program, boolean expectsStart)
             throws Exception {
         // If ExecStart does not point to the packaged /usr/bin/weir, postinst must warn instead of starting the unit.
-        Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
-        Files.writeString(unit, "[Service]\nExecStart=" + host + program + " run\n");
+        Path unit = Files.createDirectories(root.resolve("etc/systemd/system")).resolve("weir.service");
+        Files.writeString(unit, "[Service]\nExecStart=" + root + program + " run\n");
         assertThat(run("postinst", Map.of("STATE", "active"), "configure")).isZero();
-        assertThat(changes()).hasSize(starts ? 1 : 0);
-        assertThat(Files.readString(host.resolve("output")).contains(unit + " overrides it"))
-                .isNotEqualTo(starts);
+        assertThat(startAndStopCalls()).hasSize(expectsStart ? 1 : 0);
+        assertThat(Files.readString(root.resolve("output")).contains(unit + " overrides it"))
+                .isNotEqualTo(expectsStart);
     }
 
     @Test
     void removing_and_purging_the_package_deletes_the_generated_networkd_files() throws Exception {
         // The three weir-setup.conf files stand for files that Weir generated. Removing the package deletes only the
         // one that assigns the VIP, and purging deletes the other two. weir.conf belongs to the operator and must stay.
-        Path vips = dropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
-        Path operators = dropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
-        Path pair = dropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
-        Path routes = dropIn("networkd.conf.d/weir-setup.conf", "[Network]\nManageForeignRoutes=no\n");
-        command("userdel", NOTE);
+        Path vipDropIn = writeDropIn("network/eth0.network.d/weir-setup.conf", "[Address]\nAddress=192.0.2.80/32\n");
+        Path operatorDropIn = writeDropIn("network/eth0.network.d/weir.conf", "[Network]\nAddress=192.0.2.81/32\n");
+        Path pairDropIn = writeDropIn("network/eth1.network.d/weir-setup.conf", "[Network]\nKeepConfiguration=yes\n");
+        Path routesDropIn = writeDropIn("networkd.conf.d/weir-setup.conf", "[Network]\nManageForeignRoutes=no\n");
+        stubCommand("userdel", RECORD_CALL);
         assertThat(run("postrm", Map.of(), "remove")).isZero();
-        assertThat(Stream.of(vips, operators, pair, routes).filter(Files::exists))
-                .containsExactly(operators, pair, routes);
+        assertThat(Stream.of(vipDropIn, operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists))
+                .containsExactly(operatorDropIn, pairDropIn, routesDropIn);
         assertThat(run("postrm", Map.of(), "purge")).isZero();
-        assertThat(Stream.of(operators, pair, routes).filter(Files::exists)).containsExactly(operators);
+        assertThat(Stream.of(operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists)).containsExactly(operatorDropIn);
     }
 
-    private Path dropIn(String name, String text) throws IOException {
-        Path file = host.resolve("etc/systemd").resolve(name);
+    private Path writeDropIn(String name, String text) throws IOException {
+        Path file = root.resolve("etc/systemd").resolve(name);
         Files.createDirectories(file.getParent());
         return Files.writeString(file, text);
     }
 
     @Test
     void a_purge_leaves_another_weir_installation_alone() throws Exception {
-        Path unit = Files.createDirectories(host.resolve("etc/systemd/system")).resolve("weir.service");
+        Path unit = Files.createDirectories(root.resolve("etc/systemd/system")).resolve("weir.service");
         Files.writeString(unit, "[Service]\nExecStart=/opt/weir/weir run\n");
-        Path keyring = Files.createFile(host.resolve("etc/weir/keyring"));
-        command("userdel", NOTE);
+        Path keyring = Files.createFile(root.resolve("etc/weir/keyring"));
+        stubCommand("userdel", RECORD_CALL);
         assertThat(run("prerm", Map.of("STATE", "active"), "remove")).isZero();
         assertThat(run("postrm", Map.of(), "purge")).isZero();
         assertThat(calls).content().doesNotContain("stop", "detach", "userdel");
@@ -190,28 +190,28 @@ class MaintainerScriptsTest {
 
     @ParameterizedTest
     @CsvSource({"'', true", "';; ', false"})
-    void removing_the_package_honors_the_pin_path_setting_but_ignores_comments(String before, boolean isTaken)
+    void removing_the_package_honors_the_pin_path_setting_but_ignores_comments(String linePrefix, boolean isHonored)
             throws Exception {
         Path pins =
-                Files.createDirectories(host.resolve("sys/fs/bpf/other/links")).getParent();
-        Files.writeString(host.resolve("etc/weir/weir.edn"), before + ":pin-path \"" + pins + "\"\n");
+                Files.createDirectories(root.resolve("sys/fs/bpf/other/links")).getParent();
+        Files.writeString(root.resolve("etc/weir/weir.edn"), linePrefix + ":pin-path \"" + pins + "\"\n");
         assertThat(run("prerm", Map.of("STATE", "inactive"), "remove")).isZero();
         assertThat(Files.readAllLines(calls).contains("weir detach --pin-path " + pins))
-                .isEqualTo(isTaken);
+                .isEqualTo(isHonored);
     }
 
     @ParameterizedTest
     @CsvSource({"active, true", "inactive, false"})
-    void an_aborted_package_removal_restarts_the_service_only_if_it_was_running(String state, boolean starts)
+    void an_aborted_package_removal_restarts_the_service_only_if_it_was_running(String state, boolean expectsStart)
             throws Exception {
         assertThat(run("prerm", Map.of("STATE", state, "WEIR", "1"), "remove")).isOne();
-        assertThat(changes().contains("systemctl start weir.service")).isEqualTo(starts);
-        assertThat(host.resolve("output")).content().contains("the package stays");
+        assertThat(startAndStopCalls().contains("systemctl start weir.service")).isEqualTo(expectsStart);
+        assertThat(root.resolve("output")).content().contains("the package stays");
     }
 
     @Test
     void the_package_can_be_removed_even_if_the_configuration_is_invalid() throws Exception {
-        command("weir", NOTE + "[ $# = 3 ] || exit 2\n");
+        stubCommand("weir", RECORD_CALL + "[ $# = 3 ] || exit 2\n");
         assertThat(run("prerm", Map.of("STATE", "inactive"), "remove")).isZero();
         assertThat(Files.readAllLines(calls)).last().asString().startsWith("weir detach --pin-path ");
     }
@@ -221,10 +221,10 @@ class MaintainerScriptsTest {
     void the_package_refuses_to_overwrite_an_installation_from_a_tarball(boolean hasTarball, int status)
             throws Exception {
         if (hasTarball) {
-            Files.createFile(host.resolve("usr/lib/weir/tarball-files"));
+            Files.createFile(root.resolve("usr/lib/weir/tarball-files"));
         }
         assertThat(run("preinst", Map.of(), "install")).isEqualTo(status);
-        assertThat(Files.readString(host.resolve("output")).contains("install.sh --remove"))
+        assertThat(Files.readString(root.resolve("output")).contains("install.sh --remove"))
                 .isEqualTo(hasTarball);
     }
 

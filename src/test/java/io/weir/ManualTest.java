@@ -37,18 +37,18 @@ final class ManualTest {
 
     @Test
     void each_link_points_to_an_existing_file_and_heading() throws IOException {
-        List<String> broken = pages().flatMap(page -> LINK.matcher(text(page))
+        List<String> brokenLinks = pages().flatMap(page -> LINK.matcher(readText(page))
                         .results()
                         .filter(link -> !link.group(1).startsWith("https:"))
-                        .filter(link -> !exists(page, link.group(1), link.group(2)))
+                        .filter(link -> !linkTargetExists(page, link.group(1), link.group(2)))
                         .map(link -> page + ": " + link.group()))
                 .toList();
-        assertThat(broken).isEmpty();
+        assertThat(brokenLinks).isEmpty();
     }
 
     @Test
     void the_readme_links_to_every_page() throws IOException {
-        String readme = text(Path.of("README.md"));
+        String readme = readText(Path.of("README.md"));
         assertThat(pages().filter(page -> page.startsWith("docs")))
                 .isNotEmpty()
                 .allSatisfy(page -> assertThat(readme).contains("(" + page + ")"));
@@ -56,7 +56,7 @@ final class ManualTest {
 
     @Test
     void the_configuration_in_the_readme_is_runnable_without_warnings() {
-        String example = text(Path.of("README.md")).split("```edn\n")[1].split("```")[0];
+        String example = readText(Path.of("README.md")).split("```edn\n")[1].split("```")[0];
         ConfigFile file = ConfigFile.read(example, "README.md");
         assertThat(file.runnable().proxies()).hasSize(1);
         assertThat(file.warnings()).isEmpty();
@@ -64,12 +64,12 @@ final class ManualTest {
 
     @Test
     void all_files_mentioned_in_the_architecture_page_exist() throws IOException {
-        String architecture = text(Path.of("docs/architecture.md")) + text(Path.of("bpf/README.md"));
+        String architecture = readText(Path.of("docs/architecture.md")) + readText(Path.of("bpf/README.md"));
         List<Path> files = Stream.concat(
                         CLASS.matcher(architecture)
                                 .results()
-                                .map(found -> Path.of("src/main/java/io/weir", found.group(1) + ".java")),
-                        HEADER.matcher(architecture).results().map(found -> Path.of("bpf", found.group(1))))
+                                .map(match -> Path.of("src/main/java/io/weir", match.group(1) + ".java")),
+                        HEADER.matcher(architecture).results().map(match -> Path.of("bpf", match.group(1))))
                 .toList();
         assertThat(files)
                 .hasSizeGreaterThan(30)
@@ -83,10 +83,10 @@ final class ManualTest {
             List<Path> files = walk.toList();
             assertThat(files.stream()
                             .filter(file -> file.toString().matches(".*\\.[ch]"))
-                            .flatMap(file -> C_COMMENT.matcher(text(file)).results())
+                            .flatMap(file -> C_COMMENT.matcher(readText(file)).results())
                             .flatMap(comment ->
                                     FILE_IN_COMMENT.matcher(comment.group()).results())
-                            .map(found -> found.group())
+                            .map(match -> match.group())
                             .filter(name -> !name.matches("linux/\\w+\\.h")) // the kernel's headers
                             .distinct())
                     .hasSizeGreaterThan(30)
@@ -110,13 +110,13 @@ final class ManualTest {
                 "upgrading"
             })
     void a_guide_has_at_most_100_lines(String guide) {
-        assertThat(text(Path.of("docs", guide + ".md")).lines()).hasSizeLessThanOrEqualTo(100);
+        assertThat(readText(Path.of("docs", guide + ".md")).lines()).hasSizeLessThanOrEqualTo(100);
     }
 
     @Test
     void only_the_upgrade_guide_mentions_earlier_versions() throws IOException {
         assertThat(pages().filter(page ->
-                        page.startsWith("docs") && text(page).matches("(?is).*earlier\\s+versions?\\b.*")))
+                        page.startsWith("docs") && readText(page).matches("(?is).*earlier\\s+versions?\\b.*")))
                 .containsExactly(Path.of("docs/upgrading.md"));
     }
 
@@ -125,22 +125,22 @@ final class ManualTest {
         try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
             assertThat(files.filter(Files::isRegularFile)
                             .flatMap(file -> Pattern.compile("docs/[a-z-]+\\.md")
-                                    .matcher(text(file))
+                                    .matcher(readText(file))
                                     .results())
-                            .map(found -> Path.of(found.group())))
+                            .map(match -> Path.of(match.group())))
                     .isNotEmpty()
                     .allSatisfy(page -> assertThat(page).isRegularFile());
         }
     }
 
-    private static boolean exists(Path from, String file, String heading) {
-        Path to = file.isEmpty() ? from : from.resolveSibling(file).normalize();
-        return Files.exists(to) && (heading == null || anchors(to).contains(heading));
+    private static boolean linkTargetExists(Path page, String file, String heading) {
+        Path linkTarget = file.isEmpty() ? page : page.resolveSibling(file).normalize();
+        return Files.exists(linkTarget) && (heading == null || anchors(linkTarget).contains(heading));
     }
 
     /** The anchors that GitHub generates for a page's headings. */
     private static Set<String> anchors(Path page) {
-        return HEADING.matcher(text(page))
+        return HEADING.matcher(readText(page))
                 .results()
                 .map(heading -> heading.group(1)
                         .toLowerCase(Locale.ROOT)
@@ -149,11 +149,11 @@ final class ManualTest {
                 .collect(Collectors.toSet());
     }
 
-    private static String text(Path page) {
+    private static String readText(Path page) {
         try {
             return Files.readString(page);
-        } catch (IOException missing) {
-            throw new UncheckedIOException(missing);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -12,43 +12,43 @@ import org.junit.jupiter.api.io.TempDir;
 class MoveLogsTest {
 
     @TempDir
-    private Path state;
+    private Path stateDirectory;
 
     @TempDir
     private Path logs;
 
-    private Path former;
+    private Path oldLogs;
 
     @BeforeEach
-    void name() {
-        former = state.resolve("logs");
+    void setUp() {
+        oldLogs = stateDirectory.resolve("logs");
     }
 
-    private void start() throws Exception {
+    private void runScript() throws Exception {
         ProcessBuilder script = new ProcessBuilder("packaging/move-logs").inheritIO();
-        script.environment().put("STATE_DIRECTORY", state.toString());
+        script.environment().put("STATE_DIRECTORY", stateDirectory.toString());
         script.environment().put("LOGS_DIRECTORY", logs.toString());
         assertThat(script.start().waitFor()).isZero();
     }
 
     @Test
     void moving_the_logs_overwrites_no_file_and_keeps_the_old_path_readable() throws Exception {
-        Files.createDirectory(former);
-        Files.writeString(former.resolve("access.log"), "today");
-        Files.writeString(former.resolve("access.log.1"), "yesterday");
+        Files.createDirectory(oldLogs);
+        Files.writeString(oldLogs.resolve("access.log"), "today");
+        Files.writeString(oldLogs.resolve("access.log.1"), "yesterday");
         Files.writeString(logs.resolve("access.log.1"), "another");
-        start();
-        start();
-        assertThat(former.resolve("access.log")).hasContent("today");
+        runScript();
+        runScript();
+        assertThat(oldLogs.resolve("access.log")).hasContent("today");
         assertThat(logs.resolve("access.log")).hasContent("today");
         assertThat(logs.resolve("access.log.1")).hasContent("another");
         assertThat(logs.resolve("access.log.1.earlier")).hasContent("yesterday");
     }
 
     @Test
-    void an_existing_symlink_at_the_old_log_path_is_kept(@TempDir Path elsewhere) throws Exception {
-        Files.createSymbolicLink(former, elsewhere);
-        start();
-        assertThat(Files.readSymbolicLink(former)).isEqualTo(elsewhere);
+    void an_existing_symlink_at_the_old_log_path_is_kept(@TempDir Path linkTarget) throws Exception {
+        Files.createSymbolicLink(oldLogs, linkTarget);
+        runScript();
+        assertThat(Files.readSymbolicLink(oldLogs)).isEqualTo(linkTarget);
     }
 }

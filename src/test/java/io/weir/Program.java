@@ -12,7 +12,7 @@ import java.util.concurrent.TimeoutException;
 public final class Program implements AutoCloseable {
 
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
-    private static final int DEADLINE_SECONDS = 300;
+    private static final int TIMEOUT_SECONDS = 300;
 
     private final Process process;
     private final StringBuffer output = new StringBuffer();
@@ -20,19 +20,19 @@ public final class Program implements AutoCloseable {
 
     private Program(Process process) {
         this.process = process;
-        this.reader = Thread.ofVirtual().start(this::read);
+        this.reader = Thread.ofVirtual().start(this::readOutput);
     }
 
     /** Starts Weir. {@code prefix} is a wrapper command such as {@code nsenter}, and may be empty. */
     public static Program start(List<String> prefix, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(prefix);
-        command.addAll(BuiltProgram.words(arguments));
+        command.addAll(BuiltProgram.command(arguments));
         return new Program(new ProcessBuilder(command).redirectErrorStream(true).start());
     }
 
     /** Waits for a text in the output. */
     public Program awaitOutput(String text) throws InterruptedException, TimeoutException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         synchronized (output) {
             while (output.indexOf(text) < 0) {
                 if (!reader.isAlive() || System.nanoTime() > deadline) {
@@ -46,7 +46,7 @@ public final class Program implements AutoCloseable {
 
     /** Waits until the program ends. */
     public int exitCode() throws InterruptedException, TimeoutException {
-        if (!process.waitFor(DEADLINE_SECONDS, TimeUnit.SECONDS)) {
+        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new TimeoutException("still running; output so far: " + output);
         }
         reader.join();
@@ -74,7 +74,7 @@ public final class Program implements AutoCloseable {
         process.onExit().join();
     }
 
-    private void read() {
+    private void readOutput() {
         try (var lines = process.inputReader(StandardCharsets.UTF_8)) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 synchronized (output) {

@@ -28,10 +28,10 @@ class ProgramApiTest {
     @ParameterizedTest
     @ValueSource(strings = {"0.1.0", "dce33878"})
     void no_public_member_of_an_earlier_release_has_been_removed(String release) throws IOException {
-        List<String> released =
+        List<String> releasedMembers =
                 Files.readAllLines(Path.of("src/test/resources/io/weir/program-api-" + release + ".txt"));
 
-        assertThat(released.stream().filter(line -> !API.contains(line)))
+        assertThat(releasedMembers.stream().filter(line -> !API.contains(line)))
                 .as("missing members")
                 .isEmpty();
     }
@@ -45,10 +45,10 @@ class ProgramApiTest {
 
     @Test
     void the_default_implementation_of_subscribeRoutes_fails_as_unsupported() {
-        Proxies earlier = (Proxies) Proxy.newProxyInstance(
+        Proxies defaultsOnly = (Proxies) Proxy.newProxyInstance(
                 Proxies.class.getClassLoader(), new Class<?>[] {Proxies.class}, InvocationHandler::invokeDefault);
 
-        assertThat(catchThrowableOfType(RefusedException.class, () -> earlier.subscribeRoutes(1))
+        assertThat(catchThrowableOfType(RefusedException.class, () -> defaultsOnly.subscribeRoutes(1))
                         .reason())
                 .isEqualTo(RefusedException.Reason.UNSUPPORTED);
     }

@@ -31,22 +31,22 @@ class ProgramLabTest {
 
     private static final String NAMESPACE =
             "weir-test-program-" + ProcessHandle.current().pid();
-    private static final Path BPF = Path.of("/sys/fs/bpf", NAMESPACE);
+    private static final Path BPF_ROOT = Path.of("/sys/fs/bpf", NAMESPACE);
 
     /** The test's BPF pin directory. A bind mount makes it appear to Weir as /sys/fs/bpf/weir. */
-    private static final Path PINS = BPF.resolve("weir");
+    private static final Path PINS = BPF_ROOT.resolve("weir");
 
-    private static final List<String> FEW_CAPABILITIES =
+    private static final List<String> MINIMAL_CAPABILITIES =
             List.of("setpriv", "--bounding-set=-all,+bpf,+net_admin,+perfmon", "--inh-caps=-all");
 
     @TempDir
     private static Path directory;
 
-    private static Program resized;
+    private static Program resizedNode;
 
     @BeforeAll
     static void create_a_namespace_with_one_interface() throws IOException {
-        Files.createDirectory(BPF);
+        Files.createDirectory(BPF_ROOT);
         Files.createDirectory(directory.resolve("run"));
         Run.command("ip", "netns", "add", NAMESPACE);
         Run.withInput("""
@@ -58,9 +58,9 @@ class ProgramLabTest {
     }
 
     @AfterAll
-    static void remove() {
-        if (resized != null) {
-            resized.close();
+    static void tearDown() {
+        if (resizedNode != null) {
+            resizedNode.close();
         }
         Leftovers.remove(NAMESPACE);
     }
@@ -69,7 +69,7 @@ class ProgramLabTest {
     @Order(1)
     void command_line_flags_can_be_used_instead_of_a_configuration_file() throws Exception {
         try (Program program =
-                weir("-i", "front", "-p", "8000", "-t", "10.0.0.1:8080", "-s").awaitOutput(" ready: ")) {
+                startWeir("-i", "front", "-p", "8000", "-t", "10.0.0.1:8080", "-s").awaitOutput(" ready: ")) {
             try (Program status = Program.start(
                     List.of("nsenter", "--target", String.valueOf(program.pid()), "--net", "--mount"),
                     "status",
@@ -95,29 +95,29 @@ class ProgramLabTest {
                  :settings {:max-connections %d :on-stop :detach}}
                 """.formatted(2 * Settings.DEFAULT.maxConnections()));
 
-        resized = weir("run", "-c", config.toString());
+        resizedNode = startWeir("run", "-c", config.toString());
 
-        assertThat(resized.awaitOutput(" ready: ").output()).contains("flows were copied");
+        assertThat(resizedNode.awaitOutput(" ready: ").output()).contains("flows were copied");
     }
 
     @Test
     @Order(3)
     void sigterm_detaches_the_data_path_if_the_on_stop_setting_is_detach() throws Exception {
         assertThat(PINS).isDirectory();
-        resized.signal("TERM");
-        assertThat(resized.exitCode()).as(resized.output()).isEqualTo(143);
-        assertThat(PINS).as(resized.output()).doesNotExist();
+        resizedNode.signal("TERM");
+        assertThat(resizedNode.exitCode()).as(resizedNode.output()).isEqualTo(143);
+        assertThat(PINS).as(resizedNode.output()).doesNotExist();
     }
 
     @Test
     void the_error_for_an_unreadable_bpf_pin_directory_suggests_chown() throws Exception {
-        Path pins = BPF.resolve("unreadable");
-        Path set = Files.createDirectories(pins.resolve("0123456789ab"));
-        Files.setPosixFilePermissions(set, Set.of());
-        try (Program program = Program.start(FEW_CAPABILITIES, "detach", "--pin-path", pins.toString())) {
+        Path pins = BPF_ROOT.resolve("unreadable");
+        Path unreadableDirectory = Files.createDirectories(pins.resolve("0123456789ab"));
+        Files.setPosixFilePermissions(unreadableDirectory, Set.of());
+        try (Program program = Program.start(MINIMAL_CAPABILITIES, "detach", "--pin-path", pins.toString())) {
             assertThat(program.exitCode()).isEqualTo(1);
             assertThat(program.output())
-                    .startsWith("weir: this user may not read " + set)
+                    .startsWith("weir: this user may not read " + unreadableDirectory)
                     .contains("'chown -R root " + pins + "'");
         }
     }
@@ -126,13 +126,13 @@ class ProgramLabTest {
      * Starts Weir in the test's network namespace. Without a configuration file, Weir writes to /sys/fs/bpf and
      * /run/weir. Private directories are mounted on both paths, to isolate the test from the host.
      */
-    private static Program weir(String... arguments) throws IOException {
+    private static Program startWeir(String... arguments) throws IOException {
         String mounts = "mkdir -p /run/weir; mount --bind %s /run/weir; mount --bind %s /sys/fs/bpf; exec \"$@\""
-                .formatted(directory.resolve("run"), BPF);
+                .formatted(directory.resolve("run"), BPF_ROOT);
         List<String> prefix = new ArrayList<>(List.of("env", "STATE_DIRECTORY=" + directory));
         prefix.addAll(
                 List.of("nsenter", "--net=/run/netns/" + NAMESPACE, "unshare", "--mount", "sh", "-ec", mounts, "sh"));
-        prefix.addAll(FEW_CAPABILITIES);
+        prefix.addAll(MINIMAL_CAPABILITIES);
         return Program.start(prefix, arguments);
     }
 }

@@ -29,12 +29,12 @@ class RefusedReloadTest extends ReloadFixture {
     @Test
     void reloading_an_invalid_file_changes_nothing() {
         Snapshot before = snapshot();
-        write(WEB.replaceFirst(":weight 50", ":weight 70000"), ":udp-timeout-sec 0 :max-conections 5");
+        writeConfig(WEB.replaceFirst(":weight 50", ":weight 70000"), ":udp-timeout-sec 0 :max-conections 5");
 
         assertThatThrownBy(this::reload)
                 .isInstanceOfSatisfying(
                         ConfigException.class,
-                        refused -> assertThat(refused.lines())
+                        error -> assertThat(error.lines())
                                 .hasSize(3)
                                 .anySatisfy(line -> assertThat(line)
                                         .contains("weir.edn:2: proxies[0].default-target[0].weight: ")
@@ -44,7 +44,7 @@ class RefusedReloadTest extends ReloadFixture {
 
         assertThat(snapshot()).isSameAs(before);
         assertThat(dataplane.writes).isEmpty();
-        assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");
+        assertThat(reloadCount(ReloadCounts.Result.REFUSED)).isEqualTo("1");
         assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 0\n");
     }
 
@@ -59,7 +59,7 @@ class RefusedReloadTest extends ReloadFixture {
                 "settings.admin-api.enabled | :admin-api {:enabled true}"
             })
     void a_reload_refuses_to_change_a_setting_that_needs_a_restart(String path, String setting) {
-        write(WEB, ":udp-timeout-sec 20 " + setting);
+        writeConfig(WEB, ":udp-timeout-sec 20 " + setting);
 
         assertThatThrownBy(this::reload)
                 .isInstanceOf(ConfigException.class)
@@ -71,7 +71,7 @@ class RefusedReloadTest extends ReloadFixture {
 
     @Test
     void a_new_unresolvable_host_name_is_refused_with_its_line_number() {
-        write(WEB + """
+        writeConfig(WEB + """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80}}""", "");
 
@@ -84,22 +84,22 @@ class RefusedReloadTest extends ReloadFixture {
 
     @Test
     void an_unresolvable_host_name_is_accepted_only_for_an_optional_target() {
-        String named = """
+        String proxyTemplate = """
                 {:name "named" :listen {:interfaces ["eth0"] :port 81}
                  :default-target {:host "nowhere.example" :port 80 :optional %s}}""";
-        write(WEB + named.formatted(true), "");
+        writeConfig(WEB + proxyTemplate.formatted(true), "");
         assertThat(reload()).isNotEmpty();
         assertThat(snapshot().proxies()).hasSize(2);
 
-        write(WEB + named.formatted(false), "");
+        writeConfig(WEB + proxyTemplate.formatted(false), "");
         assertThatThrownBy(this::reload).hasMessageContaining("no address is known for nowhere.example");
     }
 
     @Test
     void a_reload_that_the_data_path_refuses_is_rolled_back_completely() throws Exception {
         int port = freePort();
-        write(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");
-        dataplane.refuses = _ -> true;
+        writeConfig(WEB.replaceAll("10.0.0.2", "10.0.0.3"), ":metrics {:enabled true :port " + port + "}");
+        dataplane.failsWrite = _ -> true;
 
         assertThatThrownBy(this::reload).isInstanceOf(DataplaneException.class);
 
@@ -107,10 +107,10 @@ class RefusedReloadTest extends ReloadFixture {
                 .containsExactly(Endpoint.parse("10.0.0.1:8080"), Endpoint.parse("10.0.0.2:8080"));
         assertThat(snapshot().settings().orElseThrow().control().metrics().enabled())
                 .isFalse();
-        assertThat(opened).hasSize(1);
+        assertThat(startedMetricsSettings).hasSize(1);
         new java.net.ServerSocket(port).close(); // fails if the port is still in use
-        assertThat(count(ReloadCounts.Result.FAILED)).isEqualTo("1");
-        dataplane.refuses = _ -> false;
+        assertThat(reloadCount(ReloadCounts.Result.FAILED)).isEqualTo("1");
+        dataplane.failsWrite = _ -> false;
 
         assertThat(reload()).isNotEmpty();
         assertThat(snapshot().proxy("web").orElseThrow().endpoints()).contains(Endpoint.parse("10.0.0.3:8080"));
@@ -118,15 +118,15 @@ class RefusedReloadTest extends ReloadFixture {
 
     @Test
     void a_reload_applies_a_valid_keyring_and_fails_on_an_invalid_one() {
-        List<String> taken = new ArrayList<>();
-        keys = () -> new ClusterReload(Optional.empty(), () -> taken.add("keys"));
+        List<String> appliedKeyrings = new ArrayList<>();
+        clusterReload = () -> new ClusterReload(Optional.empty(), () -> appliedKeyrings.add("keys"));
         reload();
-        assertThat(taken).containsExactly("keys");
-        keys = () -> {
+        assertThat(appliedKeyrings).containsExactly("keys");
+        clusterReload = () -> {
             throw new IllegalStateException("the keyring F is open to everyone");
         };
         assertThatThrownBy(this::reload).hasMessageContaining("open to everyone");
-        assertThat(taken).hasSize(1);
+        assertThat(appliedKeyrings).hasSize(1);
     }
 
     @Test
@@ -134,12 +134,12 @@ class RefusedReloadTest extends ReloadFixture {
         // An invalid API request leaves lb_config_last_reload_successful at 1. An invalid file sets it to 0.
         AdminReload admin = new AdminReload(reload, new ConfigSource(file, false, UnaryOperator.identity()));
 
-        assertThatThrownBy(() -> admin.sent(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);
-        assertThat(count(ReloadCounts.Result.REFUSED)).isEqualTo("1");
+        assertThatThrownBy(() -> admin.fromJson(Map.of("proxies", 5), false)).isInstanceOf(HttpError.class);
+        assertThat(reloadCount(ReloadCounts.Result.REFUSED)).isEqualTo("1");
         assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 1\n");
 
-        write(WEB, ":max-conections 5");
-        assertThatThrownBy(() -> admin.file(false)).isInstanceOf(HttpError.class);
+        writeConfig(WEB, ":max-conections 5");
+        assertThatThrownBy(() -> admin.fromFile(false)).isInstanceOf(HttpError.class);
         assertThat(metrics.text(Format.PROMETHEUS)).contains("lb_config_last_reload_successful 0\n");
     }
 }

@@ -67,17 +67,17 @@ abstract class ReloadFixture {
             new Latencies(),
             Cluster.NONE::status,
             new NodeMetrics("1", _ -> Optional.empty(), counts, Map::of, Map::of, List::of));
-    final List<ControlPlane.Metrics> opened = new ArrayList<>();
+    final List<ControlPlane.Metrics> startedMetricsSettings = new ArrayList<>();
     private final ManagementServers servers = new ManagementServers(
             _ -> {
                 throw new AssertionError("the admin API must not be started");
             },
-            this::open);
+            this::startMetricsServer);
     Reload reload;
     Path file;
 
-    private MetricsServer open(ControlPlane.Metrics settings) {
-        opened.add(settings);
+    private MetricsServer startMetricsServer(ControlPlane.Metrics settings) {
+        startedMetricsSettings.add(settings);
         return MetricsServer.start(settings, metrics);
     }
 
@@ -103,23 +103,23 @@ abstract class ReloadFixture {
         }
     }
 
-    Supplier<ClusterReload> keys = () -> ClusterReload.NONE;
-    Runnable ended = () -> {};
+    Supplier<ClusterReload> clusterReload = () -> ClusterReload.NONE;
+    Runnable onReloadEnd = () -> {};
 
     @BeforeEach
-    void run() {
+    void startNode() {
         file = directory.resolve("weir.edn");
         reload = new Reload(
                 operations,
                 hosts -> hosts.stream().filter(host -> host.startsWith("no")).collect(Collectors.toSet()),
-                _ -> keys.get(),
+                _ -> clusterReload.get(),
                 servers,
                 counts,
                 new ReloadRecord(directory.resolve("record")),
-                () -> ended.run());
+                () -> onReloadEnd.run());
         engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         engine.report(new Event.PathsChanged(Map.of()));
-        Desired desired = ConfigFile.load(write(WEB, ""));
+        Desired desired = ConfigFile.load(writeConfig(WEB, ""));
         operations.apply(desired);
         servers.start(desired.settings().control());
         dataplane.writes.clear();
@@ -131,7 +131,7 @@ abstract class ReloadFixture {
         operations.close();
     }
 
-    Path write(String proxies, String settings) {
+    Path writeConfig(String proxies, String settings) {
         try {
             return Files.writeString(file, "{:proxies [" + proxies + "]\n :settings {" + settings + "}}\n");
         } catch (IOException e) {
@@ -143,14 +143,14 @@ abstract class ReloadFixture {
         return reload.run("test", new ConfigSource(file, false, UnaryOperator.identity())::read);
     }
 
-    List<String> lines() {
+    List<String> reloadChangeLines() {
         return reload().stream().map(Change::line).toList();
     }
 
-    String count(ReloadCounts.Result result) {
+    String reloadCount(ReloadCounts.Result result) {
         return metrics.text(Format.PROMETHEUS)
                 .lines()
-                .filter(line -> line.startsWith("lb_config_reloads_total{result=\"" + result.word()))
+                .filter(line -> line.startsWith("lb_config_reloads_total{result=\"" + result.label()))
                 .map(line -> line.substring(line.lastIndexOf(' ') + 1))
                 .collect(Collectors.joining());
     }

@@ -23,67 +23,67 @@ class ReloadReportTest extends ReloadFixture {
 
     @Test
     void the_systemd_status_is_updated_before_the_reload_result_is_recorded() {
-        List<String> told = new ArrayList<>();
-        ended = () -> {
+        List<String> statuses = new ArrayList<>();
+        onReloadEnd = () -> {
             assertThat(ReloadRecord.read(directory.resolve("record")).flatMap(ReloadRecord.Entry::result))
                     .isEmpty();
-            told.add(SystemdNotifier.summary(snapshot()));
+            statuses.add(SystemdNotifier.summary(snapshot()));
         };
-        write("", "");
+        writeConfig("", "");
         reload();
-        write(WEB, "");
+        writeConfig(WEB, "");
         reload();
 
-        assertThat(told).containsExactly("no proxy, so nothing is forwarded", "1 proxy, 2 targets");
+        assertThat(statuses).containsExactly("no proxy, so nothing is forwarded", "1 proxy, 2 targets");
     }
 
     @Test
     void the_result_of_the_last_reload_is_written_to_a_file() {
-        Path record = directory.resolve("record");
-        assertThat(ReloadRecord.read(record)).isEmpty();
+        Path recordFile = directory.resolve("record");
+        assertThat(ReloadRecord.read(recordFile)).isEmpty();
         reload();
-        write("{:name", "");
+        writeConfig("{:name", "");
         assertThatThrownBy(this::reload).isInstanceOf(ConfigException.class);
 
-        ReloadRecord.Entry entry = ReloadRecord.read(record).orElseThrow();
+        ReloadRecord.Entry entry = ReloadRecord.read(recordFile).orElseThrow();
 
         assertThat(entry.number()).isEqualTo(2);
         assertThat(entry.result()).contains(ReloadCounts.Result.REFUSED);
         assertThat(entry.lines()).isNotEmpty().allMatch(line -> line.contains("weir.edn:"));
-        new ReloadRecord(record).begin();
-        assertThat(ReloadRecord.read(record)).contains(new ReloadRecord.Entry(3, Optional.empty(), List.of()));
+        new ReloadRecord(recordFile).begin();
+        assertThat(ReloadRecord.read(recordFile)).contains(new ReloadRecord.Entry(3, Optional.empty(), List.of()));
     }
 
     @Test
     void the_reload_result_file_contains_the_changes_and_the_running_configuration() {
-        Path record = directory.resolve("record");
-        write(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
+        Path recordFile = directory.resolve("record");
+        writeConfig(WEB, ":udp-timeout-sec 20 :reply-interfaces [\"eth0\"]");
 
         List<Change> changes = reload();
 
-        assertThat(ReloadRecord.read(record).orElseThrow().changes()).hasSize(2).isEqualTo(changes);
-        assertThat(ConfigFile.load(ReloadRecord.configuration(record))).isEqualTo(ConfigFile.load(file));
+        assertThat(ReloadRecord.read(recordFile).orElseThrow().changes()).hasSize(2).isEqualTo(changes);
+        assertThat(ConfigFile.load(ReloadRecord.configuration(recordFile))).isEqualTo(ConfigFile.load(file));
     }
 
     @Test
     void subscribers_get_all_route_changes_of_a_reload_in_one_batch() {
-        String one = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
-        String two = one.replace(":port 1", ":port 2");
-        String routed = WEB.replace(":default-target", """
+        String firstTarget = "{:ip \"10.0.0.1\" :port 1 :weight 50 :health-check {:type :http :path \"/\"}}";
+        String secondTarget = firstTarget.replace(":port 1", ":port 2");
+        String proxyTemplate = WEB.replace(":default-target", """
                 :source-routes [{:source "10.0.0.0/8" :targets [%1$s]}]
                 :sni-routes [{:sni-hostname "a.example" :targets [%1$s] :session-persistence %2$s}]
                 :default-target""");
         try (Subscription<List<RouteChange>> changes = operations.proxies().subscribeRoutes(4)) {
             for (String proxies : List.of(
-                    routed.formatted(one + two, false),
-                    routed.formatted(two + one, false),
-                    routed.formatted(two + one, true),
+                    proxyTemplate.formatted(firstTarget + secondTarget, false),
+                    proxyTemplate.formatted(secondTarget + firstTarget, false),
+                    proxyTemplate.formatted(secondTarget + firstTarget, true),
                     "")) {
-                write(proxies, "");
+                writeConfig(proxies, "");
                 reload();
             }
             assertThat(changes.take(4))
-                    .map(step -> step.stream()
+                    .map(batch -> batch.stream()
                             .map(change -> change.action() + " " + change.route())
                             .collect(Collectors.joining(", ")))
                     .containsExactly(

@@ -34,14 +34,14 @@ class ReloadTest extends ReloadFixture {
     void reloading_an_unchanged_file_writes_nothing_to_the_data_path() {
         assertThat(reload()).isEmpty();
         assertThat(dataplane.writes).isEmpty();
-        assertThat(count(ReloadCounts.Result.UNCHANGED)).isEqualTo("1");
+        assertThat(reloadCount(ReloadCounts.Result.UNCHANGED)).isEqualTo("1");
     }
 
     @Test
     void a_reload_lists_and_applies_each_changed_value() {
-        write(WEB.replaceAll(":weight 50", ":weight 30").replaceFirst("30", "70"), ":udp-timeout-sec 20");
+        writeConfig(WEB.replaceAll(":weight 50", ":weight 30").replaceFirst("30", "70"), ":udp-timeout-sec 20");
 
-        assertThat(lines())
+        assertThat(reloadChangeLines())
                 .containsExactly(
                         "proxies[web].default-target[10.0.0.1:8080].weight: 50 -> 70",
                         "proxies[web].default-target[10.0.0.2:8080].weight: 50 -> 30",
@@ -51,27 +51,27 @@ class ReloadTest extends ReloadFixture {
         assertThat(snapshot().proxy("web").orElseThrow().targets())
                 .extracting(Snapshot.TargetStatus::weight)
                 .containsExactly(70, 30);
-        assertThat(count(ReloadCounts.Result.APPLIED)).isEqualTo("1");
+        assertThat(reloadCount(ReloadCounts.Result.APPLIED)).isEqualTo("1");
     }
 
     @Test
     void a_valid_rate_limit_is_applied_and_an_invalid_one_changes_nothing() {
-        write(WEB, ":rate-limits {:per-source {:requests-per-sec 10 :burst 20}}");
+        writeConfig(WEB, ":rate-limits {:per-source {:requests-per-sec 10 :burst 20}}");
 
-        assertThat(lines()).singleElement().asString().startsWith("settings.rate-limits");
+        assertThat(reloadChangeLines()).singleElement().asString().startsWith("settings.rate-limits");
 
-        RateLimits wanted = RateLimits.ofSources(new Rate(10, 20));
-        assertThat(writtenLimits()).containsExactly(wanted);
+        RateLimits expected = RateLimits.ofSources(new Rate(10, 20));
+        assertThat(writtenLimits()).containsExactly(expected);
 
-        write(WEB, ":rate-limits {:per-source {:requests-per-sec 10 :burst 0}}");
+        writeConfig(WEB, ":rate-limits {:per-source {:requests-per-sec 10 :burst 0}}");
         assertThatThrownBy(this::reload)
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContaining("weir.edn:4: settings.rate-limits.per-source.burst: ");
-        assertThat(writtenLimits()).containsExactly(wanted);
+        assertThat(writtenLimits()).containsExactly(expected);
 
-        write(WEB, "");
+        writeConfig(WEB, "");
         reload();
-        assertThat(writtenLimits()).containsExactly(wanted, RateLimits.NONE);
+        assertThat(writtenLimits()).containsExactly(expected, RateLimits.NONE);
     }
 
     private List<RateLimits> writtenLimits() {
@@ -84,35 +84,35 @@ class ReloadTest extends ReloadFixture {
 
     @Test
     void a_reload_moves_the_metrics_endpoint_unless_the_new_port_is_in_use() throws Exception {
-        int first = freePort();
-        write(WEB, ":metrics {:enabled true :port " + first + "}");
+        int port = freePort();
+        writeConfig(WEB, ":metrics {:enabled true :port " + port + "}");
         reload();
-        assertThat(read("http://127.0.0.1:" + first + "/metrics")).contains("lb_up 1\n");
+        assertThat(httpGet("http://127.0.0.1:" + port + "/metrics")).contains("lb_up 1\n");
 
-        write(WEB, ":metrics {:enabled true :path \"/m\" :port " + first + "}");
+        writeConfig(WEB, ":metrics {:enabled true :path \"/m\" :port " + port + "}");
         reload();
-        assertThat(read("http://127.0.0.1:" + first + "/m")).contains("lb_up 1\n");
+        assertThat(httpGet("http://127.0.0.1:" + port + "/m")).contains("lb_up 1\n");
 
-        try (var taken = new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
-            write(WEB, ":udp-timeout-sec 20 :metrics {:enabled true :port " + taken.getLocalPort() + "}");
+        try (var occupiedSocket = new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
+            writeConfig(WEB, ":udp-timeout-sec 20 :metrics {:enabled true :port " + occupiedSocket.getLocalPort() + "}");
             assertThatThrownBy(this::reload).hasMessageContaining("the metrics server cannot listen");
         }
-        assertThat(read("http://127.0.0.1:" + first + "/m")).contains("lb_up 1\n");
+        assertThat(httpGet("http://127.0.0.1:" + port + "/m")).contains("lb_up 1\n");
         assertThat(snapshot().settings().orElseThrow().timeouts().udp()).hasSeconds(60);
 
-        write(WEB, "");
+        writeConfig(WEB, "");
         reload();
-        new java.net.ServerSocket(first).close(); // fails if the port is still in use
+        new java.net.ServerSocket(port).close(); // fails if the port is still in use
     }
 
     @Test
     void a_reload_can_move_the_metrics_port_between_loopback_and_the_wildcard_address() throws Exception {
         int port = freePort();
         for (String bind : List.of("127.0.0.1", "0.0.0.0", "127.0.0.1")) {
-            write(WEB, ":metrics {:enabled true :bind \"" + bind + "\" :port " + port + "}");
+            writeConfig(WEB, ":metrics {:enabled true :bind \"" + bind + "\" :port " + port + "}");
             reload();
-            assertThat(opened.getLast().bind()).hasToString(bind);
-            assertThat(read("http://127.0.0.1:" + port + "/metrics")).contains("lb_up 1\n");
+            assertThat(startedMetricsSettings.getLast().bind()).hasToString(bind);
+            assertThat(httpGet("http://127.0.0.1:" + port + "/metrics")).contains("lb_up 1\n");
         }
     }
 
@@ -129,7 +129,7 @@ class ReloadTest extends ReloadFixture {
         operations.drains().start(drained.proxy(), drained.endpoint());
         operations.health().force(drained.proxy(), Endpoint.parse("10.0.0.2:8080"), false);
 
-        assertThat(lines())
+        assertThat(reloadChangeLines())
                 .hasSize(2)
                 .anySatisfy(line -> assertThat(line)
                         .startsWith("proxies[api]: {:name \"api\"")
@@ -155,16 +155,16 @@ class ReloadTest extends ReloadFixture {
     void the_admin_api_can_change_settings_but_not_file_paths() {
         Path log = directory.resolve("other.log");
 
-        assertThat(admin().sent(web(Map.of()), false).changes()).isEmpty();
-        assertThatThrownBy(() -> admin().sent(web(Map.of("access-log", Map.of("path", log.toString()))), false))
+        assertThat(admin().fromJson(webConfig(Map.of()), false).changes()).isEmpty();
+        assertThatThrownBy(() -> admin().fromJson(webConfig(Map.of("access-log", Map.of("path", log.toString()))), false))
                 .isInstanceOf(HttpError.class) // the admin API maps this error to 422
                 .hasMessageStartingWith("settings.access-log.path: names " + log)
                 .hasMessageContaining("weir reload");
-        assertThat(admin().sent(web(Map.of("udp-timeout-sec", 20)), false).changes())
+        assertThat(admin().fromJson(webConfig(Map.of("udp-timeout-sec", 20)), false).changes())
                 .extracting(Change::path)
                 .containsExactly("settings.udp-timeout-sec");
-        write(WEB, ":access-log {:path \"" + log + "\"}");
-        assertThat(admin().file(false).changes()).extracting(Change::path).contains("settings.access-log.path");
+        writeConfig(WEB, ":access-log {:path \"" + log + "\"}");
+        assertThat(admin().fromFile(false).changes()).extracting(Change::path).contains("settings.access-log.path");
     }
 
     private AdminReload admin() {
@@ -172,7 +172,7 @@ class ReloadTest extends ReloadFixture {
     }
 
     /** Returns the {@link #WEB} configuration with the given settings, as the body of an admin API request. */
-    private static Map<String, Object> web(Map<String, Object> settings) {
+    private static Map<String, Object> webConfig(Map<String, Object> settings) {
         Map<String, Object> listen = Map.of("interfaces", List.of("eth0"), "address", "192.0.2.80", "port", 80);
         List<Map<String, Object>> targets = Stream.of("10.0.0.1", "10.0.0.2")
                 .map(address -> Map.<String, Object>of("ip", address, "port", 8080, "weight", 50))
@@ -187,14 +187,14 @@ class ReloadTest extends ReloadFixture {
     @Test
     void a_reload_lists_a_changed_cluster_keyring_among_its_changes() {
         reload();
-        Change other = new Change("settings.cluster.keyring", Optional.of("1"), Optional.of("1, 2"), false);
-        keys = () -> new ClusterReload(Optional.of(other), () -> {});
-        assertThat(reload()).containsExactly(other);
-        keys = () -> ClusterReload.NONE;
+        Change keyringChange = new Change("settings.cluster.keyring", Optional.of("1"), Optional.of("1, 2"), false);
+        clusterReload = () -> new ClusterReload(Optional.of(keyringChange), () -> {});
+        assertThat(reload()).containsExactly(keyringChange);
+        clusterReload = () -> ClusterReload.NONE;
         assertThat(reload()).isEmpty();
     }
 
-    private static String read(String url) throws IOException, InterruptedException {
+    private static String httpGet(String url) throws IOException, InterruptedException {
         try (var client = java.net.http.HttpClient.newHttpClient()) {
             return client.send(
                             java.net.http.HttpRequest.newBuilder(java.net.URI.create(url))
@@ -206,18 +206,18 @@ class ReloadTest extends ReloadFixture {
 
     @Test
     void a_reload_applies_a_changed_listener_option_even_if_nothing_else_changed() {
-        String routed = WEB.replace(
+        String proxyTemplate = WEB.replace(
                 ":default-target",
                 ":sni-routes [{:sni-hostname \"a.example\" :target {:ip \"10.0.0.3\" :port 1}}] %s :default-target");
-        List<Long> timeouts = new ArrayList<>();
-        for (String keys : List.of("", ":when-no-name :reject", ":when-no-name :reject :hello-timeout-ms 700", "")) {
-            write(routed.formatted(keys), "");
+        List<Long> timeoutsMillis = new ArrayList<>();
+        for (String options : List.of("", ":when-no-name :reject", ":when-no-name :reject :hello-timeout-ms 700", "")) {
+            writeConfig(proxyTemplate.formatted(options), "");
             reload();
             dataplane.services.values().stream()
                     .map(service -> service.options().helloTimeout().toMillis())
                     .filter(millis -> millis > 0)
-                    .forEach(timeouts::add);
+                    .forEach(timeoutsMillis::add);
         }
-        assertThat(timeouts).containsExactly(3000L, 30_000L, 700L, 3000L);
+        assertThat(timeoutsMillis).containsExactly(3000L, 30_000L, 700L, 3000L);
     }
 }

@@ -27,8 +27,8 @@ class SetupUndoTest extends SwitchoverFixture {
     void undo_restores_the_original_files_even_after_two_setups() throws IOException {
         switchOver();
         switchOver("--peer", "192.0.2.2");
-        String edited = Files.readString(etc.resolve("weir/weir.edn")) + ";; edited\n";
-        write("weir/weir.edn", edited);
+        String editedConfig = Files.readString(etc.resolve("weir/weir.edn")) + ";; edited\n";
+        write("weir/weir.edn", editedConfig);
 
         assertThat(setup("--undo", "--dry-run")).isZero();
         assertThat(etc.resolve("weir/keyring")).exists();
@@ -37,9 +37,9 @@ class SetupUndoTest extends SwitchoverFixture {
         assertThat(keepalived).hasContent(KEEPALIVED);
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(keepalived)))
                 .isEqualTo("rw-------");
-        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY_CONFIG);
         assertThat(etc.resolve("weir/keyring")).doesNotExist();
-        assertThat(etc.resolve("weir/weir.edn.old.3")).hasContent(edited);
+        assertThat(etc.resolve("weir/weir.edn.old.3")).hasContent(editedConfig);
         assertThat(setup("--undo")).isOne();
         assertThat(err.toString()).contains("nothing to undo");
     }
@@ -48,7 +48,7 @@ class SetupUndoTest extends SwitchoverFixture {
     void undo_runs_all_its_steps_in_order_even_if_one_command_fails() {
         switchOver();
         List<String> commands = new ArrayList<>();
-        CommandServices services = with("run", arguments -> {
+        CommandServices services = withOverride("run", arguments -> {
             String command = String.join(" ", ((List<?>) arguments[0]).toArray(String[]::new));
             boolean isRestored = Run.status("grep", "-q", "weir_ready", keepalived.toString()) != 0;
             commands.add(command + (isRestored ? " (old file)" : ""));
@@ -88,8 +88,8 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void setup_undo_renames_state_files_that_are_no_longer_needed(String before, String kept) throws IOException {
-        write("weir/weir.edn", before);
+    void setup_undo_renames_state_files_that_are_no_longer_needed(String originalConfig, String keptFiles) throws IOException {
+        write("weir/weir.edn", originalConfig);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");
         String roles = stateFiles().roles().getFileName().toString();
@@ -101,11 +101,11 @@ class SetupUndoTest extends SwitchoverFixture {
         assertThat(out.toString()).contains("rename " + state.resolve(roles) + " to ");
         assertThat(state.toFile().list()).containsExactlyInAnyOrderElementsOf(names);
 
-        new SetupUndo(etc, with("run", _ -> Optional.empty())).run(true, new PrintWriter(out));
+        new SetupUndo(etc, withOverride("run", _ -> Optional.empty())).run(true, new PrintWriter(out));
 
         assertThat(state.toFile().list())
                 .containsExactlyInAnyOrderElementsOf(names.stream()
-                        .map(name -> List.of(kept.split(" ")).contains(name) ? name : name + ".old")
+                        .map(name -> List.of(keptFiles.split(" ")).contains(name) ? name : name + ".old")
                         .toList());
     }
 
@@ -116,7 +116,7 @@ class SetupUndoTest extends SwitchoverFixture {
         write("state/revisions.old/1", "first");
         Path revision = write("state/revisions/1", "second");
         List<String> commands = new ArrayList<>();
-        services = with("run", arguments -> {
+        services = withOverride("run", arguments -> {
             commands.add(arguments[0] + " " + Files.exists(revision));
             return Optional.empty();
         });
@@ -132,7 +132,7 @@ class SetupUndoTest extends SwitchoverFixture {
     void undo_warns_if_keepalived_is_still_configured_to_track_weir() throws IOException {
         String advice = "systemctl disable --now keepalived";
         switchOver();
-        String ofPeer = Files.readString(keepalived);
+        String configTrackingWeir = Files.readString(keepalived);
         assertThat(setup("--undo")).isZero();
         assertThat(setup("--vip", "192.0.2.80", "--target", "192.0.2.21:80")).isZero();
         assertThat(setup("--undo", "--dry-run")).isZero();
@@ -140,7 +140,7 @@ class SetupUndoTest extends SwitchoverFixture {
         assertThat(setup("--undo", "--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain(advice);
 
-        write("keepalived/keepalived.conf", ofPeer);
+        write("keepalived/keepalived.conf", configTrackingWeir);
 
         assertThat(setup("--undo")).isZero();
         assertThat(out.toString()).contains(advice);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.api.Operations;
 import io.weir.api.TargetHealth;
-import io.weir.cluster.Fabric;
+import io.weir.cluster.LoopbackCluster;
 import io.weir.cluster.Membership;
 import io.weir.cluster.SharedFacts;
 import io.weir.config.ConfigFile;
@@ -50,18 +50,18 @@ class SharedChecksTest {
     private static final int TARGETS = 40;
 
     private final List<Node> nodes = new ArrayList<>();
-    private Fabric fabric;
+    private LoopbackCluster fabric;
     private TargetServers servers;
 
     /** A server that listens on one port of every loopback address, and so stands in for all targets. */
     private static final class TargetServers implements AutoCloseable {
         private final ServerSocket listener;
-        private final ExecutorService accepting =
+        private final ExecutorService acceptExecutor =
                 Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory());
 
         TargetServers(int port) throws IOException {
             listener = new ServerSocket(port, 50, InetAddress.ofLiteral("0.0.0.0"));
-            accepting.execute(() -> {
+            acceptExecutor.execute(() -> {
                 try {
                     while (true) {
                         listener.accept().close();
@@ -76,7 +76,7 @@ class SharedChecksTest {
         @Override
         public void close() throws IOException {
             listener.close();
-            accepting.close();
+            acceptExecutor.close();
         }
     }
 
@@ -92,21 +92,21 @@ class SharedChecksTest {
             engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, facts).start();
             engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             probes = new TargetProbes(
-                    engine, SharedChecksTest::noName, Optional.empty(), NoSources.of(engine), DsrCheckRouter.NONE);
+                    engine, SharedChecksTest::failLookup, Optional.empty(), NoSources.of(engine), DsrCheckRouter.NONE);
             operations = new EngineOperations(engine, probes, () -> {});
             probes.start(desired, Set.of());
             operations.apply(desired);
             facts.start(membership, engine, probes);
-            probes.shareChecks(facts::checks);
+            probes.onChecksChange(facts::setChecks);
         }
 
-        Set<ProxyTarget> checked() {
+        Set<ProxyTarget> checkedTargets() {
             return probes.standings().keySet();
         }
 
-        boolean reports(HealthTrack.Status status) {
-            List<TargetHealth> all = operations.health().list();
-            return all.size() == TARGETS && all.stream().allMatch(target -> target.status() == status);
+        boolean reportsAllTargetsAs(HealthTrack.Status status) {
+            List<TargetHealth> targets = operations.health().list();
+            return targets.size() == TARGETS && targets.stream().allMatch(target -> target.status() == status);
         }
 
         @Override
@@ -117,15 +117,15 @@ class SharedChecksTest {
         }
     }
 
-    private static CompletableFuture<NameResolver.Answer> noName(String host) {
-        NameResolver.Result nothing = NameResolver.Result.nothing("no such name");
-        return CompletableFuture.completedFuture(new NameResolver.Answer(nothing, nothing));
+    private static CompletableFuture<NameResolver.Answer> failLookup(String host) {
+        NameResolver.Result notFound = NameResolver.Result.notFound("no such name");
+        return CompletableFuture.completedFuture(new NameResolver.Answer(notFound, notFound));
     }
 
     @BeforeEach
     void start() throws IOException {
         servers = new TargetServers(0);
-        fabric = new Fabric(3);
+        fabric = new LoopbackCluster(3);
         for (int i = 1; i <= 3; i++) {
             nodes.add(new Node(fabric.start(i), config(servers.listener.getLocalPort())));
         }
@@ -153,54 +153,54 @@ class SharedChecksTest {
 
     @Test
     void two_nodes_check_a_healthy_target_but_all_nodes_check_a_failing_one() throws Exception {
-        Await.until("all nodes report all targets as healthy", () -> all(HealthTrack.Status.HEALTHY));
+        Await.until("all nodes report all targets as healthy", () -> allNodesReport(HealthTrack.Status.HEALTHY));
         Await.until(
                 "each target is checked by two of the three nodes",
                 () -> isCheckedByTwo()
-                        && nodes.stream().allMatch(node -> node.checked().size() < TARGETS));
+                        && nodes.stream().allMatch(node -> node.checkedTargets().size() < TARGETS));
         assertNonCheckingNodeNamesTheCheckersAndChecksOnRequest();
         int port = servers.listener.getLocalPort();
         servers.close();
-        Await.until("all nodes report all targets as unhealthy", () -> all(HealthTrack.Status.UNHEALTHY));
+        Await.until("all nodes report all targets as unhealthy", () -> allNodesReport(HealthTrack.Status.UNHEALTHY));
         Await.until(
                 "all nodes check all targets",
-                () -> nodes.stream().allMatch(node -> node.checked().size() == TARGETS));
+                () -> nodes.stream().allMatch(node -> node.checkedTargets().size() == TARGETS));
         servers = new TargetServers(port);
-        Await.until("all nodes report all targets as healthy again", () -> all(HealthTrack.Status.HEALTHY));
+        Await.until("all nodes report all targets as healthy again", () -> allNodesReport(HealthTrack.Status.HEALTHY));
         Await.until("each target is checked by two nodes again", this::isCheckedByTwo);
 
         fabric.kill(3);
-        Node dead = nodes.removeLast();
-        dead.close();
+        Node killedNode = nodes.removeLast();
+        killedNode.close();
         Await.until("the two remaining nodes check all targets", this::isCheckedByTwo);
-        assertThat(nodes).allMatch(node -> node.reports(HealthTrack.Status.HEALTHY));
+        assertThat(nodes).allMatch(node -> node.reportsAllTargetsAs(HealthTrack.Status.HEALTHY));
     }
 
     private boolean isCheckedByTwo() {
-        Map<ProxyTarget, Long> checks = nodes.stream()
-                .flatMap(node -> node.checked().stream())
+        Map<ProxyTarget, Long> checkerCounts = nodes.stream()
+                .flatMap(node -> node.checkedTargets().stream())
                 .collect(Collectors.groupingBy(target -> target, Collectors.counting()));
-        return checks.size() == TARGETS && checks.values().stream().allMatch(count -> count == 2);
+        return checkerCounts.size() == TARGETS && checkerCounts.values().stream().allMatch(count -> count == 2);
     }
 
-    private boolean all(HealthTrack.Status status) {
-        return nodes.stream().allMatch(node -> node.reports(status));
+    private boolean allNodesReport(HealthTrack.Status status) {
+        return nodes.stream().allMatch(node -> node.reportsAllTargetsAs(status));
     }
 
     private void assertNonCheckingNodeNamesTheCheckersAndChecksOnRequest() throws Exception {
         Operations operations = nodes.getFirst().operations;
-        TargetHealth elsewhere = operations.health().list().stream()
+        TargetHealth checkedByPeers = operations.health().list().stream()
                 .filter(target -> target.checks().isEmpty())
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(elsewhere.checkedBy()).containsExactlyInAnyOrder(new NodeId("lb-2"), new NodeId("lb-3"));
+        assertThat(checkedByPeers.checkedBy()).containsExactlyInAnyOrder(new NodeId("lb-2"), new NodeId("lb-3"));
         assertThat(operations
                         .health()
-                        .checkNow("web", elsewhere.target().endpoint())
+                        .checkNow("web", checkedByPeers.target().endpoint())
                         .toCompletableFuture()
                         .get())
                 .isInstanceOf(CheckResult.Passed.class);
-        assertThat(nodes.getFirst().checked()).doesNotContain(elsewhere.target());
+        assertThat(nodes.getFirst().checkedTargets()).doesNotContain(checkedByPeers.target());
     }
 }

@@ -33,7 +33,7 @@ abstract class SwitchoverFixture {
 
     static final String HAPROXY = "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 192.0.2.21:80\n";
     static final String NGINX = "events {}\nstream { server { listen 192.0.2.80:80; proxy_pass 192.0.2.21:80; } }\n";
-    static final String EMPTY = "{:proxies []}\n";
+    static final String EMPTY_CONFIG = "{:proxies []}\n";
     static final String KEEPALIVED = """
             vrrp_script check_proxy {
                 script "/usr/bin/pgrep -x haproxy"
@@ -79,21 +79,21 @@ abstract class SwitchoverFixture {
 
     @BeforeEach
     void writeFiles() throws IOException {
-        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251"));
-        services = with("stateFiles", _ -> stateFiles());
+        services = withOverride("network", _ -> hostWith("192.0.2.80", "192.0.2.251"));
+        services = withOverride("stateFiles", _ -> stateFiles());
         write("haproxy/haproxy.cfg", HAPROXY);
-        write("weir/weir.edn", EMPTY);
+        write("weir/weir.edn", EMPTY_CONFIG);
         keepalived = write("keepalived/keepalived.conf", KEEPALIVED);
         Files.setPosixFilePermissions(keepalived, PosixFilePermissions.fromString("rw-------"));
     }
 
-    CommandServices with(String name, Function<Object[], Object> replacement) {
-        CommandServices real = services;
+    CommandServices withOverride(String methodName, Function<Object[], Object> replacement) {
+        CommandServices delegate = services;
         InvocationHandler handler = (_, method, arguments) -> {
             try {
-                return method.getName().equals(name) ? replacement.apply(arguments) : method.invoke(real, arguments);
-            } catch (InvocationTargetException failed) {
-                throw failed.getCause();
+                return method.getName().equals(methodName) ? replacement.apply(arguments) : method.invoke(delegate, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getCause();
             }
         };
         return (CommandServices) Proxy.newProxyInstance(
@@ -108,10 +108,10 @@ abstract class SwitchoverFixture {
             }
 
             @Override
-            public List<Held> addresses() {
+            public List<IfAddress> addresses() {
                 return Stream.of(addresses)
                         .map(IpAddress::parse)
-                        .map(address -> new Held(interfaceTo(address).orElseThrow(), address, new Cidr(address, 24)))
+                        .map(address -> new IfAddress(interfaceTo(address).orElseThrow(), address, new Cidr(address, 24)))
                         .toList();
             }
 
@@ -123,8 +123,8 @@ abstract class SwitchoverFixture {
     }
 
     void switchOver(String... options) {
-        String[] from = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
-        assertThat(setup(Stream.concat(Stream.of(from), Stream.of(options)).toArray(String[]::new)))
+        String[] fromOption = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
+        assertThat(setup(Stream.concat(Stream.of(fromOption), Stream.of(options)).toArray(String[]::new)))
                 .as(err.toString())
                 .isZero();
     }
@@ -142,11 +142,11 @@ abstract class SwitchoverFixture {
 
     /** Returns paths for the state files in a temporary directory. The file names are the same as in production. */
     StateFiles stateFiles() {
-        StateFiles real = StateFiles.of(Settings.DEFAULT.pinPath());
-        UnaryOperator<Path> moved = file -> etc.resolve("state").resolve(file.getFileName());
+        StateFiles defaults = StateFiles.of(Settings.DEFAULT.pinPath());
+        UnaryOperator<Path> relocate = file -> etc.resolve("state").resolve(file.getFileName());
         return new StateFiles(
-                real.revisions().stream().map(moved).toList(),
-                real.services().stream().map(moved).toList(),
-                moved.apply(real.roles()));
+                defaults.revisions().stream().map(relocate).toList(),
+                defaults.services().stream().map(relocate).toList(),
+                relocate.apply(defaults.roles()));
     }
 }

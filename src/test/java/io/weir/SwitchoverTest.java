@@ -24,15 +24,15 @@ class SwitchoverTest extends SwitchoverFixture {
     void setup_changes_keepalived_to_track_weir_instead_of_haproxy() throws IOException {
         switchOver("--peer", "192.0.2.2", "--shared");
 
-        String vips = "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips 192.0.2.80 2001:db8::80'\"";
+        String vipsCommand = "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips 192.0.2.80 2001:db8::80'\"";
         assertThat(Files.readString(keepalived).replaceAll("\\s+", " "))
-                .doesNotContain("haproxy", "check_proxy", "balancer", "notify_master " + vips)
+                .doesNotContain("haproxy", "check_proxy", "balancer", "notify_master " + vipsCommand)
                 .contains(
                         "vrrp_notify_fifo /run/weir/vrrp",
                         "track_script { check_disk }",
                         "track_script { weir_ready weir_vips }",
-                        "vrrp_script weir_vips { script " + vips,
-                        "notify_backup " + vips,
+                        "vrrp_script weir_vips { script " + vipsCommand,
+                        "notify_backup " + vipsCommand,
                         "virtual_server 192.0.2.80 53");
         Settings settings = ConfigFile.load(etc.resolve("weir/weir.edn")).settings();
         assertThat(settings.control().vrrpNotifyFifo()).contains(Path.of("/run/weir/vrrp"));
@@ -58,7 +58,7 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(new SetupUndo(etc, services).plan()).contains("  systemctl enable --now nginx");
         assertThat(setup("--undo")).as(err.toString()).isZero();
         assertThat(keepalived).hasContent(original);
-        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY_CONFIG);
     }
 
     @Test
@@ -101,20 +101,20 @@ class SwitchoverTest extends SwitchoverFixture {
 
     @Test
     void the_join_option_makes_setup_fetch_the_configuration_of_the_cluster() throws IOException {
-        String keys = "A".repeat(43) + "=\n";
+        String keyring = "A".repeat(43) + "=\n";
         String configuration = "{:proxies [] :settings {:revisions true}}\n";
-        services = with("join", _ -> keys + "\0" + configuration);
+        services = withOverride("join", _ -> keyring + "\0" + configuration);
         switchOver("--join", "192.0.2.252", "--token", "00");
 
         assertThat(etc.resolve("weir/weir.edn")).hasContent(configuration);
-        assertThat(etc.resolve("weir/keyring")).hasContent(keys);
+        assertThat(etc.resolve("weir/keyring")).hasContent(keyring);
         assertThat(keepalived).content().contains("weir_ready", "weir_vips").doesNotContain("haproxy");
         assertThat(new SetupUndo(etc, services).plan()).contains("  systemctl enable --now haproxy");
     }
 
     @Test
     void setup_warns_if_a_stored_configuration_revision_would_override_the_new_file() {
-        services = with("hasStoredRevision", arguments -> ((Settings) arguments[0]).revisions());
+        services = withOverride("hasStoredRevision", arguments -> ((Settings) arguments[0]).revisions());
         switchOver("--peer", "192.0.2.252");
         assertThat(out.toString()).doesNotContain("stored revisions");
         switchOver("--peer", "192.0.2.252", "--shared");
@@ -124,7 +124,7 @@ class SwitchoverTest extends SwitchoverFixture {
 
     @Test
     void the_nat_source_address_warning_is_not_repeated_when_a_node_joins_the_cluster() throws IOException {
-        services = with(
+        services = withOverride(
                 "risksOnHost",
                 arguments -> ((Desired) arguments[0])
                         .proxies().stream()
@@ -134,14 +134,14 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(out.toString()).containsOnlyOnce("warning: the source address of web does not move");
 
         String configuration = Files.readString(etc.resolve("weir/weir.edn"));
-        services = with("join", _ -> "A".repeat(43) + "=\n\0" + configuration);
+        services = withOverride("join", _ -> "A".repeat(43) + "=\n\0" + configuration);
         switchOver("--join", "192.0.2.252", "--token", "00");
         assertThat(out.toString()).containsOnlyOnce("does not move");
     }
 
     @Test
     void setup_warns_about_host_specific_addresses_in_a_cluster_wide_configuration() throws IOException {
-        services = with("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
+        services = withOverride("network", _ -> hostWith("192.0.2.80", "192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY + """
                 listen db
                 mode tcp
@@ -190,7 +190,7 @@ class SwitchoverTest extends SwitchoverFixture {
         Files.delete(keepalived);
         assertThat(setup("--from", haproxy, "--source-address", "192.0.2.90")).isEqualTo(2);
         assertThat(err.toString()).contains("nothing would add 192.0.2.90");
-        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY_CONFIG);
     }
 
     /**
@@ -208,18 +208,18 @@ class SwitchoverTest extends SwitchoverFixture {
         "10.0.0.251, 192.0.2.90, false" // the server is this host
     })
     void setup_warns_if_the_nat_source_address_is_outside_the_server_facing_subnet(
-            String server, String source, boolean warns) throws IOException {
-        services = with("network", _ -> hostWith("192.0.2.251", "10.0.0.251", "10.0.1.251"));
+            String server, String source, boolean expectsWarning) throws IOException {
+        services = withOverride("network", _ -> hostWith("192.0.2.251", "10.0.0.251", "10.0.1.251"));
         write("haproxy/haproxy.cfg", HAPROXY.replace("192.0.2.21", server));
-        String plain = "--mode full-nat --vip 192.0.2.80 --target " + server + ":80";
-        for (String options : List.of("--from " + etc.resolve("haproxy/haproxy.cfg"), plain)) {
+        String explicitOptions = "--mode full-nat --vip 192.0.2.80 --target " + server + ":80";
+        for (String options : List.of("--from " + etc.resolve("haproxy/haproxy.cfg"), explicitOptions)) {
             assertThat(setup((options + " --dry-run --peer 192.0.2.252 --source-address " + source).split(" ")))
                     .as(err.toString())
                     .isZero();
         }
 
         assertThat(out.toString().lines().filter(line -> line.contains(" is outside ")))
-                .hasSize(warns ? 2 : 0)
+                .hasSize(expectsWarning ? 2 : 0)
                 .allSatisfy(line -> assertThat(line)
                         .startsWith("warning: the source address " + source + " is outside 10.0.0.0/24")
                         .endsWith("through eth1 of this host"));
@@ -237,7 +237,7 @@ class SwitchoverTest extends SwitchoverFixture {
     @Test
     void setup_does_not_use_up_the_join_token_if_the_file_to_import_is_unreadable() {
         List<Object> tokens = new ArrayList<>();
-        services = with("join", arguments -> tokens.add(arguments[1]));
+        services = withOverride("join", arguments -> tokens.add(arguments[1]));
         assertThat(setup("--from", etc.resolve("none.cfg").toString(), "--join", "192.0.2.252", "--token", "00"))
                 .isEqualTo(2);
         assertThat(tokens).isEmpty();
@@ -246,17 +246,17 @@ class SwitchoverTest extends SwitchoverFixture {
     @Test
     void the_rewritten_keepalived_configuration_causes_no_new_warnings() throws IOException {
         assertThat(Run.shell("keepalived --version 2>&1")).startsWith("Keepalived");
-        List<String> before = complaints();
+        List<String> warningsBefore = keepalivedWarnings();
         switchOver();
-        assertThat(complaints()).isSubsetOf(before);
+        assertThat(keepalivedWarnings()).isSubsetOf(warningsBefore);
     }
 
     @Test
     void a_second_setup_changes_nothing() throws IOException {
         switchOver();
-        String first = Files.readString(keepalived);
+        String afterFirstSetup = Files.readString(keepalived);
         switchOver();
-        assertThat(keepalived).hasContent(first);
+        assertThat(keepalived).hasContent(afterFirstSetup);
     }
 
     @Test
@@ -265,11 +265,11 @@ class SwitchoverTest extends SwitchoverFixture {
         assertThat(setup("--from", etc.resolve("haproxy/haproxy.cfg").toString()))
                 .isEqualTo(2);
         assertThat(err.toString()).contains("keepalived.conf:1");
-        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY);
+        assertThat(etc.resolve("weir/weir.edn")).hasContent(EMPTY_CONFIG);
     }
 
     /** Returns keepalived's warnings about its file. Line numbers are removed, because the setup shifts the lines. */
-    private List<String> complaints() {
+    private List<String> keepalivedWarnings() {
         return Run.shell("keepalived --config-test -f " + keepalived + " 2>&1 || true")
                 .lines()
                 .map(line -> line.replaceFirst("\\(.*Line [0-9]+\\) ", ""))

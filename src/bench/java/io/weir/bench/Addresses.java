@@ -53,11 +53,11 @@ record Addresses(int family, byte[] client, byte[] vip, byte[] target) {
         return FIRST_CLIENT_PORT + (flow & ((1 << PORT_BITS) - 1));
     }
 
-    static int word(byte[] bytes, int at) {
-        return (bytes[at] & 0xff) << 24
-                | (bytes[at + 1] & 0xff) << 16
-                | (bytes[at + 2] & 0xff) << 8
-                | bytes[at + 3] & 0xff;
+    static int word(byte[] bytes, int offset) {
+        return (bytes[offset] & 0xff) << 24
+                | (bytes[offset + 1] & 0xff) << 16
+                | (bytes[offset + 2] & 0xff) << 8
+                | bytes[offset + 3] & 0xff;
     }
 
     static byte[] bytes(String address) {

@@ -21,13 +21,13 @@ final class Api implements Part {
     private static final String WEIR = "weir";
     private static final int PROXIES = 100;
     private static final String STATUS = "status";
-    private static final int ASKED = 2_000;
+    private static final int REQUESTS_PER_SECOND = 2_000;
     private static final int PROGRAM = 1;
     private static final int XDP_PASS = 2;
     private static final String HEALTH = "health/p0";
 
     private static final Pattern RATE = Pattern.compile("Requests/sec: +([0-9.]+)");
-    private static final Pattern FAILED = Pattern.compile("(Non-2xx|Socket errors)[^\n]*");
+    private static final Pattern ERRORS = Pattern.compile("(Non-2xx|Socket errors)[^\n]*");
 
     @Override
     public String name() {
@@ -35,63 +35,63 @@ final class Api implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "wrk (4 connections) against the admin API on a loopback address; " + PROXIES
                 + " proxies of 10 targets each. The client shares the node's cores. Packet cost: BPF test runs on one core, with the node"
                 + " and constant-rate API clients on the other.";
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("wrk");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Site site = new Site()) {
-            Site.Lane lane = site.lane("api");
-            site.in(lane.role(), "ip link set lo up");
+            Site.Lane lane = site.addLane("api");
+            site.shell(lane.role(), "ip link set lo up");
             try (WeirProcess weir = new WeirProcess(
                     site.path(lane.role()),
                     lane.role(),
                     proxies(lane),
                     ":xdp-mode :native :admin-api {:enabled true}")) {
-                double fresh = weir.residentMegabytes();
-                request(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
+                double initialMegabytes = weir.residentMegabytes();
+                runWrk(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
                 Row status = measure(site, lane, STATUS, effort);
-                rows.accept(status.with(MemoryAccess.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
+                rows.accept(status.withGoal(MemoryLatency.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
                 rows.accept(measure(site, lane, HEALTH, effort));
                 Row memory = Row.of("resident after that", "MB", WEIR, weir.residentMegabytes());
-                rows.accept(memory.with(Goal.atMost("resident MB", memory.median(WEIR), 200))
-                        .noting("before the first request " + Numbers.text(fresh) + " MB"));
-                NetworkNamespace.run(site.path(lane.role()), () -> beside(site, lane, weir, effort, rows));
+                rows.accept(memory.withGoal(Goal.atMost("resident MB", memory.median(WEIR), 200))
+                        .withNote("before the first request " + Numbers.format(initialMegabytes) + " MB"));
+                NetworkNamespace.run(site.path(lane.role()), () -> measurePacketCost(site, lane, weir, effort, rows));
             }
         }
     }
 
     /** Measures whether packet processing slows down while admin API clients read the packet counters. */
-    private static boolean beside(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
+    private static boolean measurePacketCost(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
             throws IOException {
-        weir.pin(Core.of(1));
+        weir.pinToCore(Core.of(1));
         Core.of(0).pin();
-        int client = Router.index(Router.CLIENT_SIDE);
+        int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
         try (Driver driver = new Driver();
                 BpfProgram program =
-                        BpfProgram.ofId(Xdp.query(client).orElseThrow().programId());
-                Askers askers = new Askers(site.path(lane.role()), Core.of(1), ASKED)) {
+                        BpfProgram.ofId(Xdp.query(clientIfindex).orElseThrow().programId());
+                AdminApiLoad load = new AdminApiLoad(site.path(lane.role()), Core.of(1), REQUESTS_PER_SECOND)) {
             driver.install(PROGRAM, program);
             Frame frame = Frame.toVip(Addresses.V4, Frame.ACK, 1, 1); // not a listener's port, so expect XDP_PASS
-            Driver.Plan plan = Driver.Plan.of(Addresses.V4, client, 1 << 10, frame);
-            Map<String, Turns.Turn> turns = new LinkedHashMap<>();
+            Driver.Plan plan = Driver.Plan.of(Addresses.V4, clientIfindex, 1 << 10, frame);
+            Map<String, InterleavedRunner.Variant> variants = new LinkedHashMap<>();
             Map.of("quiet", Optional.<String>empty(), "lb", Optional.of("lb"), STATUS, Optional.of(STATUS))
-                    .forEach((name, asked) ->
-                            turns.put(name, new Turns.Turn(plan, PROGRAM, () -> askers.ask(asked), 0)));
+                    .forEach((name, path) ->
+                            variants.put(name, new InterleavedRunner.Variant(plan, PROGRAM, () -> load.requestRepeatedly(path), 0)));
             long start = System.nanoTime();
-            Row row = new Turns(driver, effort).take("a packet, " + ASKED + " requests a second", turns, XDP_PASS);
+            Row row = new InterleavedRunner(driver, effort).measure("a packet, " + REQUESTS_PER_SECOND + " requests a second", variants, XDP_PASS);
             double seconds = (System.nanoTime() - start) / 1e9;
-            rows.accept(row.with(Goal.atMost("status / lb, which reads nothing", row.ratio(STATUS, "lb"), 1.05))
-                    .noting("status / quiet " + Numbers.text(row.ratio(STATUS, "quiet")) + "; "
-                            + Numbers.text(askers.answered() / seconds) + " responses a second over all variants"));
+            rows.accept(row.withGoal(Goal.atMost("status / lb, which reads nothing", row.ratio(STATUS, "lb"), 1.05))
+                    .withNote("status / quiet " + Numbers.format(row.ratio(STATUS, "quiet")) + "; "
+                            + Numbers.format(load.responseCount() / seconds) + " responses a second over all variants"));
         }
         return true;
     }
@@ -114,7 +114,7 @@ final class Api implements Part {
     private static Row measure(Site site, Site.Lane lane, String path, Effort effort) {
         List<Double> rates = new ArrayList<>();
         for (int round = 0; round < effort.trafficRounds(); round++) {
-            rates.add(request(site, lane, path, effort.loadSeconds()));
+            rates.add(runWrk(site, lane, path, effort.loadSeconds()));
         }
         return Row.of(
                 "GET " + path,
@@ -124,12 +124,12 @@ final class Api implements Part {
     }
 
     /** Runs wrk against a path of the admin API, and returns the requests per second. */
-    private static double request(Site site, Site.Lane lane, String path, int seconds) {
-        String told = site.in(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
-        Matcher failed = FAILED.matcher(told);
-        Matcher rate = RATE.matcher(told);
-        if (failed.find() || !rate.find()) {
-            throw new IllegalStateException("GET " + path + ": " + told);
+    private static double runWrk(Site site, Site.Lane lane, String path, int seconds) {
+        String output = site.shell(lane.role(), "wrk -t1 -c4 -d" + seconds + " http://127.0.0.1:8081/api/v1/" + path);
+        Matcher errors = ERRORS.matcher(output);
+        Matcher rate = RATE.matcher(output);
+        if (errors.find() || !rate.find()) {
+            throw new IllegalStateException("GET " + path + ": " + output);
         }
         return Double.parseDouble(rate.group(1));
     }

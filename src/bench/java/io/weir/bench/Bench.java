@@ -31,31 +31,31 @@ public final class Bench {
         try {
             Options options = new Options(arguments);
             Optional<Checkout> other = options.directory("--against").map(Checkout::at);
-            System.exit(other.isPresent() ? compare(other.get(), options) : runOwn(options));
-        } catch (Options.Usage wrong) {
+            System.exit(other.isPresent() ? compare(other.get(), options) : runWorkingTree(options));
+        } catch (Options.UsageException usageError) {
             System.err.println(
                     "weir: usage: weir bench [--long] [-v] [--against REVISION [--rounds N]] [--size N] [PART…] [OPTION…]; "
-                            + wrong.getMessage());
+                            + usageError.getMessage());
             System.exit(2);
         }
     }
 
     private static int compare(Checkout other, Options options) throws IOException, InterruptedException {
         if (options.flag("--against")) {
-            throw new Options.Usage("--against can be given only once");
+            throw new Options.UsageException("--against can be given only once");
         }
         if (options.flag(DataPaths.NAME)) {
-            return runAlone(List.of(new DataPaths(Checkout.OWN, other)), options);
+            return runCompared(List.of(new DataPaths(Checkout.WORKING_TREE, other)), options);
         }
         int rounds = options.positive("--rounds").orElse(3);
-        List<Part> control = controlParts(options, Optional.of(new ControlPart.Other(other, rounds)));
+        List<Part> control = controlParts(options, Optional.of(new ControlPart.Baseline(other, rounds)));
         return control.isEmpty()
-                ? Comparison.run(Checkout.OWN.root(), other.root(), rounds, options.rest())
-                : runAlone(control, options);
+                ? Comparison.run(Checkout.WORKING_TREE.root(), other.root(), rounds, options.remaining())
+                : runCompared(control, options);
     }
 
     /** Returns the control plane benchmarks that the command line selects, and consumes their options. */
-    private static List<Part> controlParts(Options options, Optional<ControlPart.Other> other) {
+    private static List<Part> controlParts(Options options, Optional<ControlPart.Baseline> other) {
         boolean all = options.flag(ControlPart.ALL);
         OptionalInt size = options.positive("--size");
         List<Part> parts = CONTROL.stream()
@@ -63,7 +63,7 @@ public final class Bench {
                 .<Part>map(benchmark -> new ControlPart(benchmark, other, size))
                 .toList();
         if (size.isPresent() && parts.size() != 1) {
-            throw new Options.Usage("--size needs exactly one of " + controlNames());
+            throw new Options.UsageException("--size needs exactly one of " + controlNames());
         }
         return parts;
     }
@@ -72,20 +72,20 @@ public final class Bench {
         return CONTROL.stream().map(ControlBenchmark::name).collect(Collectors.joining(", "));
     }
 
-    private static int runAlone(List<Part> parts, Options options) {
+    private static int runCompared(List<Part> parts, Options options) {
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
         boolean verbose = options.flag("-v");
-        if (!options.rest().isEmpty()) {
-            throw new Options.Usage("with --against, " + parts.getFirst().name() + " cannot be combined with "
-                    + options.rest().getFirst());
+        if (!options.remaining().isEmpty()) {
+            throw new Options.UsageException("with --against, " + parts.getFirst().name() + " cannot be combined with "
+                    + options.remaining().getFirst());
         }
         return run(parts, effort, verbose);
     }
 
-    private static int runOwn(Options options) {
-        for (String word : List.of("--rounds", DataPaths.NAME)) {
-            if (options.flag(word)) {
-                throw new Options.Usage(word + " needs --against");
+    private static int runWorkingTree(Options options) {
+        for (String argument : List.of("--rounds", DataPaths.NAME)) {
+            if (options.flag(argument)) {
+                throw new Options.UsageException(argument + " needs --against");
             }
         }
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
@@ -112,46 +112,46 @@ public final class Bench {
                 new Sync(),
                 failover,
                 new Bgp(),
-                new Cards());
+                new NicForwarding());
         List<String> known = parts.stream().map(Part::name).toList();
-        List<Part> wanted = new ArrayList<>(controlParts(options, Optional.empty()));
-        List<String> words = options.rest();
-        if (!known.containsAll(words)) {
-            throw new Options.Usage("PART is one of " + String.join(", ", known) + ", " + controlNames() + ", "
+        List<Part> selected = new ArrayList<>(controlParts(options, Optional.empty()));
+        List<String> partNames = options.remaining();
+        if (!known.containsAll(partNames)) {
+            throw new Options.UsageException("PART is one of " + String.join(", ", known) + ", " + controlNames() + ", "
                     + ControlPart.ALL + "; failover alone takes " + FailoverOptions.USAGE);
         }
-        boolean all = words.isEmpty() && wanted.isEmpty();
+        boolean all = partNames.isEmpty() && selected.isEmpty();
         parts.stream()
-                .filter(part -> all ? !part.byHand() : words.contains(part.name()))
-                .forEach(wanted::add);
+                .filter(part -> all ? !part.isOptIn() : partNames.contains(part.name()))
+                .forEach(selected::add);
         if (all) {
-            CONTROL.forEach(benchmark -> wanted.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
+            CONTROL.forEach(benchmark -> selected.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
         }
-        return run(wanted, effort, verbose);
+        return run(selected, effort, verbose);
     }
 
     private static int run(List<Part> parts, Effort effort, boolean verbose) {
-        Leftovers.ofTheDead(NAME);
+        Leftovers.removeOrphans(NAME);
         Report report = new Report(Machine.describe());
         System.out.println(report.heading());
-        boolean whole = true;
+        boolean allSucceeded = true;
         for (Part part : parts) {
             long start = System.nanoTime();
             List<Row> rows = new ArrayList<>();
             try {
                 requireCommands(part);
                 Table table = new Table(System.out);
-                System.out.println("\n" + part.name() + "\n  " + part.method());
+                System.out.println("\n" + part.name() + "\n  " + part.description());
                 part.run(effort, row -> {
                     rows.add(row);
                     table.print(row);
                 });
                 report.add(part, rows, (System.nanoTime() - start) / 1e9);
             } catch (Exception | AssertionError failed) {
-                whole = false;
-                String why = Optional.ofNullable(failed.getMessage()).orElse(failed.toString());
-                report.fail(part, rows, why);
-                System.err.println("weir: bench " + part.name() + ": " + why);
+                allSucceeded = false;
+                String reason = Optional.ofNullable(failed.getMessage()).orElse(failed.toString());
+                report.fail(part, rows, reason);
+                System.err.println("weir: bench " + part.name() + ": " + reason);
                 if (verbose) {
                     failed.printStackTrace();
                 }
@@ -159,11 +159,11 @@ public final class Bench {
         }
         System.out.println(report.summary());
         System.out.println("written to " + report.write(Report.directory()));
-        return whole ? 0 : 1;
+        return allSucceeded ? 0 : 1;
     }
 
     private static void requireCommands(Part part) {
-        String missing = part.commands().stream()
+        String missing = part.requiredCommands().stream()
                 .filter(command -> Run.status("sh", "-c", "command -v " + command) != 0)
                 .collect(Collectors.joining(", "));
         if (!missing.isEmpty()) {

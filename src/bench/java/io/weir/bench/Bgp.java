@@ -19,7 +19,7 @@ final class Bgp implements Part {
     private static final int RATE = 2_000;
     private static final int ROUNDS = 5;
 
-    private static final Duration WATCH = Duration.ofSeconds(2);
+    private static final Duration OBSERVATION_TIME = Duration.ofSeconds(2);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Override
@@ -28,13 +28,13 @@ final class Bgp implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "Four nodes in direct server return, and then in full NAT, behind a router with BIRD and BFD, under 10,000 connections. A pause is the longest"
                 + " wait of a busy connection for a reply; the table shows its p99.";
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("bird");
     }
 
@@ -49,56 +49,56 @@ final class Bgp implements Part {
      * that contains these addresses.
      */
     private static void fullNat(Consumer<Row> rows) throws IOException {
-        Place[] all = Place.values();
-        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, Layout.ROUTED_SOURCES);
+        Place[] places = Place.values();
+        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", places.length, Layout.ROUTED_SOURCES);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
-            Arrays.stream(all).forEach(cluster::start);
-            cluster.awaitRoutes(all);
+            Arrays.stream(places).forEach(cluster::start);
+            cluster.awaitRoutes(places);
             client.hold(CONNECTIONS);
-            cluster.awaitSync(all);
+            cluster.awaitSync(places);
             String load = ", %,d connections".formatted(CONNECTIONS);
-            rows.accept(pause("full NAT: nothing happens" + load, client, () -> {}));
-            rows.accept(pause("full NAT: weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby")));
+            rows.accept(measurePause("full NAT: nothing happens" + load, client, () -> {}));
+            rows.accept(measurePause("full NAT: weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby")));
             cluster.weir(Place.ONE, "standby", "--off");
-            cluster.awaitRoutes(all);
-            cluster.awaitSync(all);
-            Row death = pause(
-                    "full NAT: a node dies" + load, client, () -> cluster.rack().cut(Place.TWO));
-            rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
+            cluster.awaitRoutes(places);
+            cluster.awaitSync(places);
+            Row nodeFailure = measurePause(
+                    "full NAT: a node dies" + load, client, () -> cluster.rack().disconnect(Place.TWO));
+            rows.accept(nodeFailure.withGoal(Goal.atMost("pause", nodeFailure.median("weir"), 700)));
         }
     }
 
     private static void directReturn(Consumer<Row> rows) throws IOException {
-        Place[] all = Place.values();
-        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", all.length, Layout.DIRECT_RETURN);
+        Place[] places = Place.values();
+        try (RoutedCluster cluster = new RoutedCluster("weirbenchbgp", places.length, Layout.DIRECT_RETURN);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
-            for (int nodes = 2; nodes <= all.length; nodes += 2) {
-                cluster.start(all[nodes - 2]);
-                cluster.start(all[nodes - 1]);
-                cluster.awaitRoutes(Arrays.copyOf(all, nodes));
-                rows.accept(replication(cluster, client, nodes));
+            for (int nodes = 2; nodes <= places.length; nodes += 2) {
+                cluster.start(places[nodes - 2]);
+                cluster.start(places[nodes - 1]);
+                cluster.awaitRoutes(Arrays.copyOf(places, nodes));
+                rows.accept(measureReplication(cluster, client, nodes));
             }
             for (int connections :
                     // Also measure with only 200 connections, for comparison. Under high load the test client itself
                     // can stall, which looks like a pause in Weir.
                     List.of(200, CONNECTIONS)) {
                 client.hold(connections);
-                cluster.awaitSync(all);
-                rows.accept(pause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
-                Row standby = pause(
+                cluster.awaitSync(places);
+                rows.accept(measurePause("nothing happens, %,d connections".formatted(connections), client, () -> {}));
+                Row standby = measurePause(
                         "weir standby, %,d connections".formatted(connections),
                         client,
                         () -> cluster.weir(Place.ONE, "standby"));
-                rows.accept(standby.with(Goal.atMost("pause", standby.median("weir"), 20)));
+                rows.accept(standby.withGoal(Goal.atMost("pause", standby.median("weir"), 20)));
                 cluster.weir(Place.ONE, "standby", "--off");
-                cluster.awaitRoutes(all);
+                cluster.awaitRoutes(places);
             }
-            cluster.awaitSync(all);
-            Row death = pause(
+            cluster.awaitSync(places);
+            Row nodeFailure = measurePause(
                     "a node dies, %,d connections".formatted(CONNECTIONS),
                     client,
-                    () -> cluster.rack().cut(Place.TWO));
-            rows.accept(death.with(Goal.atMost("pause", death.median("weir"), 700)));
+                    () -> cluster.rack().disconnect(Place.TWO));
+            rows.accept(nodeFailure.withGoal(Goal.atMost("pause", nodeFailure.median("weir"), 700)));
         }
     }
 
@@ -106,40 +106,40 @@ final class Bgp implements Part {
      * Measures the CPU time that all Weir processes together spend per new connection. Their idle CPU usage is
      * subtracted.
      */
-    private static Row replication(RoutedCluster cluster, CheckingClient client, int nodes) {
+    private static Row measureReplication(RoutedCluster cluster, CheckingClient client, int nodes) {
         Burst.of(cluster, client, RATE); // warms up the JIT compiler
         double[] micros = new double[ROUNDS];
         for (int round = 0; round < ROUNDS; round++) {
             Burst idle = Burst.of(cluster, client, 0);
             Burst busy = Burst.of(cluster, client, RATE);
-            micros[round] = (busy.processors() - idle.processors()) * busy.nanos() / 1e3 / busy.connections();
+            micros[round] = (busy.cpuUsage() - idle.cpuUsage()) * busy.nanos() / 1e3 / busy.connections();
         }
         return Row.of("%d nodes, %,d new connections/s".formatted(nodes, RATE), "µs a connection", "weir", micros);
     }
 
-    /** @param processors the CPU usage of all Weir processes during the burst, where 1.0 is one fully busy CPU */
-    private record Burst(long nanos, long connections, double processors) {
+    /** @param cpuUsage the CPU usage of all Weir processes during the burst, where 1.0 is one fully busy CPU */
+    private record Burst(long nanos, long connections, double cpuUsage) {
 
         static Burst of(RoutedCluster cluster, CheckingClient client, int rate) {
-            Duration before = cluster.spent();
+            Duration before = cluster.cpuTime();
             long start = System.nanoTime();
-            client.mark();
-            client.openEach(rate);
-            long connections = client.survey(WATCH, TIMEOUT).fresh().attempts();
-            client.openEach(0);
+            client.startMeasurement();
+            client.openPerSecond(rate);
+            long connections = client.measure(OBSERVATION_TIME, TIMEOUT).fresh().attempts();
+            client.openPerSecond(0);
             long nanos = System.nanoTime() - start;
-            return new Burst(nanos, connections, cluster.spent().minus(before).toNanos() / (double) nanos);
+            return new Burst(nanos, connections, cluster.cpuTime().minus(before).toNanos() / (double) nanos);
         }
     }
 
-    private static Row pause(String name, CheckingClient client, Runnable event) {
-        client.mark();
+    private static Row measurePause(String name, CheckingClient client, Runnable event) {
+        client.startMeasurement();
         event.run();
-        Outcome outcome = client.survey(WATCH, TIMEOUT);
-        Outcome.Held busy = outcome.of(Outcome.Group.BUSY);
-        return Row.of(name, "ms of pause", "weir", busy.stall(0.99))
-                .noting("%,d of %,d survive; the longest: %.0f ms; the client's own: %.0f ms"
-                        .formatted(outcome.survivors(), outcome.total(), busy.stall(1), outcome.pauseMillis()))
-                .with(Goal.atMost("lost connections", outcome.total() - outcome.survivors(), 0));
+        Outcome outcome = client.measure(OBSERVATION_TIME, TIMEOUT);
+        Outcome.GroupResult busy = outcome.of(Outcome.Group.BUSY);
+        return Row.of(name, "ms of pause", "weir", busy.stallQuantile(0.99))
+                .withNote("%,d of %,d survive; the longest: %.0f ms; the client's own: %.0f ms"
+                        .formatted(outcome.survivors(), outcome.total(), busy.stallQuantile(1), outcome.pauseMillis()))
+                .withGoal(Goal.atMost("lost connections", outcome.total() - outcome.survivors(), 0));
     }
 }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.weir.LoadBalancer;
-import io.weir.bench.AdminCalls.Call;
+import io.weir.bench.AdminApiConnection.Call;
 import io.weir.config.ConfigTree;
 import io.weir.config.keys.GroupKind;
 import io.weir.config.schema.Keyword;
@@ -36,58 +36,58 @@ final class ChangeKinds {
      * One kind of configuration change to measure.
      *
      * @param change the action that applies the change; it receives the iteration number
-     * @param seen reads a value from the BPF maps. The change has taken effect once this value is different
+     * @param mapState reads a value from the BPF maps. The change has taken effect once this value is different
      */
-    record Kind<C>(String name, C change, Supplier<Object> seen) {}
+    record Kind<C>(String name, C change, Supplier<Object> mapState) {}
 
-    List<Kind<IntConsumer>> byJava(LoadBalancer balancer, Witness witness) {
-        return kinds(witness, changes.on(balancer));
+    List<Kind<IntConsumer>> viaJavaApi(LoadBalancer balancer, MapObserver maps) {
+        return kinds(maps, changes.actions(balancer));
     }
 
-    List<Kind<IntFunction<Call>>> byAdminApi(Witness witness) {
+    List<Kind<IntFunction<Call>>> viaAdminApi(MapObserver maps) {
         String main = "proxies/" + LargeConfig.MAIN;
-        String declared = "health/" + LargeConfig.MAIN + "/" + JavaChanges.DECLARED;
+        String healthPath = "health/" + LargeConfig.MAIN + "/" + JavaChanges.FORCED;
         List<IntFunction<Call>> actions = List.of(
-                calls(
+                alternate(
                         put(main + "/targets", changes.weights.getFirst()),
                         put(main + "/targets", changes.weights.getLast())),
-                calls(
+                alternate(
                         put(main + "/targets", changes.targets.getFirst()),
                         put(main + "/targets", changes.targets.getLast())),
-                calls(
+                alternate(
                         delete(main + "/routes/"
                                 + URLEncoder.encode(changes.route.source().text(), StandardCharsets.UTF_8)),
                         new Call("POST", main + "/routes", json(ConfigTree.of(changes.route)))),
-                calls(
+                alternate(
                         new Call(
                                 "POST",
                                 "drains",
                                 json(Map.of("proxy", LargeConfig.MAIN, "target", JavaChanges.DRAINED.toString()))),
                         delete("drains/" + JavaChanges.DRAINED + "?proxy=" + LargeConfig.MAIN)),
-                calls(
-                        new Call("PUT", declared, json(Map.of("status", "unhealthy"))),
-                        new Call("PUT", declared, json(Map.of("status", "auto")))),
-                calls(
-                        new Call("POST", "proxies", json(ConfigTree.of(changes.extra))),
-                        delete("proxies/" + changes.extra.name())));
-        return kinds(witness, actions);
+                alternate(
+                        new Call("PUT", healthPath, json(Map.of("status", "unhealthy"))),
+                        new Call("PUT", healthPath, json(Map.of("status", "auto")))),
+                alternate(
+                        new Call("POST", "proxies", json(ConfigTree.of(changes.extraProxy))),
+                        delete("proxies/" + changes.extraProxy.name())));
+        return kinds(maps, actions);
     }
 
     /**
      * Pairs each configuration change with a function that reads its effect from the BPF maps. The changes must be in
      * the order of {@link JavaChanges#KINDS}.
      */
-    private static <C> List<Kind<C>> kinds(Witness witness, List<C> actions) {
-        Supplier<Object> slots = () -> witness.slots(JavaChanges.VIP);
-        Supplier<Object> route = () -> witness.hasRoute(JavaChanges.VIP, ROUTED_CLIENT);
-        Supplier<Object> proxy = () -> witness.hasService(JavaChanges.EXTRA_VIP);
-        List<Supplier<Object>> seen = List.of(slots, slots, route, slots, slots, proxy);
+    private static <C> List<Kind<C>> kinds(MapObserver maps, List<C> actions) {
+        Supplier<Object> slots = () -> maps.maglevTableOffset(JavaChanges.VIP);
+        Supplier<Object> route = () -> maps.hasRoute(JavaChanges.VIP, ROUTED_CLIENT);
+        Supplier<Object> proxy = () -> maps.hasService(JavaChanges.EXTRA_VIP);
+        List<Supplier<Object>> mapStates = List.of(slots, slots, route, slots, slots, proxy);
         return IntStream.range(0, actions.size())
-                .mapToObj(i -> new Kind<>(JavaChanges.KINDS.get(i), actions.get(i), seen.get(i)))
+                .mapToObj(i -> new Kind<>(JavaChanges.KINDS.get(i), actions.get(i), mapStates.get(i)))
                 .toList();
     }
 
-    private static IntFunction<Call> calls(Call first, Call second) {
+    private static IntFunction<Call> alternate(Call first, Call second) {
         return i -> i % 2 == 0 ? first : second;
     }
 

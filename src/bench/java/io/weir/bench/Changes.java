@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.bench.AdminCalls.Call;
+import io.weir.bench.AdminApiConnection.Call;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
@@ -19,10 +19,10 @@ final class Changes implements Part {
     private static final int CONNECTIONS = 100_000;
 
     /** The number of changes of each kind in a round. */
-    static final int EACH = 6;
+    static final int CHANGES_PER_ROUND = 6;
 
     /** The interval at which the BPF maps are polled to see whether a change has taken effect. */
-    private static final long LOOK_NANOS = 50_000;
+    private static final long POLL_INTERVAL_NANOS = 50_000;
 
     private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
@@ -32,117 +32,117 @@ final class Changes implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return LargeConfig.PROXIES + " proxies, one of them with " + LargeConfig.ROUTES
                 + " source routes and a group of "
                 + LargeConfig.TARGETS
                 + " targets. The kinds of change alternate. Java API: timed until the call"
                 + " returns; the BPF map must hold the change by then. Admin API, in a process with Weir's default"
                 + " JVM options: timed from the request until the map holds the change. The map is polled "
-                + Numbers.text(1e9 / LOOK_NANOS / 1e3) + " times a millisecond.";
+                + Numbers.format(1e9 / POLL_INTERVAL_NANOS / 1e3) + " times a millisecond.";
     }
 
     /** Makes a configuration change, and returns how many milliseconds it took to reach the data path. */
-    private interface Timed<C> {
-        double millis(C change, Supplier<Object> seen, int i) throws Exception;
+    private interface ChangeTimer<C> {
+        double millis(C change, Supplier<Object> mapState, int i) throws Exception;
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         ChangeKinds kinds = new ChangeKinds();
         try (Router router = new Router()) {
-            router.in(Router.BALANCER, "ip link set lo up");
-            router.inside(Router.BALANCER, () -> {
-                try (PinnedWeir weir = new PinnedWeir(LargeConfig.large(), CONNECTIONS);
-                        Witness witness = new Witness(weir.pins())) {
-                    measure("Java API", kinds.byJava(weir.loadBalancer(), witness), Changes::call, effort, rows);
+            router.shell(Router.BALANCER, "ip link set lo up");
+            router.callIn(Router.BALANCER, () -> {
+                try (InProcessWeir weir = new InProcessWeir(LargeConfig.large(), CONNECTIONS);
+                        MapObserver maps = new MapObserver(weir.pins())) {
+                    measure("Java API", kinds.viaJavaApi(weir.loadBalancer(), maps), Changes::timeJavaCall, effort, rows);
                 }
-                byAdminApi(router, kinds, effort, rows);
+                measureAdminApi(router, kinds, effort, rows);
                 rows.accept(SharedChanges.measure(router, effort));
                 return true;
             });
         }
     }
 
-    private static void byAdminApi(Router router, ChangeKinds kinds, Effort effort, Consumer<Row> rows)
+    private static void measureAdminApi(Router router, ChangeKinds kinds, Effort effort, Consumer<Row> rows)
             throws Exception {
         try (WeirProcess weir = new WeirProcess(
                         router.path(Router.BALANCER),
                         "change",
                         LargeConfig.large(),
                         ":xdp-mode :native :admin-api {:enabled true} :max-connections " + CONNECTIONS);
-                Witness witness = new Witness(weir.pins());
-                AdminCalls calls = new AdminCalls()) {
-            List<Double> answered = new ArrayList<>();
+                MapObserver maps = new MapObserver(weir.pins());
+                AdminApiConnection calls = new AdminApiConnection()) {
+            List<Double> responseMillis = new ArrayList<>();
             measure(
                     "admin API",
-                    kinds.byAdminApi(witness),
-                    (change, seen, i) -> request(calls, change.apply(i), seen, answered),
+                    kinds.viaAdminApi(maps),
+                    (change, mapState, i) -> timeRequest(calls, change.apply(i), mapState, responseMillis),
                     effort,
                     rows);
-            Samples all = samples(answered);
+            Samples all = samples(responseMillis);
             rows.accept(Row.of("all by admin API, until answered", "ms", Map.of("weir", all))
-                    .noting(tail(all)));
+                    .withNote(formatTail(all)));
             rows.accept(Row.of("resident after that", "MB", "weir", weir.residentMegabytes()));
         }
     }
 
     private static <C> void measure(
-            String by, List<ChangeKinds.Kind<C>> kinds, Timed<C> timed, Effort effort, Consumer<Row> rows)
+            String apiName, List<ChangeKinds.Kind<C>> kinds, ChangeTimer<C> timer, Effort effort, Consumer<Row> rows)
             throws Exception {
         Map<String, List<Double>> millis = new LinkedHashMap<>();
-        for (int i = -JavaChanges.WARM; i < EACH * effort.rounds(); i++) {
+        for (int i = -JavaChanges.WARM_UP_ROUNDS; i < CHANGES_PER_ROUND * effort.rounds(); i++) {
             for (ChangeKinds.Kind<C> kind : kinds) {
-                double took = timed.millis(kind.change(), kind.seen(), i + JavaChanges.WARM);
+                double elapsedMillis = timer.millis(kind.change(), kind.mapState(), i + JavaChanges.WARM_UP_ROUNDS);
                 if (i >= 0) {
-                    millis.computeIfAbsent(kind.name(), _ -> new ArrayList<>()).add(took);
+                    millis.computeIfAbsent(kind.name(), _ -> new ArrayList<>()).add(elapsedMillis);
                 }
             }
         }
-        millis.forEach((kind, each) -> {
-            Samples samples = samples(each);
+        millis.forEach((kind, durations) -> {
+            Samples samples = samples(durations);
             rows.accept(
-                    Row.of(kind + ", by " + by, "ms", Map.of("weir", samples)).noting(tail(samples)));
+                    Row.of(kind + ", by " + apiName, "ms", Map.of("weir", samples)).withNote(formatTail(samples)));
         });
         Samples all = samples(millis.values().stream().flatMap(List::stream).toList());
-        rows.accept(Row.of(all.values().length + " changes by " + by, "ms", Map.of("weir", all))
-                .with(MemoryAccess.measure().millisAtMost("p99", all.quantile(0.99), 62_000))
-                .noting(tail(all)));
+        rows.accept(Row.of(all.values().length + " changes by " + apiName, "ms", Map.of("weir", all))
+                .withGoal(MemoryLatency.measure().millisAtMost("p99", all.quantile(0.99), 62_000))
+                .withNote(formatTail(all)));
     }
 
-    private static String tail(Samples samples) {
-        return "p99 " + Numbers.text(samples.quantile(0.99)) + ", max " + Numbers.text(samples.max());
+    private static String formatTail(Samples samples) {
+        return "p99 " + Numbers.format(samples.quantile(0.99)) + ", max " + Numbers.format(samples.max());
     }
 
     private static Samples samples(List<Double> values) {
         return new Samples(values.stream().mapToDouble(Double::doubleValue).toArray());
     }
 
-    private static double call(IntConsumer change, Supplier<Object> seen, int i) {
-        Object before = seen.get();
+    private static double timeJavaCall(IntConsumer change, Supplier<Object> mapState, int i) {
+        Object before = mapState.get();
         long start = System.nanoTime();
         change.accept(i);
         double millis = (System.nanoTime() - start) / 1e6;
-        if (seen.get().equals(before)) {
+        if (mapState.get().equals(before)) {
             throw new IllegalStateException("a call returned before the data path had its change");
         }
         return millis;
     }
 
-    private static double request(AdminCalls calls, Call call, Supplier<Object> seen, List<Double> answered)
+    private static double timeRequest(AdminApiConnection calls, Call call, Supplier<Object> mapState, List<Double> responseMillis)
             throws IOException {
-        Object before = seen.get();
+        Object before = mapState.get();
         long start = System.nanoTime();
-        CompletableFuture<HttpResponse<String>> answer = calls.send(call);
-        while (seen.get().equals(before)) {
+        CompletableFuture<HttpResponse<String>> response = calls.send(call);
+        while (mapState.get().equals(before)) {
             if (System.nanoTime() - start > TIMEOUT_NANOS) {
-                throw new IOException("the change did not reach the data path: " + AdminCalls.require(call, answer.join()));
+                throw new IOException("the change did not reach the data path: " + AdminApiConnection.requireSuccess(call, response.join()));
             }
-            LockSupport.parkNanos(LOOK_NANOS);
+            LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }
         double millis = (System.nanoTime() - start) / 1e6;
-        AdminCalls.require(call, answer.join());
-        answered.add((System.nanoTime() - start) / 1e6);
+        AdminApiConnection.requireSuccess(call, response.join());
+        responseMillis.add((System.nanoTime() - start) / 1e6);
         return millis;
     }
 }

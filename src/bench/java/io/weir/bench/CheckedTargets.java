@@ -9,7 +9,7 @@ import java.util.List;
 /** Simulates many targets with a single nginx server, for benchmarks of health checks. */
 final class CheckedTargets {
 
-    private static final String NGINX = """
+    private static final String NGINX_CONFIG = """
             daemon off;
             user root;
             pid %1$s/nginx.pid;
@@ -25,18 +25,18 @@ final class CheckedTargets {
 
     /** Creates a load balancer's namespace. Adds a route to 10.3.0.0/16, the network of the health-checked targets. */
     static Site.Lane lane(Site site, String name) {
-        Site.Lane lane = site.lane(name);
-        site.offloads(lane, false);
-        site.in(lane.role(), "ip link set lo up; ip route add 10.3.0.0/16 via " + lane.backend());
-        site.in(Site.BACKEND, "ip link set lo up; ip route add local 10.3.0.0/16 dev lo");
+        Site.Lane lane = site.addLane(name);
+        site.setOffloads(lane, false);
+        site.shell(lane.role(), "ip link set lo up; ip route add 10.3.0.0/16 via " + lane.backend());
+        site.shell(Site.BACKEND, "ip link set lo up; ip route add local 10.3.0.0/16 dev lo");
         return lane;
     }
 
     /** Starts one nginx in the backend's namespace, which answers for all target addresses. */
-    static BackgroundProcess nginx(Site site, Path files) throws IOException {
-        Path file = files.resolve("nginx.conf");
-        Files.writeString(file, NGINX.formatted(files));
+    static BackgroundProcess startNginx(Site site, Path directory) throws IOException {
+        Path file = directory.resolve("nginx.conf");
+        Files.writeString(file, NGINX_CONFIG.formatted(directory));
         return BackgroundProcess.start(
-                site.path(Site.BACKEND), List.of("nginx", "-p", files.toString(), "-c", file.toString()));
+                site.path(Site.BACKEND), List.of("nginx", "-p", directory.toString(), "-c", file.toString()));
     }
 }

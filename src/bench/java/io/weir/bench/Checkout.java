@@ -12,14 +12,14 @@ import java.nio.file.Path;
  */
 record Checkout(Path root, String name) {
 
-    static final Checkout OWN =
+    static final Checkout WORKING_TREE =
             new Checkout(Path.of(System.getProperty("weir.root", ".")).toAbsolutePath(), "weir");
 
     /** Returns the checkout in this directory. If it is a Git repository, it is named after its current commit. */
     static Checkout at(Path directory) {
         Path root = directory.toAbsolutePath();
         if (!Files.isRegularFile(root.resolve("weir")) || !Files.isExecutable(root.resolve("weir"))) {
-            throw new Options.Usage(directory + " is not a checkout of Weir");
+            throw new Options.UsageException(directory + " is not a checkout of Weir");
         }
         // If the directory has no .git, do not run git: it would report the commit of an enclosing repository.
         if (!Files.exists(root.resolve(".git"))) {

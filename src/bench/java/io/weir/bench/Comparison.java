@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 final class Comparison {
 
     /** Identifies one measured value in a benchmark report. */
-    record Figure(String part, String row, String unit, String column) {}
+    record Metric(String part, String row, String unit, String column) {}
 
     private Comparison() {}
 
@@ -31,21 +31,21 @@ final class Comparison {
      * Whether this run measures the working tree rather than the baseline. The order is swapped in each round, so that
      * a drift in the machine's speed favors neither version.
      */
-    static boolean isOwnTurn(int turn) {
-        return (turn + 1) / 2 % 2 == 0;
+    static boolean isWorkingTreeRun(int runIndex) {
+        return (runIndex + 1) / 2 % 2 == 0;
     }
 
     /**
      * Benchmarks both source trees, and prints the ratios of their results. Returns 0, or the exit code of the first
      * benchmark run that fails.
      */
-    static int run(Path own, Path other, int rounds, List<String> arguments) throws IOException, InterruptedException {
-        List<Path> trees = List.of(own, other);
-        List<List<Map<Figure, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
+    static int run(Path current, Path baseline, int rounds, List<String> arguments) throws IOException, InterruptedException {
+        List<Path> trees = List.of(current, baseline);
+        List<List<Map<Metric, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         Path log = Files.createDirectories(Report.directory()).resolve("against.log");
-        for (int turn = 0; turn < 2 * rounds; turn++) {
-            int side = isOwnTurn(turn) ? 0 : 1;
-            System.err.printf("weir: run %d of %d, in %s%n", turn + 1, 2 * rounds, trees.get(side));
+        for (int runIndex = 0; runIndex < 2 * rounds; runIndex++) {
+            int side = isWorkingTreeRun(runIndex) ? 0 : 1;
+            System.err.printf("weir: run %d of %d, in %s%n", runIndex + 1, 2 * rounds, trees.get(side));
             int status = bench(trees.get(side), arguments, log);
             if (status != 0) {
                 // Mention the log only if it has content. After a usage error it is empty.
@@ -55,7 +55,7 @@ final class Comparison {
             }
             results.get(side).add(medians(newestReport(trees.get(side))));
         }
-        System.out.printf("this tree / %s: the median of %d rounds, then the lowest and highest%n", other, rounds);
+        System.out.printf("this tree / %s: the median of %d rounds, then the lowest and highest%n", baseline, rounds);
         lines(results.getFirst(), results.getLast()).forEach(System.out::println);
         return 0;
     }
@@ -81,17 +81,17 @@ final class Comparison {
         }
     }
 
-    static Map<Figure, Double> medians(JsonNode report) {
-        Map<Figure, Double> medians = new LinkedHashMap<>();
+    static Map<Metric, Double> medians(JsonNode report) {
+        Map<Metric, Double> medians = new LinkedHashMap<>();
         for (JsonNode part : report.path("parts")) {
             for (JsonNode row : part.path("rows")) {
                 for (Map.Entry<String, JsonNode> column : row.path("values").properties()) {
-                    Figure figure = new Figure(
+                    Metric metric = new Metric(
                             part.path("name").asText(),
                             row.path("name").asText(),
                             row.path("unit").asText(),
                             column.getKey());
-                    medians.put(figure, column.getValue().path("median").asDouble());
+                    medians.put(metric, column.getValue().path("median").asDouble());
                 }
             }
         }
@@ -101,27 +101,27 @@ final class Comparison {
     /**
      * Formats the comparison, with one line for each measured value.
      *
-     * @param own the working tree's results, one map per benchmark round
-     * @param other the baseline revision's results, one map per benchmark round
+     * @param current the working tree's results, one map per benchmark round
+     * @param baseline the baseline revision's results, one map per benchmark round
      */
-    static List<String> lines(List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
-        return own.getFirst().keySet().stream()
-                .map(figure -> "  %-18s  %s: %s, %s (%s)"
+    static List<String> lines(List<Map<Metric, Double>> current, List<Map<Metric, Double>> baseline) {
+        return current.getFirst().keySet().stream()
+                .map(metric -> "  %-18s  %s: %s, %s (%s)"
                         .formatted(
-                                ratio(figure, own, other), figure.part(), figure.row(), figure.column(), figure.unit()))
+                                ratio(metric, current, baseline), metric.part(), metric.row(), metric.column(), metric.unit()))
                 .toList();
     }
 
-    private static String ratio(Figure figure, List<Map<Figure, Double>> own, List<Map<Figure, Double>> other) {
-        if (!Stream.concat(own.stream(), other.stream()).allMatch(round -> round.containsKey(figure))) {
+    private static String ratio(Metric metric, List<Map<Metric, Double>> current, List<Map<Metric, Double>> baseline) {
+        if (!Stream.concat(current.stream(), baseline.stream()).allMatch(round -> round.containsKey(metric))) {
             return "not in every run";
         }
         // Define the ratio of equal values as 1. This avoids computing 0 / 0 when both results are 0.
-        Samples ratios = new Samples(IntStream.range(0, own.size())
+        Samples ratios = new Samples(IntStream.range(0, current.size())
                 .mapToDouble(round ->
-                        own.get(round).get(figure).equals(other.get(round).get(figure))
+                        current.get(round).get(metric).equals(baseline.get(round).get(metric))
                                 ? 1
-                                : own.get(round).get(figure) / other.get(round).get(figure))
+                                : current.get(round).get(metric) / baseline.get(round).get(metric))
                 .toArray());
         return String.format(Locale.ROOT, "%.2f  %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
     }

@@ -19,7 +19,7 @@ final class Contenders implements AutoCloseable {
     private final int connections;
     private final Driver driver;
 
-    Contenders(Driver driver, WeirTables.Wire wire, int connections) {
+    Contenders(Driver driver, WeirTables.Topology wire, int connections) {
         this.driver = driver;
         this.connections = connections;
         this.v4 = new WeirTables(connections, wire);
@@ -31,11 +31,11 @@ final class Contenders implements AutoCloseable {
     }
 
     /** Returns the index under which Weir's program for this address family is installed in the {@link Driver}. */
-    static int weir(Addresses net) {
-        return net.v4() ? WEIR_V4 : WEIR_V6;
+    static int weirIndex(Addresses addresses) {
+        return addresses.v4() ? WEIR_V4 : WEIR_V6;
     }
 
-    static int prototype() {
+    static int prototypeIndex() {
         return PROTOTYPE;
     }
 
@@ -52,8 +52,8 @@ final class Contenders implements AutoCloseable {
     }
 
     /** Returns a benchmark that compares Weir's flow table for this address family with the baseline's table. */
-    FlowTable table(Addresses net) {
-        return new FlowTable((net.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
+    FlowTable table(Addresses addresses) {
+        return new FlowTable((addresses.v4() ? v4 : v6)::map, Optional.of(prototype.entries()));
     }
 
     /**

@@ -11,16 +11,16 @@ import java.util.OptionalDouble;
 interface ControlBenchmark {
 
     /** The name of the only column in the rows that {@link #measure} returns. */
-    String WEIR = Checkout.OWN.name();
+    String WEIR = Checkout.WORKING_TREE.name();
 
     /** The name that selects this benchmark on the command line. */
     String name();
 
     /** Returns a short description of the measurement method, for the report. */
-    String method();
+    String description();
 
     /** The external programs that this benchmark needs. */
-    default List<String> commands() {
+    default List<String> requiredCommands() {
         return List.of();
     }
 
@@ -44,18 +44,18 @@ interface ControlBenchmark {
      */
     List<Row> measure(Checkout checkout, int size, Effort effort) throws Exception;
 
-    /** Returns the earlier Weir release that serves as this benchmark's baseline; see {@link #limit}. */
-    default Release release() {
+    /** Returns the earlier Weir release that serves as this benchmark's baseline; see {@link #maxRatio}. */
+    default Release baselineRelease() {
         return Release.DCE33878;
     }
 
     /**
-     * Returns the highest allowed ratio of a result to the baseline {@link #release}'s result. For example, 0.5 allows
+     * Returns the highest allowed ratio of a result to the baseline {@link #baselineRelease}'s result. For example, 0.5 allows
      * at most half of the baseline. Returns empty if the row has no limit.
      */
-    OptionalDouble limit(String row, int size);
+    OptionalDouble maxRatio(String row, int size);
 
-    /** Returns any performance goals that a result row must meet in addition to {@link #limit}. */
+    /** Returns any performance goals that a result row must meet in addition to {@link #maxRatio}. */
     default List<Goal> goals(Row row, int size) {
         return List.of();
     }

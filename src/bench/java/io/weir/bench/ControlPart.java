@@ -18,10 +18,10 @@ import java.util.function.Consumer;
  * Runs a {@link ControlBenchmark} on this Weir build, and optionally on a second build. The two builds are measured
  * alternately. The same benchmark code measures both, so the second build need not contain the benchmark.
  *
- * @param other the second build
+ * @param baseline the second build
  * @param onlySize if present, only this workload size is measured
  */
-record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalInt onlySize) implements Part {
+record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, OptionalInt onlySize) implements Part {
 
     /** The command-line name that selects all control plane benchmarks. */
     static final String ALL = "control-plane";
@@ -29,12 +29,12 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     private static final String WEIR = ControlBenchmark.WEIR;
 
     /** The performance goal for scaling: a tenfold workload may take at most this many times as long. */
-    private static final double MOST_GROWTH = 12;
+    private static final double MAX_GROWTH = 12;
 
-    private static final int LONGEST_NOTE = 300;
+    private static final int MAX_NOTE_LENGTH = 300;
 
     /** The source tree of another Weir version to compare with, and how many times each version is measured. */
-    record Other(Checkout checkout, int rounds) {}
+    record Baseline(Checkout checkout, int rounds) {}
 
     @Override
     public String name() {
@@ -42,53 +42,53 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     }
 
     @Override
-    public String method() {
-        return benchmark.method()
-                + other.map(it -> " Alternating with " + it.checkout().root() + ". Ratio: the median of "
-                                + Plural.of(it.rounds(), "round") + ", then the lowest and highest.")
+    public String description() {
+        return benchmark.description()
+                + baseline.map(build -> " Alternating with " + build.checkout().root() + ". Ratio: the median of "
+                                + Plural.of(build.rounds(), "round") + ", then the lowest and highest.")
                         .orElse("");
     }
 
     @Override
-    public List<String> commands() {
-        return benchmark.commands();
+    public List<String> requiredCommands() {
+        return benchmark.requiredCommands();
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         // Check how much the run time grows when the input is ten times larger. For a size N, this map holds the
         // earlier results for size N / 10.
-        Map<Integer, List<Row>> tenths = new HashMap<>();
+        Map<Integer, List<Row>> tenthSizeRows = new HashMap<>();
         for (int size : onlySize.isPresent() ? List.of(onlySize.getAsInt()) : benchmark.sizes(effort)) {
             List<Row> measured = measure(size, effort);
-            tenths.put(10 * size, measured);
+            tenthSizeRows.put(10 * size, measured);
             for (int i = 0; i < measured.size(); i++) {
                 Row row = measured.get(i);
-                if (tenths.containsKey(size) && row.unit().equals("s")) {
-                    double growth = row.median(WEIR) / tenths.get(size).get(i).median(WEIR);
-                    row = row.with(Goal.atMost("weir / a tenth of the size", growth, MOST_GROWTH));
+                if (tenthSizeRows.containsKey(size) && row.unit().equals("s")) {
+                    double growth = row.median(WEIR) / tenthSizeRows.get(size).get(i).median(WEIR);
+                    row = row.withGoal(Goal.atMost("weir / a tenth of the size", growth, MAX_GROWTH));
                 }
-                rows.accept(row.named(row.name() + ", " + benchmark.describe(size)));
+                rows.accept(row.withName(row.name() + ", " + benchmark.describe(size)));
             }
         }
     }
 
     private List<Row> measure(int size, Effort effort) throws Exception {
-        List<List<Row>> ours = new ArrayList<>();
-        List<List<Row>> theirs = new ArrayList<>();
+        List<List<Row>> currentRounds = new ArrayList<>();
+        List<List<Row>> baselineRounds = new ArrayList<>();
         String failure = "";
-        int rounds = other.map(Other::rounds).orElse(benchmark.rounds(effort));
-        for (int turn = 0; turn < 2 * rounds; turn++) {
-            if (Comparison.isOwnTurn(turn)) {
-                ours.add(benchmark.measure(Checkout.OWN, size, effort));
-            } else if (other.isPresent() && failure.isEmpty()) {
-                failure = measureOther(other.get().checkout(), size, effort, theirs);
+        int rounds = baseline.map(Baseline::rounds).orElse(benchmark.rounds(effort));
+        for (int runIndex = 0; runIndex < 2 * rounds; runIndex++) {
+            if (Comparison.isWorkingTreeRun(runIndex)) {
+                currentRounds.add(benchmark.measure(Checkout.WORKING_TREE, size, effort));
+            } else if (baseline.isPresent() && failure.isEmpty()) {
+                failure = measureBaseline(baseline.get().checkout(), size, effort, baselineRounds);
             }
         }
         List<Row> rows = new ArrayList<>();
-        for (int i = 0; i < ours.getFirst().size(); i++) {
-            rows.add(row(roundsOf(ours, i), failure.isEmpty() ? roundsOf(theirs, i) : List.of(), size)
-                    .noting(i == 0 ? failure : ""));
+        for (int i = 0; i < currentRounds.getFirst().size(); i++) {
+            rows.add(row(roundsOf(currentRounds, i), failure.isEmpty() ? roundsOf(baselineRounds, i) : List.of(), size)
+                    .withNote(i == 0 ? failure : ""));
         }
         return rows;
     }
@@ -101,17 +101,17 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
      * @throws IllegalStateException if the failed build is the baseline release. The performance goals cannot be
      *     checked without its results
      */
-    private String measureOther(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
+    private String measureBaseline(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
         try {
             rounds.add(benchmark.measure(checkout, size, effort));
             return "";
         } catch (IllegalStateException | AssertionError failed) {
-            String why = checkout.name() + " failed: "
+            String reason = checkout.name() + " failed: "
                     + String.valueOf(failed.getMessage()).replaceAll("\\s+", " ");
-            if (benchmark.release().isIn(checkout)) {
-                throw new IllegalStateException(why, failed);
+            if (benchmark.baselineRelease().matches(checkout)) {
+                throw new IllegalStateException(reason, failed);
             }
-            return why.substring(0, Math.min(why.length(), LONGEST_NOTE));
+            return reason.substring(0, Math.min(reason.length(), MAX_NOTE_LENGTH));
         }
     }
 
@@ -122,28 +122,28 @@ record ControlPart(ControlBenchmark benchmark, Optional<Other> other, OptionalIn
     /**
      * Combines repeated measurements into one report row.
      *
-     * @param ours the results of this Weir build
-     * @param theirs the results of the baseline build; may be empty
+     * @param currentRounds the results of this Weir build
+     * @param baselineRounds the results of the baseline build; may be empty
      */
-    private Row row(List<Row> ours, List<Row> theirs, int size) {
-        Row last = ours.getLast();
-        Map<String, Samples> values = new LinkedHashMap<>(Map.of(WEIR, allSamples(ours)));
-        OptionalDouble limit = benchmark.limit(last.name(), size);
+    private Row row(List<Row> currentRounds, List<Row> baselineRounds, int size) {
+        Row last = currentRounds.getLast();
+        Map<String, Samples> values = new LinkedHashMap<>(Map.of(WEIR, allSamples(currentRounds)));
+        OptionalDouble limit = benchmark.maxRatio(last.name(), size);
         List<Goal> goals = new ArrayList<>(benchmark.goals(Row.of(last.name(), last.unit(), values), size));
         String comparison = limit.isPresent()
-                ? "its goal needs --against " + benchmark.release().commit()
+                ? "its goal needs --against " + benchmark.baselineRelease().commit()
                 : "";
-        if (!theirs.isEmpty()) {
-            Checkout checkout = other.orElseThrow().checkout();
-            values.put(checkout.name(), allSamples(theirs));
-            Samples ratios = medians(ours).with(medians(theirs), (mine, its) -> mine / its);
+        if (!baselineRounds.isEmpty()) {
+            Checkout checkout = baseline.orElseThrow().checkout();
+            values.put(checkout.name(), allSamples(baselineRounds));
+            Samples ratios = medians(currentRounds).combine(medians(baselineRounds), (current, base) -> current / base);
             comparison =
                     String.format(Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
-            if (limit.isPresent() && benchmark.release().isIn(checkout)) {
-                goals.add(Goal.atMost("weir / " + benchmark.release().commit(), ratios.median(), limit.getAsDouble()));
+            if (limit.isPresent() && benchmark.baselineRelease().matches(checkout)) {
+                goals.add(Goal.atMost("weir / " + benchmark.baselineRelease().commit(), ratios.median(), limit.getAsDouble()));
             }
         }
-        return new Row(last.name(), last.unit(), values, goals, comparison).noting(last.note());
+        return new Row(last.name(), last.unit(), values, goals, comparison).withNote(last.note());
     }
 
     private static Samples allSamples(List<Row> rounds) {

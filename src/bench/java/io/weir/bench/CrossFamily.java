@@ -27,16 +27,16 @@ final class CrossFamily implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns per packet of an established connection, as in 'packets', compared with full NAT to a target of the client's family.";
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
-                    WeirTables.Wire wire = router.wire(driver);
+                    WeirTables.Topology wire = router.linkInfo(driver);
                     measure(driver, wire, Addresses.V6, effort, rows);
                     measure(driver, wire, Addresses.V4, effort, rows);
                 }
@@ -46,7 +46,7 @@ final class CrossFamily implements Part {
     }
 
     private static void measure(
-            Driver driver, WeirTables.Wire wire, Addresses clients, Effort effort, Consumer<Row> rows) {
+            Driver driver, WeirTables.Topology wire, Addresses clients, Effort effort, Consumer<Row> rows) {
         Addresses servers = clients.v4() ? Addresses.V6 : Addresses.V4;
         try (WeirTables same = new WeirTables(CONNECTIONS, wire);
                 WeirTables cross = new WeirTables(CONNECTIONS, wire);
@@ -56,19 +56,19 @@ final class CrossFamily implements Part {
             driver.install(CROSS_PROGRAM, cross.xdp());
             same.installTranslatedFlows(clients, CONNECTIONS, driver.jiffies());
             cross.installTranslatedFlows(clients, servers, CONNECTIONS, driver.jiffies());
-            for (Packets.Way way : List.of(Packets.Way.TO_TARGET, Packets.Way.TO_CLIENT)) {
-                boolean isReply = way == Packets.Way.TO_CLIENT;
+            for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {
+                boolean isReply = direction == Packets.Direction.TO_CLIENT;
                 Addresses samePackets = isReply ? clients.translated() : clients;
                 Addresses crossPackets = isReply ? servers.translated() : clients;
                 for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
-                    Map<String, Turns.Turn> turns = Map.of(
-                            SAME, Packets.segment(samePackets, SAME_PROGRAM, way, flows, () -> sameFlows.age(clients)),
+                    Map<String, InterleavedRunner.Variant> variants = Map.of(
+                            SAME, Packets.establishedVariant(samePackets, SAME_PROGRAM, direction, flows, () -> sameFlows.age(clients)),
                             CROSS,
-                                    Packets.segment(
-                                            crossPackets, CROSS_PROGRAM, way, flows, () -> crossFlows.age(clients)));
-                    String name = "v%d client, %s, %s".formatted(clients.family(), way.text, Plural.of(flows, "flow"));
-                    Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
-                    rows.accept(row.with(Goal.atMost(CROSS + " / " + SAME, row.ratio(CROSS, SAME), 1.5)));
+                                    Packets.establishedVariant(
+                                            crossPackets, CROSS_PROGRAM, direction, flows, () -> crossFlows.age(clients)));
+                    String name = "v%d client, %s, %s".formatted(clients.family(), direction.label, Plural.of(flows, "flow"));
+                    Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
+                    rows.accept(row.withGoal(Goal.atMost(CROSS + " / " + SAME, row.ratio(CROSS, SAME), 1.5)));
                 }
             }
             same.requireOnly(Reason.NONE);

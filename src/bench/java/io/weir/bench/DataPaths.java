@@ -19,32 +19,32 @@ import java.util.function.Consumer;
  * <p>The memory placement of the BPF programs and maps changes the time by up to 15 %. So each build is started several
  * times, and each start gives one sample.
  */
-record DataPaths(Checkout own, Checkout other) implements Part {
+record DataPaths(Checkout current, Checkout baseline) implements Part {
 
     static final String NAME = "data-path";
 
-    private static final String OWN = "this tree";
-    private static final String OTHER = "the other";
+    private static final String CURRENT = "this tree";
+    private static final String BASELINE = "the other";
     private static final int FLOWS = 1 << 16;
     private static final int UDP_FLOWS = 1 << 10;
     private static final int PACKETS = 10_000;
     private static final int TC_PACKETS = 100;
-    private static final int OPENINGS = 2048;
-    private static final int TURNS = 40;
+    private static final int NEW_FLOW_PACKETS = 2048;
+    private static final int BURSTS = 40;
 
     /** Measures one burst of packets on a node, in nanoseconds per packet. */
     private interface Burst {
-        double on(DrivenNode node) throws Exception;
+        double measure(DrivenNode node) throws Exception;
     }
 
     /**
      * One sample in the comparison of two Weir builds.
      *
-     * @param own this build's median nanoseconds per packet
-     * @param other the baseline build's median nanoseconds per packet
+     * @param current this build's median nanoseconds per packet
+     * @param baseline the baseline build's median nanoseconds per packet
      * @param ratio the median ratio of this build's time to the baseline's time
      */
-    private record Start(double own, double other, double ratio) {}
+    private record Sample(double current, double baseline, double ratio) {}
 
     @Override
     public String name() {
@@ -52,28 +52,28 @@ record DataPaths(Checkout own, Checkout other) implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns a packet as in 'packets', in the programs of two running nodes, which alternate every few"
                 + " milliseconds. Each start of the nodes is one sample. The ratio is the median over the starts, with"
-                + " its 95 % confidence interval. The other is " + other.root() + ".";
+                + " its 95 % confidence interval. The other is " + baseline.root() + ".";
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         for (Mode mode : Mode.values()) {
-            Map<String, List<Start>> starts = new LinkedHashMap<>();
+            Map<String, List<Sample>> results = new LinkedHashMap<>();
             for (int start = 0; start < effort.rounds(); start++) {
-                startAndMeasure(mode, start % 2 == 0, starts);
+                startAndMeasure(mode, start % 2 == 0, results);
             }
-            starts.forEach((name, samples) -> rows.accept(row(name, samples)));
+            results.forEach((name, samples) -> rows.accept(row(name, samples)));
         }
     }
 
-    private void startAndMeasure(Mode mode, boolean ownFirst, Map<String, List<Start>> starts) throws Exception {
+    private void startAndMeasure(Mode mode, boolean currentFirst, Map<String, List<Sample>> results) throws Exception {
         try (Driver driver = new Driver();
-                DrivenNode first = new DrivenNode(ownFirst ? own : other, mode, driver, 1);
-                DrivenNode second = new DrivenNode(ownFirst ? other : own, mode, driver, 2)) {
-            Pair pair = ownFirst ? new Pair(first, second, starts) : new Pair(second, first, starts);
+                DrivenNode first = new DrivenNode(currentFirst ? current : baseline, mode, driver, 1);
+                DrivenNode second = new DrivenNode(currentFirst ? baseline : current, mode, driver, 2)) {
+            NodePair pair = currentFirst ? new NodePair(first, second, results) : new NodePair(second, first, results);
             // Measure on a new thread, and pin only that thread to a CPU. The calling thread must stay unpinned,
             // because the nodes that it starts later would inherit its CPU affinity.
             NetworkNamespace.run(Path.of("/proc/self/ns/net"), () -> {
@@ -85,77 +85,77 @@ record DataPaths(Checkout own, Checkout other) implements Part {
         }
     }
 
-    private static Row row(String name, List<Start> starts) {
+    private static Row row(String name, List<Sample> results) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        values.put(OWN, new Samples(starts.stream().mapToDouble(Start::own).toArray()));
-        values.put(OTHER, new Samples(starts.stream().mapToDouble(Start::other).toArray()));
-        Samples ratios = new Samples(starts.stream().mapToDouble(Start::ratio).toArray());
+        values.put(CURRENT, new Samples(results.stream().mapToDouble(Sample::current).toArray()));
+        values.put(BASELINE, new Samples(results.stream().mapToDouble(Sample::baseline).toArray()));
+        Samples ratios = new Samples(results.stream().mapToDouble(Sample::ratio).toArray());
         Samples interval = ratios.confidenceIntervalOfMedian();
         return Row.of(name, "ns a packet", values)
-                .noting(String.format(
+                .withNote(String.format(
                         Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), interval.min(), interval.max()));
     }
 
-    private static void measure(Pair pair, Driver driver, Mode mode, Addresses net) throws Exception {
-        String name = mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + net.family() + ", ";
+    private static void measure(NodePair pair, Driver driver, Mode mode, Addresses addresses) throws Exception {
+        String name = mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + addresses.family() + ", ";
         Map<DrivenNode, Driver.Step> replies =
-                Map.of(pair.ours, pair.ours.establish(net, FLOWS), pair.theirs, pair.theirs.establish(net, FLOWS));
-        Frame unmatched = Frame.tcp(net, true, net.vip(), Packets.OTHER_PORT, Frame.ACK, 1, 1);
+                Map.of(pair.currentNode, pair.currentNode.establish(addresses, FLOWS), pair.baselineNode, pair.baselineNode.establish(addresses, FLOWS));
+        Frame unmatched = Frame.tcp(addresses, true, addresses.vip(), Packets.OTHER_PORT, Frame.ACK, 1, 1);
         pair.compare(
                 name + "not for a listener",
                 node -> node.measure(
-                        net, List.of(node.fromClient(unmatched)), Driver.Pick.SAME, 1, PACKETS, Packets.XDP_PASS));
-        Frame request = Frame.toVip(net, Frame.ACK, 2, 1001);
+                        addresses, List.of(node.fromClient(unmatched)), Driver.FlowOrder.SAME, 1, PACKETS, Packets.XDP_PASS));
+        Frame request = Frame.toVip(addresses, Frame.ACK, 2, 1001);
         for (int flows : List.of(1, 1 << 10, FLOWS)) {
             pair.compare(
                     name + "to the target, " + Plural.of(flows, "flow"),
-                    node -> forward(node, net, List.of(node.fromClient(request)), Driver.Pick.RANDOM, flows));
+                    node -> measureForwarding(node, addresses, List.of(node.fromClient(request)), Driver.FlowOrder.RANDOM, flows));
         }
         pair.compare(
                 name + "to the target, 1 flow, in TC", node -> node.measureTc(node.fromClient(request), TC_PACKETS));
         if (mode != Mode.DSR) {
             pair.compare(
                     name + "to the client, 1 flow",
-                    node -> forward(node, net, List.of(replies.get(node)), Driver.Pick.SAME, 1));
+                    node -> measureForwarding(node, addresses, List.of(replies.get(node)), Driver.FlowOrder.SAME, 1));
             pair.compare(name + "to the client, 1 flow, in TC", node -> node.measureTc(replies.get(node), TC_PACKETS));
         }
-        Frame datagram = Frame.udp(net, true, net.vip(), Addresses.VIP_PORT, Frame.BYTES);
-        pair.ours.establishUdp(net, datagram, UDP_FLOWS);
-        pair.theirs.establishUdp(net, datagram, UDP_FLOWS);
+        Frame datagram = Frame.udp(addresses, true, addresses.vip(), Addresses.VIP_PORT, Frame.BYTES);
+        pair.currentNode.establishUdp(addresses, datagram, UDP_FLOWS);
+        pair.baselineNode.establishUdp(addresses, datagram, UDP_FLOWS);
         pair.compare(
                 name + "UDP to the target, " + Plural.of(UDP_FLOWS, "flow"),
-                node -> forward(node, net, List.of(node.fromClient(datagram)), Driver.Pick.RANDOM, UDP_FLOWS));
-        driver.goOnFrom(FLOWS);
-        Frame syn = Frame.toVip(net, Frame.SYN, 1, 0);
+                node -> measureForwarding(node, addresses, List.of(node.fromClient(datagram)), Driver.FlowOrder.RANDOM, UDP_FLOWS));
+        driver.resumeAfter(FLOWS);
+        Frame syn = Frame.toVip(addresses, Frame.SYN, 1, 0);
         if (mode != Mode.DSR) {
-            pair.compare(name + "a packet of a handshake", node -> open(node, net, node.handshake(net)));
+            pair.compare(name + "a packet of a handshake", node -> measureNewFlows(node, addresses, node.handshake(addresses)));
         }
-        pair.compare(name + "SYN", node -> open(node, net, List.of(node.fromClient(syn))));
+        pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
     }
 
-    private static double forward(DrivenNode node, Addresses net, List<Driver.Step> steps, Driver.Pick pick, int flows)
+    private static double measureForwarding(DrivenNode node, Addresses addresses, List<Driver.Step> steps, Driver.FlowOrder flowOrder, int flows)
             throws Exception {
-        return node.measure(net, steps, pick, flows, PACKETS, Packets.XDP_REDIRECT);
+        return node.measure(addresses, steps, flowOrder, flows, PACKETS, Packets.XDP_REDIRECT);
     }
 
-    private static double open(DrivenNode node, Addresses net, List<Driver.Step> steps) throws Exception {
-        return node.measure(net, steps, Driver.Pick.SEQUENCE, 1L << 32, OPENINGS, Packets.XDP_REDIRECT);
+    private static double measureNewFlows(DrivenNode node, Addresses addresses, List<Driver.Step> steps) throws Exception {
+        return node.measure(addresses, steps, Driver.FlowOrder.SEQUENCE, 1L << 32, NEW_FLOW_PACKETS, Packets.XDP_REDIRECT);
     }
 
-    private record Pair(DrivenNode ours, DrivenNode theirs, Map<String, List<Start>> starts) {
+    private record NodePair(DrivenNode currentNode, DrivenNode baselineNode, Map<String, List<Sample>> results) {
 
         void compare(String name, Burst burst) throws Exception {
-            Map<DrivenNode, double[]> nanos = Map.of(ours, new double[TURNS], theirs, new double[TURNS]);
-            for (int turn = 0; turn < TURNS; turn++) {
+            Map<DrivenNode, double[]> nanos = Map.of(currentNode, new double[BURSTS], baselineNode, new double[BURSTS]);
+            for (int burstIndex = 0; burstIndex < BURSTS; burstIndex++) {
                 // Alternate the order, because running first or second affects what the CPU caches hold.
-                for (DrivenNode node : turn % 2 == 0 ? List.of(ours, theirs) : List.of(theirs, ours)) {
-                    nanos.get(node)[turn] = burst.on(node);
+                for (DrivenNode node : burstIndex % 2 == 0 ? List.of(currentNode, baselineNode) : List.of(baselineNode, currentNode)) {
+                    nanos.get(node)[burstIndex] = burst.measure(node);
                 }
             }
-            Samples own = new Samples(nanos.get(ours));
-            Samples other = new Samples(nanos.get(theirs));
-            starts.computeIfAbsent(name, _ -> new ArrayList<>())
-                    .add(new Start(own.median(), other.median(), own.ratioTo(other)));
+            Samples current = new Samples(nanos.get(currentNode));
+            Samples baseline = new Samples(nanos.get(baselineNode));
+            results.computeIfAbsent(name, _ -> new ArrayList<>())
+                    .add(new Sample(current.median(), baseline.median(), current.ratioTo(baseline)));
         }
     }
 }

@@ -21,41 +21,41 @@ final class DirectReturn implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns a packet of an established connection, as in 'packets'.";
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
                     List.of(Addresses.V4, Addresses.V6)
-                            .forEach(net -> measure(driver, router.wire(driver), net, effort, rows));
+                            .forEach(addresses -> measure(driver, router.linkInfo(driver), addresses, effort, rows));
                 }
                 return true;
             });
         }
     }
 
-    private static void measure(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows) {
+    private static void measure(Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows) {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables direct = new WeirTables(CONNECTIONS, wire);
                 FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
                 FlowTable directFlows = new FlowTable(direct::map, Optional.empty())) {
             driver.install(NAT_PROGRAM, nat.xdp());
             driver.install(DIRECT_PROGRAM, direct.xdp());
-            nat.installFlows(net, CONNECTIONS, driver.jiffies());
-            direct.installDirectFlows(net, CONNECTIONS, driver.jiffies());
+            nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
+            direct.installDirectFlows(addresses, CONNECTIONS, driver.jiffies());
             for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
-                Map<String, Turns.Turn> turns = Map.of(
-                        "nat", Packets.segment(net, NAT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> natFlows.age(net)),
+                Map<String, InterleavedRunner.Variant> variants = Map.of(
+                        "nat", Packets.establishedVariant(addresses, NAT_PROGRAM, Packets.Direction.TO_TARGET, flows, () -> natFlows.age(addresses)),
                         "by MAC",
-                                Packets.segment(
-                                        net, DIRECT_PROGRAM, Packets.Way.TO_TARGET, flows, () -> directFlows.age(net)));
-                Row row = new Turns(driver, effort)
-                        .take((net.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), turns, Packets.XDP_REDIRECT);
-                rows.accept(row.with(Goal.atMost("by MAC / nat", row.ratio("by MAC", "nat"), 0.9)));
+                                Packets.establishedVariant(
+                                        addresses, DIRECT_PROGRAM, Packets.Direction.TO_TARGET, flows, () -> directFlows.age(addresses)));
+                Row row = new InterleavedRunner(driver, effort)
+                        .measure((addresses.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), variants, Packets.XDP_REDIRECT);
+                rows.accept(row.withGoal(Goal.atMost("by MAC / nat", row.ratio("by MAC", "nat"), 0.9)));
             }
             nat.requireOnly(Reason.NONE);
             direct.requireOnly(Reason.NONE);

@@ -27,11 +27,11 @@ final class DrivenNode implements AutoCloseable {
 
     private static final int CONNECTIONS = 1 << 20;
     private static final int SOURCE_ADDRESSES = 16;
-    private static final int ETHERNET = 14;
+    private static final int ETHERNET_BYTES = 14;
     private static final int TC_REDIRECT = 7;
 
     private final Mode mode;
-    private final boolean sendsHeader;
+    private final boolean sendsProxyHeader;
     private final int slot;
     private final Driver driver;
     private final Router router;
@@ -39,8 +39,8 @@ final class DrivenNode implements AutoCloseable {
     private final BpfProgram program;
     private final BpfProgram tcProgram;
     private final BpfLink driverLink;
-    private final int clientSide;
-    private final int serverSide;
+    private final int clientIfindex;
+    private final int serverIfindex;
 
     /**
      * Starts a node. {@code slot} is the position of the node's XDP program in the {@link Driver}'s program array. Each
@@ -51,15 +51,15 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /** Starts a node. If {@code sendsProxyHeader} is true, the node sends a PROXY v2 header and serves only TCP. */
-    DrivenNode(Checkout checkout, Mode mode, boolean sendsHeader, Driver driver, int slot) throws Exception {
+    DrivenNode(Checkout checkout, Mode mode, boolean sendsProxyHeader, Driver driver, int slot) throws Exception {
         this.mode = mode;
-        this.sendsHeader = sendsHeader;
+        this.sendsProxyHeader = sendsProxyHeader;
         this.slot = slot;
         this.driver = driver;
         this.router = new Router("driven" + slot);
-        this.clientSide = router.inside(Router.BALANCER, () -> Router.index(Router.CLIENT_SIDE));
-        this.serverSide = router.inside(Router.BALANCER, () -> Router.index(Router.SERVER_SIDE));
-        router.in(
+        this.clientIfindex = router.callIn(Router.BALANCER, () -> Router.ifindex(Router.CLIENT_SIDE));
+        this.serverIfindex = router.callIn(Router.BALANCER, () -> Router.ifindex(Router.SERVER_SIDE));
+        router.shell(
                 Router.BALANCER,
                 Stream.concat(sources(Addresses.V4), sources(Addresses.V6))
                         .map(source -> "ip address add %s dev %s %s"
@@ -69,15 +69,15 @@ final class DrivenNode implements AutoCloseable {
                 checkout,
                 router.path(Router.BALANCER),
                 "driven" + slot,
-                "[" + proxy(Addresses.V4) + proxy(Addresses.V6) + "]",
+                "[" + proxyConfig(Addresses.V4) + proxyConfig(Addresses.V6) + "]",
                 ":xdp-mode :native :connection-timeout-sec 86400 :max-connections " + CONNECTIONS);
-        this.program = router.inside(
+        this.program = router.callIn(
                 Router.BALANCER,
-                () -> BpfProgram.ofId(Xdp.query(clientSide).orElseThrow().programId()));
+                () -> BpfProgram.ofId(Xdp.query(clientIfindex).orElseThrow().programId()));
         driver.install(slot, program);
         this.tcProgram = tcProgram(node.pins());
-        router.in(Router.CLIENT, "ip link add unused0 type veth peer name unused1");
-        this.driverLink = router.inside(Router.CLIENT, () -> driver.attachTo(Router.index("unused0")));
+        router.shell(Router.CLIENT, "ip link add unused0 type veth peer name unused1");
+        this.driverLink = router.callIn(Router.CLIENT, () -> driver.attachTo(Router.ifindex("unused0")));
     }
 
     /** Finds the TC program by its pinned link. Such links exist since Linux 6.6. */
@@ -92,36 +92,36 @@ final class DrivenNode implements AutoCloseable {
         }
     }
 
-    private static Stream<String> sources(Addresses net) {
+    private static Stream<String> sources(Addresses addresses) {
         return IntStream.range(101, 101 + SOURCE_ADDRESSES)
-                .mapToObj(host -> (net.v4() ? "172.16.2." : "fd20::") + host);
+                .mapToObj(host -> (addresses.v4() ? "172.16.2." : "fd20::") + host);
     }
 
-    private String proxy(Addresses net) {
-        String sources = sources(net).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
+    private String proxyConfig(Addresses addresses) {
+        String sources = sources(addresses).collect(Collectors.joining("\" \"", ":source-addresses [\"", "\"]"));
         return """
                 {:name "v%d" :listen {:interfaces ["%s"] :address "%s" :port %d :protocols [%s]}
                  :mode :%s %s %s :default-target {:ip "%s" :port %d}}
                 """.formatted(
-                        net.family(),
+                        addresses.family(),
                         Router.CLIENT_SIDE,
-                        IpAddress.ofBytes(net.vip()),
+                        IpAddress.ofBytes(addresses.vip()),
                         Addresses.VIP_PORT,
-                        sendsHeader ? ":tcp" : ":tcp :udp",
+                        sendsProxyHeader ? ":tcp" : ":tcp :udp",
                         mode.name().toLowerCase(Locale.ROOT).replace('_', '-'),
-                        sendsHeader ? ":proxy-protocol :v2" : "",
+                        sendsProxyHeader ? ":proxy-protocol :v2" : "",
                         mode == Mode.FULL_NAT ? sources : "",
-                        IpAddress.ofBytes(net.target()),
+                        IpAddress.ofBytes(addresses.target()),
                         mode == Mode.DSR ? Addresses.VIP_PORT : Addresses.TARGET_PORT);
     }
 
     /** Returns a packet that arrives from the clients. */
     Driver.Step fromClient(Frame frame) {
-        return new Driver.Step(frame, clientSide);
+        return new Driver.Step(frame, clientIfindex);
     }
 
     Driver.Step fromTarget(Frame frame) {
-        return new Driver.Step(frame, serverSide);
+        return new Driver.Step(frame, serverIfindex);
     }
 
     /**
@@ -129,35 +129,35 @@ final class DrivenNode implements AutoCloseable {
      *
      * @return a reply from the target on the last connection
      */
-    Driver.Step establish(Addresses net, int flows) throws Exception {
-        return router.inside(Router.BALANCER, () -> {
+    Driver.Step establish(Addresses addresses, int flows) throws Exception {
+        return router.callIn(Router.BALANCER, () -> {
             byte[] forwarded = {};
             for (int flow = 0; flow < flows; flow++) {
-                forwarded = send(ofFlow(Frame.toVip(net, Frame.SYN, 1, 0), net, flow), clientSide);
+                forwarded = send(frameForFlow(Frame.toVip(addresses, Frame.SYN, 1, 0), addresses, flow), clientIfindex);
                 if (mode != Mode.DSR) {
-                    send(replyTo(forwarded, Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, 2), net), serverSide);
+                    send(replyTo(forwarded, Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2), addresses), serverIfindex);
                 }
-                send(ofFlow(Frame.toVip(net, Frame.ACK, 2, 1001), net, flow), clientSide);
+                send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
             // The packet generator always overwrites an address and a port, at the two offsets given to Frame. This
             // reply must keep its addresses and ports. So pass offsets inside the source MAC (6 and 10), where
             // overwriting does no harm.
-            return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(net, Frame.ACK, 1001, 2), net), 6, 10));
+            return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });
     }
 
     /** Returns the three packets of a handshake in NAT or full NAT, for {@link #measure}. */
-    List<Driver.Step> handshake(Addresses net) {
-        Driver.Step syn = fromClient(Frame.toVip(net, Frame.SYN, 1, 0));
-        Driver.Step ack = fromClient(Frame.toVip(net, Frame.ACK, 2, 1001));
+    List<Driver.Step> handshake(Addresses addresses) {
+        Driver.Step syn = fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0));
+        Driver.Step ack = fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001));
         // In full NAT, the target sends its SYN-ACK to the flow's NAT source address, which Weir has not chosen yet.
         // Use the first one as a placeholder. The packet generator later replaces the placeholder's last 32 bits with
         // those of the chosen address.
         byte[] source =
-                mode == Mode.FULL_NAT ? Addresses.bytes(sources(net).findFirst().orElseThrow()) : net.client();
-        Addresses seen = new Addresses(net.family(), source, net.vip(), net.target());
-        Driver.Step synAck = fromTarget(Frame.fromTarget(seen, Frame.SYN | Frame.ACK, 1000, 2));
-        return List.of(syn.with(Driver.Sources.RECORD), synAck.with(Driver.Sources.REPLY), ack);
+                mode == Mode.FULL_NAT ? Addresses.bytes(sources(addresses).findFirst().orElseThrow()) : addresses.client();
+        Addresses translated = new Addresses(addresses.family(), source, addresses.vip(), addresses.target());
+        Driver.Step synAck = fromTarget(Frame.fromTarget(translated, Frame.SYN | Frame.ACK, 1000, 2));
+        return List.of(syn.with(Driver.NatSourceAction.RECORD), synAck.with(Driver.NatSourceAction.REPLY), ack);
     }
 
     /**
@@ -166,25 +166,25 @@ final class DrivenNode implements AutoCloseable {
      * <p>Packets are injected one at a time, so that the TC program can be run after an XDP_PASS. Timing each packet
      * adds overhead, so use the result only for comparisons.
      */
-    double measureSingleHandshakes(Addresses net, int first, int flows) throws Exception {
-        Frame syn = Frame.toVip(net, Frame.SYN, 1, 0).withoutPayload(net);
-        Frame ack = Frame.toVip(net, Frame.ACK, 2, 1001).withoutPayload(net);
-        Frame headerAck = Frame.fromTarget(net, Frame.ACK, 1001, 2).withoutPayload(net);
-        return router.inside(Router.BALANCER, () -> {
+    double measureSingleHandshakes(Addresses addresses, int firstFlow, int flows) throws Exception {
+        Frame syn = Frame.toVip(addresses, Frame.SYN, 1, 0).withoutPayload(addresses);
+        Frame ack = Frame.toVip(addresses, Frame.ACK, 2, 1001).withoutPayload(addresses);
+        Frame headerAck = Frame.fromTarget(addresses, Frame.ACK, 1001, 2).withoutPayload(addresses);
+        return router.callIn(Router.BALANCER, () -> {
             double[] nanos = new double[flows];
             for (int i = 0; i < flows; i++) {
-                Forwarded opening = forward(ofFlow(syn, net, first + i), clientSide);
+                Forwarded forwardedSyn = forward(frameForFlow(syn, addresses, firstFlow + i), clientIfindex);
                 // Read the sequence number from the forwarded SYN, because Weir lowers it to make room for a PROXY
                 // header.
-                long sequence = ByteBuffer.wrap(opening.packet()).getInt(syn.portAt() + 4);
-                Frame synAck = Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, sequence + 1)
-                        .withoutPayload(net);
-                nanos[i] = opening.nanos()
-                        + forward(replyTo(opening.packet(), synAck, net), serverSide)
+                long sequence = ByteBuffer.wrap(forwardedSyn.packet()).getInt(syn.portOffset() + 4);
+                Frame synAck = Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, sequence + 1)
+                        .withoutPayload(addresses);
+                nanos[i] = forwardedSyn.nanos()
+                        + forward(replyTo(forwardedSyn.packet(), synAck, addresses), serverIfindex)
                                 .nanos()
-                        + forward(ofFlow(ack, net, first + i), clientSide).nanos();
-                if (sendsHeader) {
-                    nanos[i] += forward(replyTo(opening.packet(), headerAck, net), serverSide)
+                        + forward(frameForFlow(ack, addresses, firstFlow + i), clientIfindex).nanos();
+                if (sendsProxyHeader) {
+                    nanos[i] += forward(replyTo(forwardedSyn.packet(), headerAck, addresses), serverIfindex)
                             .nanos();
                 }
             }
@@ -196,7 +196,7 @@ final class DrivenNode implements AutoCloseable {
     private record Forwarded(byte[] packet, int nanos) {}
 
     private Forwarded forward(byte[] frame, int interfaceIndex) {
-        TestRun.Result xdp = TestRun.xdp(frame, interfaceIndex).on(program);
+        TestRun.Result xdp = TestRun.xdp(frame, interfaceIndex).run(program);
         if (xdp.action() == Packets.XDP_REDIRECT) {
             return new Forwarded(xdp.packet(), xdp.nanos());
         }
@@ -204,7 +204,7 @@ final class DrivenNode implements AutoCloseable {
             throw new IllegalStateException("a packet of a handshake got the XDP action " + xdp.action());
         }
         TestRun.Result tc =
-                TestRun.skb(xdp.packet(), interfaceIndex, interfaceIndex).on(tcProgram);
+                TestRun.skb(xdp.packet(), interfaceIndex, interfaceIndex).run(tcProgram);
         if (tc.action() != TC_REDIRECT) {
             throw new IllegalStateException("a packet of a handshake got the TC action " + tc.action());
         }
@@ -214,7 +214,7 @@ final class DrivenNode implements AutoCloseable {
     /** Checks that the handshakes were completed: fails unless the node has this many established connections. */
     void requireEstablished(int connections) {
         String command = "connections --state established --limit " + connections + " --pin-path " + node.pins();
-        String count = router.in(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true")
+        String count = router.shell(Router.BALANCER, node.checkout().command(command) + " | grep -c ^tcp || true")
                 .strip();
         if (!count.equals(Integer.toString(connections))) {
             throw new IllegalStateException(count + " of " + connections + " handshakes were completed");
@@ -225,24 +225,24 @@ final class DrivenNode implements AutoCloseable {
      * Establishes UDP flows 0 to {@code flows - 1}. Weir treats a UDP flow as established after a request, a reply and
      * a second request. With DSR, replies bypass Weir, so only the two requests are sent.
      */
-    void establishUdp(Addresses net, Frame datagram, int flows) throws Exception {
-        Frame reply = Frame.udp(net, false, net.target(), Addresses.TARGET_PORT, Frame.BYTES);
-        router.inside(Router.BALANCER, () -> {
+    void establishUdp(Addresses addresses, Frame datagram, int flows) throws Exception {
+        Frame reply = Frame.udp(addresses, false, addresses.target(), Addresses.TARGET_PORT, Frame.BYTES);
+        router.callIn(Router.BALANCER, () -> {
             for (int flow = 0; flow < flows; flow++) {
-                byte[] forwarded = send(ofFlow(datagram, net, flow), clientSide);
+                byte[] forwarded = send(frameForFlow(datagram, addresses, flow), clientIfindex);
                 if (mode != Mode.DSR) {
-                    send(replyTo(forwarded, reply, net), serverSide);
+                    send(replyTo(forwarded, reply, addresses), serverIfindex);
                 }
-                send(ofFlow(datagram, net, flow), clientSide);
+                send(frameForFlow(datagram, addresses, flow), clientIfindex);
             }
             return true;
         });
     }
 
-    private static byte[] ofFlow(Frame frame, Addresses net, int flow) {
+    private static byte[] frameForFlow(Frame frame, Addresses addresses, int flow) {
         return ByteBuffer.wrap(frame.bytes().clone())
-                .putInt(frame.addressAt(), Addresses.clientWord(net.clientWord(), flow))
-                .putShort(frame.portAt(), (short) Addresses.clientPort(flow))
+                .putInt(frame.addressOffset(), Addresses.clientWord(addresses.clientWord(), flow))
+                .putShort(frame.portOffset(), (short) Addresses.clientPort(flow))
                 .array();
     }
 
@@ -250,18 +250,18 @@ final class DrivenNode implements AutoCloseable {
      * Returns {@code reply} with its destination set to the source address and port of {@code forwarded}. The checksums
      * are not updated, because the data path does not verify them.
      */
-    private static byte[] replyTo(byte[] forwarded, Frame reply, Addresses net) {
-        int length = net.target().length;
-        int source = ETHERNET + (net.v4() ? 12 : 8);
-        int ports = source + 2 * length;
+    private static byte[] replyTo(byte[] forwarded, Frame reply, Addresses addresses) {
+        int length = addresses.target().length;
+        int sourceOffset = ETHERNET_BYTES + (addresses.v4() ? 12 : 8);
+        int portsOffset = sourceOffset + 2 * length;
         return ByteBuffer.wrap(reply.bytes().clone())
-                .put(source + length, Arrays.copyOfRange(forwarded, source, source + length))
-                .put(ports + 2, Arrays.copyOfRange(forwarded, ports, ports + 2))
+                .put(sourceOffset + length, Arrays.copyOfRange(forwarded, sourceOffset, sourceOffset + length))
+                .put(portsOffset + 2, Arrays.copyOfRange(forwarded, portsOffset, portsOffset + 2))
                 .array();
     }
 
     private byte[] send(byte[] frame, int interfaceIndex) {
-        TestRun.Result result = TestRun.xdp(frame, interfaceIndex).on(program);
+        TestRun.Result result = TestRun.xdp(frame, interfaceIndex).run(program);
         if (result.action() != Packets.XDP_REDIRECT) {
             throw new IllegalStateException("a new flow's packet got the XDP action " + result.action());
         }
@@ -269,12 +269,12 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /** Returns the nanoseconds per packet, excluding the time to generate the packet. */
-    double measure(Addresses net, List<Driver.Step> steps, Driver.Pick pick, long flows, int packets, int action)
+    double measure(Addresses addresses, List<Driver.Step> steps, Driver.FlowOrder flowOrder, long flows, int packets, int expectedAction)
             throws Exception {
-        Driver.Plan plan = new Driver.Plan(net, steps, pick, flows);
-        return router.inside(
+        Driver.Plan plan = new Driver.Plan(addresses, steps, flowOrder, flows);
+        return router.callIn(
                 Router.BALANCER,
-                () -> driver.run(plan, slot, packets, action) - driver.run(plan, Driver.NOTHING, packets, action));
+                () -> driver.run(plan, slot, packets, expectedAction) - driver.run(plan, Driver.EMPTY_PROGRAM, packets, expectedAction));
     }
 
     /**
@@ -285,10 +285,10 @@ final class DrivenNode implements AutoCloseable {
      */
     double measureTc(Driver.Step step, int packets) throws Exception {
         TestRun run = TestRun.skb(step.frame().bytes(), step.interfaceIndex(), step.interfaceIndex());
-        return router.inside(Router.BALANCER, () -> {
+        return router.callIn(Router.BALANCER, () -> {
             double[] nanos = new double[packets];
             for (int i = 0; i < packets; i++) {
-                TestRun.Result result = run.on(tcProgram);
+                TestRun.Result result = run.run(tcProgram);
                 if (result.action() != TC_REDIRECT) {
                     throw new IllegalStateException("a packet got the TC action " + result.action());
                 }

@@ -15,21 +15,21 @@ import java.util.Optional;
 final class Driver implements AutoCloseable {
 
     /** The index of an empty BPF program, which is used to measure the overhead of the benchmark itself. */
-    static final int NOTHING = 0;
+    static final int EMPTY_PROGRAM = 0;
 
     private static final int XDP_ABORTED = 0;
     private static final int XDP_TX = 3;
     private static final int XDP_REDIRECT = 4;
 
     /** How the generator picks the flow of each packet: always the same flow, a random flow, or the next flow. */
-    enum Pick {
+    enum FlowOrder {
         SAME,
         RANDOM,
         SEQUENCE
     }
 
     /** What a {@link Step} does with a flow's NAT source address and port. */
-    enum Sources {
+    enum NatSourceAction {
         IGNORE,
         /** Saves the source address and port of the forwarded packet. Does not work for IPv4/IPv6 translation. */
         RECORD,
@@ -42,43 +42,43 @@ final class Driver implements AutoCloseable {
      * batch has a fixed overhead of some milliseconds, so large batches are more efficient. However, a batch that is
      * too large overflows the buckets of the flow table. The value must match TOGETHER in driver.bpf.c.
      */
-    static final int TOGETHER = 2048;
+    static final int BATCH_FLOWS = 2048;
 
     /**
      * A template for one packet of each generated flow.
      *
-     * @param answer an optional reply, which is injected after each request
+     * @param reply an optional reply, which is injected after each request
      * @param interfaceIndex the ingress interface, in the calling thread's network namespace
      */
-    record Step(Frame frame, Optional<Frame> answer, int interfaceIndex, Sources sources) {
+    record Step(Frame frame, Optional<Frame> reply, int interfaceIndex, NatSourceAction natSourceAction) {
         Step(Frame frame, int interfaceIndex) {
-            this(frame, Optional.empty(), interfaceIndex, Sources.IGNORE);
+            this(frame, Optional.empty(), interfaceIndex, NatSourceAction.IGNORE);
         }
 
-        Step with(Sources use) {
-            return new Step(frame, answer, interfaceIndex, use);
+        Step with(NatSourceAction action) {
+            return new Step(frame, reply, interfaceIndex, action);
         }
     }
 
     /**
      * Describes the packets to generate.
      *
-     * @param steps the packets that each flow sends, in order. More than one step requires {@link Pick#SEQUENCE}
+     * @param steps the packets that each flow sends, in order. More than one step requires {@link FlowOrder#SEQUENCE}
      * @param flows the number of flows, which must be a power of two
      */
-    record Plan(Addresses net, List<Step> steps, Pick pick, long flows) {
+    record Plan(Addresses addresses, List<Step> steps, FlowOrder flowOrder, long flows) {
         Plan {
-            if (steps.size() > 1 && pick != Pick.SEQUENCE) {
+            if (steps.size() > 1 && flowOrder != FlowOrder.SEQUENCE) {
                 throw new IllegalArgumentException("a flow takes several steps only when flows come in sequence");
             }
         }
 
-        static Plan of(Addresses net, int interfaceIndex, long flows, Frame frame) {
-            return of(net, new Step(frame, interfaceIndex), flows);
+        static Plan of(Addresses addresses, int interfaceIndex, long flows, Frame frame) {
+            return of(addresses, new Step(frame, interfaceIndex), flows);
         }
 
-        static Plan of(Addresses net, Step step, long flows) {
-            return new Plan(net, List.of(step), flows == 1 ? Pick.SAME : Pick.RANDOM, flows);
+        static Plan of(Addresses addresses, Step step, long flows) {
+            return new Plan(addresses, List.of(step), flows == 1 ? FlowOrder.SAME : FlowOrder.RANDOM, flows);
         }
     }
 
@@ -88,7 +88,7 @@ final class Driver implements AutoCloseable {
 
     Driver() {
         plan.set("random", 88172645463325252L);
-        object.program("nothing").putInto(object.map("programs"), NOTHING);
+        object.program("nothing").putInto(object.map("programs"), EMPTY_PROGRAM);
     }
 
     void install(int index, BpfProgram program) {
@@ -104,14 +104,14 @@ final class Driver implements AutoCloseable {
         return BpfLink.xdp(object.program("drive"), interfaceIndex, Xdp.Mode.NATIVE);
     }
 
-    /** Makes {@link Pick#SEQUENCE} resume at flow number {@code flow + 1}. */
-    void goOnFrom(long flow) {
+    /** Makes {@link FlowOrder#SEQUENCE} resume at flow number {@code flow + 1}. */
+    void resumeAfter(long flow) {
         plan.set("sequence", flow);
     }
 
     /** The data path's clock, in jiffies. */
     long jiffies() {
-        TestRun.packet(new byte[Frame.BYTES]).on(object.program("tell_time"));
+        TestRun.packet(new byte[Frame.BYTES]).run(object.program("tell_time"));
         return plan.get("jiffies");
     }
 
@@ -120,44 +120,44 @@ final class Driver implements AutoCloseable {
      *
      * @param action the XDP action that the program must return, to ensure that the intended code path is measured
      */
-    double run(Plan wanted, int program, int packets, int action) {
-        plan.set("mask", wanted.flows() - 1);
-        plan.set("pick", wanted.pick().ordinal());
-        plan.set("client", wanted.net().clientWord());
+    double run(Plan traffic, int program, int packets, int action) {
+        plan.set("mask", traffic.flows() - 1);
+        plan.set("pick", traffic.flowOrder().ordinal());
+        plan.set("client", traffic.addresses().clientWord());
         plan.set("program", program);
-        if (wanted.steps().size() == 1) {
-            return take(wanted.steps().getFirst(), packets, action);
+        if (traffic.steps().size() == 1) {
+            return runStep(traffic.steps().getFirst(), packets, action);
         }
-        int rounds = Math.max(1, packets / (TOGETHER * wanted.steps().size()));
+        int rounds = Math.max(1, packets / (BATCH_FLOWS * traffic.steps().size()));
         double nanos = 0;
         for (int round = 0; round < rounds; round++) {
             long first = plan.get("sequence");
-            for (Step step : wanted.steps()) {
+            for (Step step : traffic.steps()) {
                 plan.set("sequence", first);
                 // driver.bpf.c records a packet's NAT source address only when it sends the next packet. So recording
                 // needs one extra packet at the end.
-                nanos += take(step, step.sources() == Sources.RECORD ? TOGETHER + 1 : TOGETHER, action);
+                nanos += runStep(step, step.natSourceAction() == NatSourceAction.RECORD ? BATCH_FLOWS + 1 : BATCH_FLOWS, action);
             }
         }
-        return nanos / (rounds * wanted.steps().size());
+        return nanos / (rounds * traffic.steps().size());
     }
 
-    private double take(Step step, int packets, int action) {
+    private double runStep(Step step, int packets, int action) {
         plan.put("frame", step.frame().bytes());
-        plan.set("address_at", step.frame().addressAt());
-        plan.set("port_at", step.frame().portAt());
+        plan.set("address_at", step.frame().addressOffset());
+        plan.set("port_at", step.frame().portOffset());
         plan.set("flow", 0);
-        plan.set("sources", step.sources().ordinal());
-        step.answer().ifPresent(answer -> plan.put("answer", answer.bytes()));
-        plan.set("answer_address_at", step.answer().map(Frame::addressAt).orElse(0));
-        plan.set("answer_port_at", step.answer().map(Frame::portAt).orElse(0));
+        plan.set("sources", step.natSourceAction().ordinal());
+        step.reply().ifPresent(reply -> plan.put("answer", reply.bytes()));
+        plan.set("answer_address_at", step.reply().map(Frame::addressOffset).orElse(0));
+        plan.set("answer_port_at", step.reply().map(Frame::portOffset).orElse(0));
         TestRun.Result result = TestRun.xdp(new byte[Frame.BYTES], step.interfaceIndex())
                 .repeat(packets)
-                .on(object.program("drive"));
+                .run(object.program("drive"));
         if (result.action() == XDP_ABORTED || plan.get("failed") != 0) {
             throw new IllegalStateException("packets did not reach the program");
         }
-        if (plan.get("program") != NOTHING && !isAsWanted(result.action(), action)) {
+        if (plan.get("program") != EMPTY_PROGRAM && !isExpectedAction(result.action(), action)) {
             throw new IllegalStateException(
                     "program " + plan.get("program") + " returned " + result.action() + " instead of " + action);
         }
@@ -169,8 +169,8 @@ final class Driver implements AutoCloseable {
      * benchmark injects some replies on the client-side interface. Such a reply leaves through the interface on which
      * it arrived, so the program returns XDP_TX.
      */
-    private static boolean isAsWanted(int action, int wanted) {
-        return action == wanted || (wanted == XDP_REDIRECT && action == XDP_TX);
+    private static boolean isExpectedAction(int action, int expected) {
+        return action == expected || (expected == XDP_REDIRECT && action == XDP_TX);
     }
 
     @Override

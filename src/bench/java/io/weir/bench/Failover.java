@@ -4,10 +4,10 @@ import static io.weir.bench.FailoverOptions.CONNTRACKD;
 import static io.weir.bench.FailoverOptions.WEIR;
 
 import io.weir.bench.FailoverOptions.Scenario;
-import io.weir.bench.FailoverRows.Scene;
-import io.weir.failover.Blow;
+import io.weir.bench.FailoverRows.FailoverCase;
+import io.weir.failover.Fault;
 import io.weir.failover.Drill;
-import io.weir.failover.Drill.Silence;
+import io.weir.failover.Drill.Observation;
 import io.weir.failover.NatBalancer;
 import io.weir.failover.Node;
 import io.weir.failover.WeirBalancer;
@@ -20,14 +20,14 @@ import java.util.function.Consumer;
 /** Measures the effect on client connections when a load balancer crashes, hands over its VIPs, or comes back. */
 final class Failover implements Part {
 
-    private static final Duration WATCH = Duration.ofSeconds(6);
-    private static final int NEW_EACH_SECOND = 50;
+    private static final Duration OBSERVATION_TIME = Duration.ofSeconds(6);
+    private static final int NEW_PER_SECOND = 50;
 
     /**
      * The failure that each scenario injects into the active node. The node is restored afterwards, but does not get
      * its VIPs back.
      */
-    private static final Map<Scenario, Blow> BLOWS = blows();
+    private static final Map<Scenario, Fault> FAULTS = faults();
 
     private final FailoverOptions options;
 
@@ -35,14 +35,14 @@ final class Failover implements Part {
         this.options = options;
     }
 
-    private static Map<Scenario, Blow> blows() {
-        Map<Scenario, Blow> blows = new LinkedHashMap<>();
-        blows.put(Scenario.CUT, Blow.CUT);
-        blows.put(Scenario.KILL, Blow.KILL);
-        blows.put(Scenario.FREEZE, Blow.FREEZE);
-        blows.put(Scenario.PLANNED, Blow.PLANNED);
-        blows.put(Scenario.POWER_OFF, Blow.POWER_OFF);
-        return blows;
+    private static Map<Scenario, Fault> faults() {
+        Map<Scenario, Fault> faults = new LinkedHashMap<>();
+        faults.put(Scenario.CUT, Fault.CUT);
+        faults.put(Scenario.KILL, Fault.KILL);
+        faults.put(Scenario.FREEZE, Fault.FREEZE);
+        faults.put(Scenario.PLANNED, Fault.PLANNED);
+        faults.put(Scenario.POWER_OFF, Fault.POWER_OFF);
+        return faults;
     }
 
     @Override
@@ -51,18 +51,18 @@ final class Failover implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return String.format(
                 "two or three nodes with keepalived (adverts 50 ms, no preemption), %,d TCP connections over both families, a"
                         + " tenth busy, a tenth pushed to by the server, the others idle, %d new ones a second, and %,d of them in"
                         + " the last second before the fault; a client checks every byte. A stall is the longest a"
                         + " connection waited for a reply or a server push (sent every 200 ms). New connections count as refused"
                         + " from the first unanswered SYN to the last. Client and server run at a higher priority.",
-                options.connections(), NEW_EACH_SECOND, options.burst());
+                options.connections(), NEW_PER_SECOND, options.burst());
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("keepalived", "conntrackd", "nft", "nstat", "chrt", "taskset", "tcpdump");
     }
 
@@ -72,60 +72,60 @@ final class Failover implements Part {
             new Soak(options, Report.directory()).run(rows);
             return;
         }
-        FailoverRows told = new FailoverRows();
-        if (options.wantsAny(
+        FailoverRows results = new FailoverRows();
+        if (options.includesAny(
                 Scenario.NOTHING, Scenario.CUT, Scenario.KILL, Scenario.FREEZE, Scenario.PLANNED, Scenario.POWER_OFF)) {
-            contenders().forEach((name, maker) -> pair(name, maker, told, rows));
+            contenders().forEach((name, factory) -> runTwoNodes(name, factory, results, rows));
         }
         if (options.balancers().contains(WEIR)) {
-            if (options.wants(Scenario.JVM)) {
-                jvm(Duration.ofSeconds(effort == Effort.LONG ? 60 : 10), rows);
+            if (options.includes(Scenario.JVM)) {
+                runJvmOutages(Duration.ofSeconds(effort == Effort.LONG ? 60 : 10), rows);
             }
-            if (options.wantsAny(Scenario.TWO_DEATHS, Scenario.RESHUFFLE)) {
-                trio(told);
+            if (options.includesAny(Scenario.TWO_DEATHS, Scenario.RESHUFFLE)) {
+                runThreeNodes(results);
             }
         }
-        told.rows().forEach(rows);
+        results.rows().forEach(rows);
     }
 
-    private Map<String, Node.Maker> contenders() {
-        Map<String, Node.Maker> contenders = new LinkedHashMap<>();
+    private Map<String, Node.BalancerFactory> contenders() {
+        Map<String, Node.BalancerFactory> contenders = new LinkedHashMap<>();
         contenders.put(CONNTRACKD, NatBalancer::new);
         contenders.put(WEIR, WeirBalancer::new);
-        contenders.put(FailoverOptions.FULL_NAT, WeirBalancer::inFullNat);
-        contenders.put(FailoverOptions.BY_NAME, WeirBalancer::byName);
-        contenders.put(FailoverOptions.CROSS_FAMILY, WeirBalancer::acrossFamilies);
+        contenders.put(FailoverOptions.FULL_NAT, WeirBalancer::withFullNat);
+        contenders.put(FailoverOptions.FULL_NAT_SNI, WeirBalancer::withSniRoutes);
+        contenders.put(FailoverOptions.CROSS_FAMILY, WeirBalancer::crossFamily);
         contenders.keySet().retainAll(options.balancers());
         return contenders;
     }
 
-    private void fill(Drill drill) {
-        drill.fill(options.connections(), NEW_EACH_SECOND, options.burst());
+    private void openConnections(Drill drill) {
+        drill.startTraffic(options.connections(), NEW_PER_SECOND, options.burst());
     }
 
-    private void pair(String name, Node.Maker maker, FailoverRows told, Consumer<Row> rows) {
-        try (Drill drill = new Drill(Bench.NAME, 2, maker)) {
-            if (options.wants(Scenario.NOTHING)) {
-                fill(drill);
-                told.note(name, Scene.nothing("nothing happens"), drill.watch(WATCH, () -> {}));
+    private void runTwoNodes(String name, Node.BalancerFactory factory, FailoverRows results, Consumer<Row> rows) {
+        try (Drill drill = new Drill(Bench.NAME, 2, factory)) {
+            if (options.includes(Scenario.NOTHING)) {
+                openConnections(drill);
+                results.add(name, FailoverCase.noFault("nothing happens"), drill.measure(OBSERVATION_TIME, () -> {}));
                 if (drill.node(drill.master()).balancer() instanceof WeirBalancer weir) {
-                    rows.accept(Row.of("lag of the peer, 99 of 100 connections", "ms", name, weir.lag99()));
+                    rows.accept(Row.of("lag of the peer, 99 of 100 connections", "ms", name, weir.lagP99Millis()));
                 }
             }
-            BLOWS.forEach((scenario, blow) -> {
-                if (options.wants(scenario)) {
-                    strike(drill, name, blow, told);
+            FAULTS.forEach((scenario, fault) -> {
+                if (options.includes(scenario)) {
+                    injectFault(drill, name, fault, results);
                 }
             });
         }
     }
 
-    private void strike(Drill drill, String name, Blow blow, FailoverRows told) {
-        fill(drill);
-        Scene scene = blow == Blow.PLANNED ? Scene.planned(blow.words()) : Scene.death(blow.words());
-        told.note(name, scene, drill.strike(blow, WATCH));
-        if (blow == Blow.POWER_OFF) {
-            told.note(name, Scene.planned("return of the first node"), drill.comeBack(WATCH));
+    private void injectFault(Drill drill, String name, Fault fault, FailoverRows results) {
+        openConnections(drill);
+        FailoverCase failoverCase = fault == Fault.PLANNED ? FailoverCase.planned(fault.description()) : FailoverCase.nodeFailure(fault.description());
+        results.add(name, failoverCase, drill.failMaster(fault, OBSERVATION_TIME));
+        if (fault == Fault.POWER_OFF) {
+            results.add(name, FailoverCase.planned("return of the first node"), drill.measureRecovery(OBSERVATION_TIME));
         } else {
             drill.recover();
         }
@@ -135,50 +135,50 @@ final class Failover implements Part {
      * Measures the effect on connections when the active node's JVM is killed or stopped. The node's BPF programs keep
      * running.
      */
-    private void jvm(Duration length, Consumer<Row> rows) {
+    private void runJvmOutages(Duration duration, Consumer<Row> rows) {
         try (Drill drill = new Drill(Bench.NAME, 2, WeirBalancer::new)) {
-            for (boolean dies : new boolean[] {true, false}) {
-                drill.fill(options.connections(), NEW_EACH_SECOND, NEW_EACH_SECOND);
-                String words = (dies ? "kill -9" : "SIGSTOP") + " of the JVM for " + length.toSeconds() + " s: ";
-                silence(words, drill.silence(dies, length)).forEach(rows);
+            for (boolean kill : new boolean[] {true, false}) {
+                drill.startTraffic(options.connections(), NEW_PER_SECOND, NEW_PER_SECOND);
+                String label = (kill ? "kill -9" : "SIGSTOP") + " of the JVM for " + duration.toSeconds() + " s: ";
+                outageRows(label, drill.interruptBalancer(kill, duration)).forEach(rows);
             }
         }
     }
 
-    static List<Row> silence(String words, Silence silence) {
-        Row lost = Row.of(words + "packets lost", "packets", WEIR, silence.lost());
-        Row moves = Row.of(words + "VIP moved", "times", WEIR, silence.moves());
+    static List<Row> outageRows(String label, Observation outage) {
+        Row lost = Row.of(label + "packets lost", "packets", WEIR, outage.retransmits());
+        Row moves = Row.of(label + "VIP moved", "times", WEIR, outage.moveCount());
         Row broken = Row.of(
-                words + "reset, closed or wrong",
+                label + "reset, closed or wrong",
                 "connections",
                 WEIR,
-                silence.outcome().broken());
-        Row inSync = Row.of(words + "in sync again after", "ms", WEIR, silence.inSyncMillis());
+                outage.outcome().broken());
+        Row inSync = Row.of(label + "in sync again after", "ms", WEIR, outage.inSyncMillis());
         return List.of(
-                lost.with(Goal.atMost(WEIR, silence.lost(), 0)),
-                moves.with(Goal.atMost(WEIR, silence.moves(), 0)),
-                broken.with(Goal.atMost(WEIR, silence.outcome().broken(), 0)),
+                lost.withGoal(Goal.atMost(WEIR, outage.retransmits(), 0)),
+                moves.withGoal(Goal.atMost(WEIR, outage.moveCount(), 0)),
+                broken.withGoal(Goal.atMost(WEIR, outage.outcome().broken(), 0)),
                 inSync);
     }
 
-    private void trio(FailoverRows told) {
+    private void runThreeNodes(FailoverRows results) {
         try (Drill drill = new Drill(Bench.NAME, 3, WeirBalancer::new)) {
-            if (options.wants(Scenario.RESHUFFLE)) {
-                fill(drill);
-                told.note(WEIR, Scene.allWays("three nodes, all paths at once (ECMP)"), drill.spread(WATCH));
-                drill.fill(options.connections(), NEW_EACH_SECOND, NEW_EACH_SECOND);
-                told.note(WEIR, Scene.allWays("three nodes, back to one"), drill.gather(WATCH));
+            if (options.includes(Scenario.RESHUFFLE)) {
+                openConnections(drill);
+                results.add(WEIR, FailoverCase.ecmp("three nodes, all paths at once (ECMP)"), drill.switchToEcmp(OBSERVATION_TIME));
+                drill.startTraffic(options.connections(), NEW_PER_SECOND, NEW_PER_SECOND);
+                results.add(WEIR, FailoverCase.ecmp("three nodes, back to one"), drill.switchToVrrp(OBSERVATION_TIME));
             }
-            if (options.wants(Scenario.TWO_DEATHS)) {
-                fill(drill);
-                told.note(WEIR, Scene.death("three nodes, first death (cables cut)"), drill.strike(Blow.CUT, WATCH));
-                fill(drill);
-                told.note(
+            if (options.includes(Scenario.TWO_DEATHS)) {
+                openConnections(drill);
+                results.add(WEIR, FailoverCase.nodeFailure("three nodes, first death (cables cut)"), drill.failMaster(Fault.CUT, OBSERVATION_TIME));
+                openConnections(drill);
+                results.add(
                         WEIR,
-                        Scene.death("three nodes, second death (power off)"),
-                        drill.strike(Blow.POWER_OFF, WATCH));
-                fill(drill);
-                told.note(WEIR, Scene.planned("three nodes, the first one returns"), drill.comeBack(WATCH));
+                        FailoverCase.nodeFailure("three nodes, second death (power off)"),
+                        drill.failMaster(Fault.POWER_OFF, OBSERVATION_TIME));
+                openConnections(drill);
+                results.add(WEIR, FailoverCase.planned("three nodes, the first one returns"), drill.measureRecovery(OBSERVATION_TIME));
             }
         }
     }

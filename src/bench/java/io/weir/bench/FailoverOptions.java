@@ -22,7 +22,7 @@ record FailoverOptions(
 
     static final String WEIR = "weir";
     static final String FULL_NAT = "weir-full-nat";
-    static final String BY_NAME = "weir-full-nat-sni";
+    static final String FULL_NAT_SNI = "weir-full-nat-sni";
     static final String CROSS_FAMILY = "weir-cross-family";
     static final String CONNTRACKD = "nft+conntrackd";
 
@@ -38,7 +38,7 @@ record FailoverOptions(
         TWO_DEATHS,
         RESHUFFLE;
 
-        String word() {
+        String optionName() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
         }
     }
@@ -49,17 +49,17 @@ record FailoverOptions(
                 options.number("--rate", 3_000),
                 options.choice(
                         "--blows",
-                        Arrays.stream(Scenario.values()).map(Scenario::word).toList()),
-                options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, BY_NAME, CROSS_FAMILY)),
+                        Arrays.stream(Scenario.values()).map(Scenario::optionName).toList()),
+                options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, FULL_NAT_SNI, CROSS_FAMILY)),
                 options.number("--soak", 0),
                 options.number("--nice", 0));
     }
 
-    boolean wants(Scenario scenario) {
-        return scenarios.contains(scenario.word());
+    boolean includes(Scenario scenario) {
+        return scenarios.contains(scenario.optionName());
     }
 
-    boolean wantsAny(Scenario... some) {
-        return Arrays.stream(some).anyMatch(this::wants);
+    boolean includesAny(Scenario... candidates) {
+        return Arrays.stream(candidates).anyMatch(this::includes);
     }
 }

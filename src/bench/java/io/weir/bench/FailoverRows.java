@@ -5,7 +5,7 @@ import static io.weir.bench.FailoverOptions.WEIR;
 import io.weir.failover.Drill.Result;
 import io.weir.failover.Outcome;
 import io.weir.failover.Outcome.Group;
-import io.weir.failover.Outcome.Held;
+import io.weir.failover.Outcome.GroupResult;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,63 +17,63 @@ import java.util.function.ToDoubleFunction;
 /** Turns the results of the failover benchmark into report rows, with one column for each load balancer. */
 final class FailoverRows {
 
-    private final Map<Scene, Map<String, Result>> results = new LinkedHashMap<>();
+    private final Map<FailoverCase, Map<String, Result>> results = new LinkedHashMap<>();
 
     /**
      * A failover scenario and its performance goals. A limit of NaN means that there is no such goal.
      *
-     * @param stall the limit for the 99th percentile of connection stalls, in milliseconds
-     * @param refused the limit for the time during which new connections fail, in milliseconds
+     * @param maxStallMillis the limit for the 99th percentile of connection stalls, in milliseconds
+     * @param maxRefusedMillis the limit for the time during which new connections fail, in milliseconds
      */
-    record Scene(String words, double stall, double refused) {
+    record FailoverCase(String label, double maxStallMillis, double maxRefusedMillis) {
 
-        static Scene death(String words) {
-            return new Scene(words, 350, 300);
+        static FailoverCase nodeFailure(String label) {
+            return new FailoverCase(label, 350, 300);
         }
 
-        static Scene planned(String words) {
-            return new Scene(words, 50, 300);
+        static FailoverCase planned(String label) {
+            return new FailoverCase(label, 50, 300);
         }
 
-        static Scene nothing(String words) {
-            return new Scene(words, Double.NaN, 300);
+        static FailoverCase noFault(String label) {
+            return new FailoverCase(label, Double.NaN, 300);
         }
 
         /**
          * Creates an ECMP scenario: a SYN and its SYN-ACK can pass through different nodes. This scenario has no
          * performance goals.
          */
-        static Scene allWays(String words) {
-            return new Scene(words, Double.NaN, Double.NaN);
+        static FailoverCase ecmp(String label) {
+            return new FailoverCase(label, Double.NaN, Double.NaN);
         }
     }
 
     /** Stores a result and prints it as a progress message, because the full report takes minutes to complete. */
-    void note(String contender, Scene scene, Result result) {
-        results.computeIfAbsent(scene, _ -> new LinkedHashMap<>()).put(contender, result);
+    void add(String contender, FailoverCase failoverCase, Result result) {
+        results.computeIfAbsent(failoverCase, _ -> new LinkedHashMap<>()).put(contender, result);
         Outcome outcome = result.outcome();
         System.err.printf(
                 Locale.ROOT,
                 "weir: %s, %s: %,d of %,d connections live, %,d broken, %,d packets lost; busy ones waited %.0f ms (50 %%), %.0f ms (99 %%), the client paused %.0f ms%n",
                 contender,
-                scene.words(),
+                failoverCase.label(),
                 outcome.survivors(),
                 outcome.total(),
                 outcome.broken(),
-                result.lost(),
-                outcome.of(Group.BUSY).stall(0.5),
-                outcome.of(Group.BUSY).stall(0.99),
+                result.retransmits(),
+                outcome.of(Group.BUSY).stallQuantile(0.5),
+                outcome.of(Group.BUSY).stallQuantile(0.99),
                 outcome.pauseMillis());
     }
 
     List<Row> rows() {
         List<Row> rows = new ArrayList<>();
-        results.forEach((scene, byContender) -> rows.addAll(rows(scene, byContender)));
+        results.forEach((failoverCase, byContender) -> rows.addAll(rows(failoverCase, byContender)));
         return rows;
     }
 
-    private static List<Row> rows(Scene scene, Map<String, Result> results) {
-        String name = scene.words() + ": ";
+    private static List<Row> rows(FailoverCase failoverCase, Map<String, Result> results) {
+        String name = failoverCase.label() + ": ";
         List<Row> rows = new ArrayList<>();
         rows.add(atLeast(
                         100,
@@ -81,15 +81,15 @@ final class FailoverRows {
                                 name + "survivors older than 0.1 s",
                                 "%",
                                 results,
-                                result -> share(result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
-                .noting(failures(results)));
+                                result -> survivalPercent(result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
+                .withNote(failures(results)));
         rows.add(atLeast(
                 99.9,
                 row(
                         name + "survivors of the last second",
                         "%",
                         results,
-                        result -> share(result.outcome(), Group.YOUNG, Group.YOUNGEST))));
+                        result -> survivalPercent(result.outcome(), Group.YOUNG, Group.YOUNGEST))));
         rows.add(atMost(
                 0,
                 row(
@@ -100,12 +100,12 @@ final class FailoverRows {
         if (results.values().stream().noneMatch(result -> Double.isNaN(result.movedMillis()))) {
             rows.add(row(name + "VIP on another node after", "ms", results, Result::movedMillis));
         }
-        rows.add(row(name + "packets lost", "packets", results, Result::lost));
+        rows.add(row(name + "packets lost", "packets", results, Result::retransmits));
         for (Group group : List.of(Group.BUSY, Group.PUSH)) {
-            String of = name + "stall of " + group.name().toLowerCase(Locale.ROOT) + " ";
-            rows.add(row(of + "p50", "ms", results, held(group, held -> held.stall(0.5))));
-            rows.add(atMost(scene.stall(), row(of + "p99", "ms", results, held(group, held -> held.stall(0.99)))));
-            rows.add(row(of + "max", "ms", results, held(group, held -> held.stall(1))));
+            String prefix = name + "stall of " + group.name().toLowerCase(Locale.ROOT) + " ";
+            rows.add(row(prefix + "p50", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.5))));
+            rows.add(atMost(failoverCase.maxStallMillis(), row(prefix + "p99", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.99)))));
+            rows.add(row(prefix + "max", "ms", results, groupMetric(group, stats -> stats.stallQuantile(1))));
         }
         rows.add(row(
                 name + "longest pause of the client itself",
@@ -113,7 +113,7 @@ final class FailoverRows {
                 results,
                 result -> result.outcome().pauseMillis()));
         rows.add(atMost(
-                scene.refused(),
+                failoverCase.maxRefusedMillis(),
                 row(
                         name + "new connections refused for",
                         "ms",
@@ -145,12 +145,12 @@ final class FailoverRows {
         return new Row(row.name(), row.unit(), row.values(), goals, row.note());
     }
 
-    private static ToDoubleFunction<Result> held(Group group, ToDoubleFunction<Held> figure) {
-        return result -> figure.applyAsDouble(result.outcome().of(group));
+    private static ToDoubleFunction<Result> groupMetric(Group group, ToDoubleFunction<GroupResult> metric) {
+        return result -> metric.applyAsDouble(result.outcome().of(group));
     }
 
     /** The percentage of these groups' connections that survived the failover; 100 if the groups are empty. */
-    private static double share(Outcome outcome, Group... groups) {
+    private static double survivalPercent(Outcome outcome, Group... groups) {
         long total = 0;
         long survivors = 0;
         for (Group group : groups) {
@@ -173,9 +173,9 @@ final class FailoverRows {
         return note.toString().strip();
     }
 
-    private static Row row(String name, String unit, Map<String, Result> results, ToDoubleFunction<Result> figure) {
+    private static Row row(String name, String unit, Map<String, Result> results, ToDoubleFunction<Result> metric) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        results.forEach((contender, result) -> values.put(contender, new Samples(figure.applyAsDouble(result))));
+        results.forEach((contender, result) -> values.put(contender, new Samples(metric.applyAsDouble(result))));
         return Row.of(name, unit, values);
     }
 }

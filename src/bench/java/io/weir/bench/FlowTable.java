@@ -22,7 +22,7 @@ import java.util.function.Function;
 final class FlowTable implements AutoCloseable {
 
     /** The number of flows added or looked up per run of a BPF program. It must match table.bpf.c. */
-    private static final int LOOKUPS = 64;
+    private static final int FLOWS_PER_RUN = 64;
 
     /**
      * The table to measure:
@@ -39,12 +39,12 @@ final class FlowTable implements AutoCloseable {
         RECORD("make_keys", "look_up"),
         PAIR("make_pair_keys", "look_up_pairs");
 
-        private final String without;
-        private final String with;
+        private final String keysOnlyProgram;
+        private final String lookupProgram;
 
-        Kind(String without, String with) {
-            this.without = without;
-            this.with = with;
+        Kind(String keysOnlyProgram, String lookupProgram) {
+            this.keysOnlyProgram = keysOnlyProgram;
+            this.lookupProgram = lookupProgram;
         }
     }
 
@@ -56,10 +56,10 @@ final class FlowTable implements AutoCloseable {
      * Loads the benchmark programs in table.bpf.c, which operate on existing BPF maps.
      *
      * @param maps looks up one of Weir's maps by name
-     * @param pairs the baseline NAT program's flow table, for comparison; empty to measure only Weir
+     * @param baselineTable the baseline NAT program's flow table, for comparison; empty to measure only Weir
      */
-    FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
-        this(BenchObject.read("table"), maps, pairs);
+    FlowTable(Function<String, BpfMap> maps, Optional<BpfMap> baselineTable) {
+        this(BenchObject.read("table"), maps, baselineTable);
     }
 
     /**
@@ -72,11 +72,11 @@ final class FlowTable implements AutoCloseable {
         this(Files.readAllBytes(checkout.root().resolve("target/bench-bpf/table.bpf.o")), maps, Optional.empty());
     }
 
-    private FlowTable(byte[] elf, Function<String, BpfMap> maps, Optional<BpfMap> pairs) {
+    private FlowTable(byte[] elf, Function<String, BpfMap> maps, Optional<BpfMap> baselineTable) {
         Map<String, BpfMap> shared = new HashMap<>();
         for (Btf.MapDeclaration map : Btf.ofObject(elf).maps()) {
             if (map.name().equals("nat_entries")) {
-                pairs.ifPresent(entries -> shared.put(map.name(), entries));
+                baselineTable.ifPresent(entries -> shared.put(map.name(), entries));
             } else if (!map.name().equals("walks")) {
                 shared.put(map.name(), maps.apply(map.name()));
             }
@@ -106,23 +106,23 @@ final class FlowTable implements AutoCloseable {
     }
 
     /** Writes the template record from which the BPF program generates all flows. */
-    private MemorySegment describe(Addresses net, int protocol) {
+    private MemorySegment writeTemplate(Addresses addressPlan, int protocol) {
         MemorySegment entry = walk.inner("first", 0).memory().fill((byte) 0);
         MemorySegment flow = entry.asSlice(0, FlowAbi.Flow.LAYOUT.size());
         MemorySegment addresses = entry.asSlice(FlowAbi.Flow.LAYOUT.size());
-        put(addresses, FlowAbi.FlowAddresses.CLIENT.offset(), net.client());
-        put(addresses, FlowAbi.FlowAddresses.VIP.offset(), net.vip());
-        put(addresses, FlowAbi.FlowAddresses.TARGET.offset(), net.target());
+        put(addresses, FlowAbi.FlowAddresses.CLIENT.offset(), addressPlan.client());
+        put(addresses, FlowAbi.FlowAddresses.VIP.offset(), addressPlan.vip());
+        put(addresses, FlowAbi.FlowAddresses.TARGET.offset(), addressPlan.target());
         FlowAbi.Flow.VIP_PORT.set(flow, Addresses.VIP_PORT);
         FlowAbi.Flow.PORT.set(flow, Addresses.TARGET_PORT);
         FlowAbi.Flow.PROTOCOL.set(flow, protocol);
-        FlowAbi.Flow.FAMILY.set(flow, net.family());
-        walk.set("client", net.clientWord());
+        FlowAbi.Flow.FAMILY.set(flow, addressPlan.family());
+        walk.set("client", addressPlan.clientWord());
         return flow;
     }
 
-    private static void put(MemorySegment to, long at, byte[] bytes) {
-        MemorySegment.copy(bytes, 0, to, ValueLayout.JAVA_BYTE, at, bytes.length);
+    private static void put(MemorySegment destination, long offset, byte[] bytes) {
+        MemorySegment.copy(bytes, 0, destination, ValueLayout.JAVA_BYTE, offset, bytes.length);
     }
 
     /**
@@ -131,35 +131,35 @@ final class FlowTable implements AutoCloseable {
      * @param target the index of the single target; used only if {@code targets} is 0
      * @param targets the number of targets to spread the flows over, starting with the first target
      * @param jiffies the time of each flow's last packet
-     * @param rest a callback that sets further fields of the flow record
+     * @param customizer a callback that sets further fields of the flow record
      */
     void add(
-            Addresses net,
+            Addresses addressPlan,
             int protocol,
             int count,
             int target,
             int targets,
             long jiffies,
-            Consumer<MemorySegment> rest) {
-        MemorySegment flow = describe(net, protocol);
+            Consumer<MemorySegment> customizer) {
+        MemorySegment flow = writeTemplate(addressPlan, protocol);
         FlowAbi.Flow.STATE.set(flow, FlowState.ESTABLISHED.ordinal());
         FlowAbi.Flow.TARGET.set(flow, target);
         FlowAbi.Flow.SEEN.set(flow, jiffies);
         FlowAbi.Flow.CREATED.set(flow, jiffies);
         FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, jiffies);
 
-        rest.accept(flow);
+        customizer.accept(flow);
         walk.set("next", 0);
         walk.set("targets", targets);
         walk.set("missed", 0);
-        int runs = Math.ceilDiv(count, LOOKUPS);
-        TestRun.packet(new byte[Frame.BYTES]).repeat(runs).on(object.program("add_flows"));
-        requireNone("flows could not be inserted");
+        int runs = Math.ceilDiv(count, FLOWS_PER_RUN);
+        TestRun.packet(new byte[Frame.BYTES]).repeat(runs).run(object.program("add_flows"));
+        requireNoMisses("flows could not be inserted");
     }
 
-    private void requireNone(String missed) {
+    private void requireNoMisses(String message) {
         if (walk.get("missed") != 0) {
-            throw new IllegalStateException(walk.get("missed") + " " + missed);
+            throw new IllegalStateException(walk.get("missed") + " " + message);
         }
     }
 
@@ -167,28 +167,28 @@ final class FlowTable implements AutoCloseable {
      * Simulates steady traffic by spreading the flows' last-seen times over the last half second. Affects only the
      * address family of {@code addressPlan}.
      */
-    void age(Addresses net) {
-        describe(net, WeirTables.TCP);
-        TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_flows"));
+    void age(Addresses addressPlan) {
+        writeTemplate(addressPlan, WeirTables.TCP);
+        TestRun.packet(new byte[Frame.BYTES]).run(object.program("age_flows"));
     }
 
     /**
      * Returns the nanoseconds per lookup of a random flow. If {@code withLookup} is false, it builds each key but
      * skips the lookup, which measures the overhead.
      */
-    double look(Kind kind, Addresses net, int flows, int lookups, boolean really) {
-        describe(net, WeirTables.TCP);
+    double measureLookup(Kind kind, Addresses addressPlan, int flows, int lookups, boolean withLookup) {
+        writeTemplate(addressPlan, WeirTables.TCP);
         walk.set("mask", flows - 1);
         walk.set("missed", 0);
-        int runs = Math.max(1, lookups / LOOKUPS);
+        int runs = Math.max(1, lookups / FLOWS_PER_RUN);
         double nanos = TestRun.packet(new byte[Frame.BYTES])
                 .repeat(runs)
-                .on(object.program(really ? kind.with : kind.without))
+                .run(object.program(withLookup ? kind.lookupProgram : kind.keysOnlyProgram))
                 .nanos();
         if (walk.get("missed") > lookups / 20) {
             throw new IllegalStateException("more than 5 % of the flow lookups missed");
         }
-        return nanos / LOOKUPS;
+        return nanos / FLOWS_PER_RUN;
     }
 
     @Override

@@ -26,7 +26,7 @@ final class Forwarding implements Part {
     private static final String WEIR = "weir";
     private static final String NFTABLES = "nftables";
 
-    private static final double WARM_SECONDS = 0.05;
+    private static final double WARM_UP_SECONDS = 0.05;
 
     @Override
     public String name() {
@@ -34,7 +34,7 @@ final class Forwarding implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "UDP of 60 bytes through client, load balancer and backend (namespaces, veth, native XDP); frames of random flows,"
                 + " each header written anew; generator, load balancer and sink on one core. 'drop': the frames"
                 + " end at the load balancer, which measures only the generator; 'redirect': a minimal XDP program."
@@ -45,7 +45,7 @@ final class Forwarding implements Part {
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("nft", "taskset", "ethtool");
     }
 
@@ -53,12 +53,12 @@ final class Forwarding implements Part {
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router();
                 Generator generator = new Generator()) {
-            router.inside(Router.BALANCER, () -> {
-                try (Driver clock = new Driver();
-                        WeirTables weir = new WeirTables(CONNECTIONS, router.wire(clock), WeirTables.UDP);
-                        Prototype prototype = new Prototype(2 * CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
+            router.callIn(Router.BALANCER, () -> {
+                try (Driver driver = new Driver();
+                        WeirTables weir = new WeirTables(CONNECTIONS, router.linkInfo(driver), WeirTables.UDP);
+                        Prototype prototype = new Prototype(2 * CONNECTIONS, router.linkInfo(driver), WeirTables.UDP)) {
                     prototype.installFlows(CONNECTIONS);
-                    weir.installFlows(Addresses.V4, CONNECTIONS, clock.jiffies());
+                    weir.installFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
                     new Measurement(
                                     router,
                                     generator,
@@ -66,7 +66,7 @@ final class Forwarding implements Part {
                                     Core.of(0),
                                     effort,
                                     rows)
-                            .all();
+                            .runAll();
                 }
                 return true;
             });
@@ -74,18 +74,18 @@ final class Forwarding implements Part {
     }
 
     /** Compares Weir's full NAT with nftables masquerading. Must be called in the load balancer's network namespace. */
-    static void masquerade(Router router, Driver clock, Effort effort, Consumer<Row> rows) throws Exception {
+    static void compareMasquerade(Router router, Driver driver, Effort effort, Consumer<Row> rows) throws Exception {
         try (Generator generator = new Generator();
-                WeirTables weir = new WeirTables(CONNECTIONS, router.wire(clock), WeirTables.UDP)) {
-            weir.installTranslatedFlows(Addresses.V4, CONNECTIONS, clock.jiffies());
-            new Measurement(router, generator, Map.of(WEIR, weir.xdp()), Core.of(0), effort, rows).masquerade();
+                WeirTables weir = new WeirTables(CONNECTIONS, router.linkInfo(driver), WeirTables.UDP)) {
+            weir.installTranslatedFlows(Addresses.V4, CONNECTIONS, driver.jiffies());
+            new Measurement(router, generator, Map.of(WEIR, weir.xdp()), Core.of(0), effort, rows).compareMasquerade();
             weir.requireOnly(Reason.NONE, Reason.NOT_SERVICE);
         }
     }
 
     /** A measurement that sends its traffic through the given frame generator. */
-    private interface Sending {
-        void with(FrameSource source) throws Exception;
+    private interface SendTask {
+        void run(FrameSource source) throws Exception;
     }
 
     /** Runs the measurements. All its methods must be called in the load balancer's network namespace. */
@@ -97,8 +97,8 @@ final class Forwarding implements Part {
             Effort effort,
             Consumer<Row> rows) {
 
-        void all() throws Exception {
-            router.in(Router.BALANCER, """
+        void runAll() throws Exception {
+            router.shell(Router.BALANCER, """
                     nft -f - <<RULES
                     table ip weirbench {
                         chain before { type nat hook prerouting priority dstnat;
@@ -109,7 +109,7 @@ final class Forwarding implements Part {
                     """);
             Map<Integer, Row> forward = new LinkedHashMap<>();
             try (BpfLink _ = attach(Router.BACKEND, "sink", Router.BACKEND_END)) {
-                from(Router.CLIENT, source -> {
+                sendFrom(Router.CLIENT, source -> {
                     for (int flows : FLOWS) {
                         Row row = toBackend(source, flows);
                         forward.put(flows, row);
@@ -118,7 +118,7 @@ final class Forwarding implements Part {
                 });
             }
             try (BpfLink _ = attach(Router.CLIENT, "sink", Router.CLIENT_END)) {
-                from(Router.BACKEND, source -> {
+                sendFrom(Router.BACKEND, source -> {
                     for (int flows : FLOWS) {
                         rows.accept(toClient(source, flows, forward.get(flows)));
                     }
@@ -130,8 +130,8 @@ final class Forwarding implements Part {
          * Compares Weir with nftables masquerading. The nftables rules spread the flows over four target ports. With
          * only one target port, masquerading would run out of source ports, because all flows share one source address.
          */
-        void masquerade() throws Exception {
-            router.in(Router.BALANCER, """
+        void compareMasquerade() throws Exception {
+            router.shell(Router.BALANCER, """
                     nft -f - <<RULES
                     table ip weirbench {
                         chain before { type nat hook prerouting priority dstnat;
@@ -142,16 +142,16 @@ final class Forwarding implements Part {
                     RULES
                     """);
             try (BpfLink _ = attach(Router.BACKEND, "sink", Router.BACKEND_END)) {
-                from(Router.CLIENT, source -> {
+                sendFrom(Router.CLIENT, source -> {
                     for (int flows : List.of(1 << 10, 1 << 17)) {
-                        Row row = turns(
+                        Row row = measureRow(
                                 source,
                                 "to the backend, " + flows + " flows",
                                 List.of(DROP, WEIR, NFTABLES),
                                 flows,
                                 request(),
                                 true);
-                        rows.accept(row.with(Goal.atLeast(
+                        rows.accept(row.withGoal(Goal.atLeast(
                                 "weir / nftables", row.ratio(WEIR, NFTABLES), flows == 1 << 10 ? 1.8 : 1.4)));
                     }
                 });
@@ -160,18 +160,18 @@ final class Forwarding implements Part {
 
         private Frame request() {
             return Frame.udp(Addresses.V4, true, Addresses.V4.vip(), Addresses.VIP_PORT, Generator.FRAME_BYTES)
-                    .withMacs(router.mac(Router.CLIENT_SIDE), Router.bytes(Router.CLIENT_MAC));
+                    .withMacs(router.mac(Router.CLIENT_SIDE), Router.parseMac(Router.CLIENT_MAC));
         }
 
         /**
          * Opens a frame generator in the sender's network namespace, and then runs the measurements in the load
          * balancer's namespace.
          */
-        private void from(String role, Sending turns) throws Exception {
-            router.inside(role, () -> {
-                try (FrameSource source = generator.source()) {
-                    return router.inside(Router.BALANCER, () -> {
-                        turns.with(source);
+        private void sendFrom(String role, SendTask task) throws Exception {
+            router.callIn(role, () -> {
+                try (FrameSource source = generator.openSource()) {
+                    return router.callIn(Router.BALANCER, () -> {
+                        task.run(source);
                         return true;
                     });
                 }
@@ -179,87 +179,87 @@ final class Forwarding implements Part {
         }
 
         private Row toBackend(FrameSource source, int flows) throws Exception {
-            int conntrack = Integer.parseInt(router.in(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max")
+            int conntrackMax = Integer.parseInt(router.shell(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max")
                     .strip());
             List<String> contenders = new ArrayList<>(List.of(DROP, REDIRECT, PROTOTYPE, WEIR));
-            if (flows <= conntrack) {
+            if (flows <= conntrackMax) {
                 contenders.add(NFTABLES);
             }
-            Row row = turns(
+            Row row = measureRow(
                     source,
                     "to the backend, " + flows + (flows == 1 ? " flow" : " flows"),
                     contenders,
                     flows,
                     request(),
                     true);
-            if (flows > conntrack) {
-                row = row.noting("nftables left out: nf_conntrack_max is " + conntrack);
+            if (flows > conntrackMax) {
+                row = row.withNote("nftables left out: nf_conntrack_max is " + conntrackMax);
             }
             if (flows != 1 << 10 && flows != 1 << 17) {
                 return row;
             }
-            return row.with(Goal.atLeast("weir / redirect", row.ratio(WEIR, REDIRECT), flows == 1 << 10 ? 0.8 : 0.5));
+            return row.withGoal(Goal.atLeast("weir / redirect", row.ratio(WEIR, REDIRECT), flows == 1 << 10 ? 0.8 : 0.5));
         }
 
         private Row toClient(FrameSource source, int flows, Row forward) throws Exception {
             Frame frame = Frame.udp(
                             Addresses.V4, false, Addresses.V4.target(), Addresses.TARGET_PORT, Generator.FRAME_BYTES)
-                    .withMacs(router.mac(Router.SERVER_SIDE), Router.bytes(Router.BACKEND_MAC));
-            Row row = turns(
+                    .withMacs(router.mac(Router.SERVER_SIDE), Router.parseMac(Router.BACKEND_MAC));
+            Row row = measureRow(
                     source,
                     "to the client, " + flows + (flows == 1 ? " flow" : " flows"),
                     List.of(DROP, REDIRECT, PROTOTYPE, WEIR),
                     flows,
                     frame,
                     false);
-            return row.with(
+            return row.withGoal(
                     Goal.atLeast("to the client / to the backend", row.median(WEIR) / forward.median(WEIR), 0.95));
         }
 
-        private Row turns(
+        private Row measureRow(
                 FrameSource source, String name, List<String> contenders, int flows, Frame frame, boolean toBackend)
                 throws Exception {
             Map<String, double[]> rates = new LinkedHashMap<>();
             contenders.forEach(contender -> rates.put(contender, new double[effort.trafficRounds()]));
             for (int round = 0; round < effort.trafficRounds(); round++) {
                 for (String contender : contenders) {
-                    rates.get(contender)[round] = turn(source, contender, flows, frame, toBackend, round == 0);
+                    rates.get(contender)[round] = measureOnce(source, contender, flows, frame, toBackend, round == 0);
                 }
             }
             Map<String, Samples> values = new LinkedHashMap<>();
             rates.forEach((contender, samples) -> values.put(contender, new Samples(samples)));
-            return Row.of(name, "million packets a second", values).noting(source.way());
+            return Row.of(name, "million packets a second", values).withNote(source.description());
         }
 
-        private double turn(
-                FrameSource source, String contender, int flows, Frame frame, boolean toBackend, boolean first)
+        private double measureOnce(
+                FrameSource source, String contender, int flows, Frame frame, boolean toBackend, boolean isFirstRound)
                 throws Exception {
-            String in = toBackend ? Router.CLIENT_SIDE : Router.SERVER_SIDE;
-            generator.redirectTo(Router.index(toBackend ? Router.SERVER_SIDE : Router.CLIENT_SIDE));
+            String ingressInterface = toBackend ? Router.CLIENT_SIDE : Router.SERVER_SIDE;
+            generator.redirectTo(Router.ifindex(toBackend ? Router.SERVER_SIDE : Router.CLIENT_SIDE));
             List<BpfLink> links = new ArrayList<>();
             switch (contender) {
-                case DROP -> links.add(generator.attach("sink", in));
-                case REDIRECT -> links.add(generator.attach("redirect", in));
+                case DROP -> links.add(generator.attach("sink", ingressInterface));
+                case REDIRECT -> links.add(generator.attach("redirect", ingressInterface));
                 case PROTOTYPE, WEIR ->
-                    links.add(BpfLink.xdp(programs.get(contender), Router.index(in), Xdp.Mode.NATIVE));
+                    links.add(BpfLink.xdp(programs.get(contender), Router.ifindex(ingressInterface), Xdp.Mode.NATIVE));
                 default -> {}
             }
             try {
                 String role = toBackend ? Router.CLIENT : Router.BACKEND;
-                return router.inside(role, () -> {
+                return router.callIn(role, () -> {
                     core.pin();
-                    int out = Router.index(toBackend ? Router.CLIENT_END : Router.BACKEND_END);
-                    if (first && contender.equals(NFTABLES)) {
+                    int egressIfindex = Router.ifindex(toBackend ? Router.CLIENT_END : Router.BACKEND_END);
+                    if (isFirstRound && contender.equals(NFTABLES)) {
                         // Send one packet per flow first, so that creating conntrack entries is not measured.
-                        generator.prepare(Addresses.V4, frame, Driver.Pick.SEQUENCE, flows, out);
+                        generator.prepare(Addresses.V4, frame, Driver.FlowOrder.SEQUENCE, flows, egressIfindex);
                         generator.send(source, core, 10, flows);
                     }
                     generator.prepare(
-                            Addresses.V4, frame, flows == 1 ? Driver.Pick.SAME : Driver.Pick.RANDOM, flows, out);
-                    generator.send(source, core, WARM_SECONDS);
+                            Addresses.V4, frame, flows == 1 ? Driver.FlowOrder.SAME : Driver.FlowOrder.RANDOM, flows, egressIfindex);
+                    generator.send(source, core, WARM_UP_SECONDS);
                     return generator
                                     .send(source, core, effort.trafficMillis() / 1e3)
-                                    .sunkPerSecond()
+                                    .receivedPerSecond()
                             / 1e6;
                 });
             } finally {
@@ -268,7 +268,7 @@ final class Forwarding implements Part {
         }
 
         private BpfLink attach(String role, String program, String interfaceName) throws Exception {
-            return router.inside(role, () -> generator.attach(program, interfaceName));
+            return router.callIn(role, () -> generator.attach(program, interfaceName));
         }
     }
 }

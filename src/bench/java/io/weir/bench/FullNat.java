@@ -35,33 +35,33 @@ final class FullNat implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns a packet as in 'packets'; packets a second as in 'pps', compared with nftables with DNAT and masquerade; requests as"
                 + " in 'http', and new connections with a PROXY header of version 2 that nginx reads.";
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("wrk", "nginx", "haproxy", "nft", "curl", "ethtool", "taskset");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
-                    for (Addresses net : List.of(Addresses.V4, Addresses.V6)) {
-                        packets(driver, router.wire(driver), net, effort, rows);
+                    for (Addresses addresses : List.of(Addresses.V4, Addresses.V6)) {
+                        measurePackets(driver, router.linkInfo(driver), addresses, effort, rows);
                     }
-                    Forwarding.masquerade(router, driver, effort, rows);
+                    Forwarding.compareMasquerade(router, driver, effort, rows);
                 }
                 return true;
             });
         }
-        requests(effort, rows);
+        measureRequests(effort, rows);
     }
 
-    private static void packets(Driver driver, WeirTables.Wire wire, Addresses net, Effort effort, Consumer<Row> rows)
+    private static void measurePackets(Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows)
             throws IOException {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables full = new WeirTables(CONNECTIONS, wire);
@@ -69,117 +69,117 @@ final class FullNat implements Part {
                 FlowTable fullFlows = new FlowTable(full::map, Optional.empty())) {
             driver.install(NAT_PROGRAM, nat.xdp());
             driver.install(FULL_PROGRAM, full.xdp());
-            nat.installFlows(net, CONNECTIONS, driver.jiffies());
-            full.installTranslatedFlows(net, CONNECTIONS, driver.jiffies());
-            for (Packets.Way way : List.of(Packets.Way.TO_TARGET, Packets.Way.TO_CLIENT)) {
-                boolean isReply = way == Packets.Way.TO_CLIENT;
+            nat.installFlows(addresses, CONNECTIONS, driver.jiffies());
+            full.installTranslatedFlows(addresses, CONNECTIONS, driver.jiffies());
+            for (Packets.Direction direction : List.of(Packets.Direction.TO_TARGET, Packets.Direction.TO_CLIENT)) {
+                boolean isReply = direction == Packets.Direction.TO_CLIENT;
                 for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
-                    Map<String, Turns.Turn> turns = Map.of(
-                            NAT, Packets.segment(net, NAT_PROGRAM, way, flows, () -> natFlows.age(net)),
+                    Map<String, InterleavedRunner.Variant> variants = Map.of(
+                            NAT, Packets.establishedVariant(addresses, NAT_PROGRAM, direction, flows, () -> natFlows.age(addresses)),
                             FULL,
-                                    Packets.segment(
-                                            isReply ? net.translated() : net,
+                                    Packets.establishedVariant(
+                                            isReply ? addresses.translated() : addresses,
                                             FULL_PROGRAM,
-                                            way,
+                                            direction,
                                             flows,
-                                            () -> fullFlows.age(net)));
-                    String name = "established, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", " + flows + " flows";
-                    Row row = new Turns(driver, effort).take(name, turns, Packets.XDP_REDIRECT);
-                    double most = isReply ? 1.2 : 1.15;
-                    rows.accept(row.with(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), most)));
+                                            () -> fullFlows.age(addresses)));
+                    String name = "established, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", " + flows + " flows";
+                    Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
+                    double maxRatio = isReply ? 1.2 : 1.15;
+                    rows.accept(row.withGoal(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), maxRatio)));
                 }
             }
             nat.requireOnly(Reason.NONE);
             full.requireOnly(Reason.NONE);
-            if (net.v4()) {
+            if (addresses.v4()) {
                 Row row = Row.of(
                         "index of source ports",
                         "bytes a connection",
-                        new TreeMap<>(Map.of(NAT, bytes(nat), FULL, bytes(full))));
+                        new TreeMap<>(Map.of(NAT, portIndexBytesPerFlow(nat), FULL, portIndexBytesPerFlow(full))));
                 rows.accept(
-                        row.with(Goal.atMost(FULL, row.median(FULL), 48)).with(Goal.atMost(NAT, row.median(NAT), 0)));
+                        row.withGoal(Goal.atMost(FULL, row.median(FULL), 48)).withGoal(Goal.atMost(NAT, row.median(NAT), 0)));
             }
         }
     }
 
-    private static Samples bytes(WeirTables tables) throws IOException {
+    private static Samples portIndexBytesPerFlow(WeirTables tables) throws IOException {
         return new Samples(tables.portIndexMegabytes() * (1 << 20) / CONNECTIONS);
     }
 
-    private static void requests(Effort effort, Consumer<Row> rows) throws IOException {
-        Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-full-nat");
+    private static void measureRequests(Effort effort, Consumer<Row> rows) throws IOException {
+        Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-full-nat");
         try (Site site = new Site()) {
-            Site.Lane direct = site.lane("direct");
-            Site.Lane xdp = site.lane("native");
-            Site.Lane tc = site.lane("tc");
-            Site.Lane proxied = site.lane("haproxy");
-            try (WeirProcess _ = weir(site, xdp);
-                    WeirProcess _ = weir(site, tc);
-                    BackgroundProcess nginx = BackgroundProcess.start(site.path(Site.BACKEND), Http.nginx(files));
+            Site.Lane direct = site.addLane("direct");
+            Site.Lane xdp = site.addLane("native");
+            Site.Lane tc = site.addLane("tc");
+            Site.Lane proxied = site.addLane("haproxy");
+            try (WeirProcess _ = startWeir(site, xdp);
+                    WeirProcess _ = startWeir(site, tc);
+                    BackgroundProcess nginx = BackgroundProcess.start(site.path(Site.BACKEND), Http.nginxCommand(directory));
                     BackgroundProcess haproxy =
-                            BackgroundProcess.start(site.path(proxied.role()), haproxy(files, proxied))) {
-                Map<String, String> addresses = new TreeMap<>(Map.of(
+                            BackgroundProcess.start(site.path(proxied.role()), haproxyCommand(directory, proxied))) {
+                Map<String, String> hosts = new TreeMap<>(Map.of(
                         DIRECT, direct.backend(), WEIR, xdp.vip(), WEIR_TC, tc.vip(), HAPROXY, proxied.gateway()));
-                addresses.values().forEach(address -> Http.awaitService(site, address, Http.HTTP));
-                Load load = new Load(site, List.of(nginx, haproxy));
+                hosts.values().forEach(address -> Http.awaitService(site, address, Http.HTTP_PORT));
+                WrkLoad load = new WrkLoad(site, List.of(nginx, haproxy));
 
-                Row kept = rates(
+                Row keepAlive = measureRates(
                         "keep-alive",
-                        addresses,
+                        hosts,
                         effort,
-                        address -> load.run(address, Http.HTTP, effort.loadSeconds(), ""));
-                rows.accept(kept.with(Goal.atLeast("weir XDP / direct", kept.ratio(WEIR, DIRECT), 0.95))
-                        .with(Goal.atLeast("weir XDP / HAProxy", kept.ratio(WEIR, HAPROXY), 1.5)));
+                        address -> load.run(address, Http.HTTP_PORT, effort.loadSeconds(), ""));
+                rows.accept(keepAlive.withGoal(Goal.atLeast("weir XDP / direct", keepAlive.ratio(WEIR, DIRECT), 0.95))
+                        .withGoal(Goal.atLeast("weir XDP / HAProxy", keepAlive.ratio(WEIR, HAPROXY), 1.5)));
                 // The load balancers add a PROXY header, so they use the server port that expects one. The "direct"
                 // baseline has no load balancer and thus no header, so it uses the plain HTTP port.
-                Row fresh = rates(
+                Row newConnections = measureRates(
                         "new connection with a header for each request",
-                        addresses,
+                        hosts,
                         effort,
                         address -> load.run(
                                 address,
-                                address.equals(direct.backend()) ? Http.HTTP : Http.WITH_HEADER,
+                                address.equals(direct.backend()) ? Http.HTTP_PORT : Http.PROXY_PROTOCOL_PORT,
                                 effort.loadSeconds(),
                                 "-H 'Connection: close'"));
-                rows.accept(fresh.with(Goal.atLeast("weir XDP / HAProxy", fresh.ratio(WEIR, HAPROXY), 1.5))
-                        .noting("direct / HAProxy " + Numbers.text(fresh.ratio(DIRECT, HAPROXY))));
+                rows.accept(newConnections.withGoal(Goal.atLeast("weir XDP / HAProxy", newConnections.ratio(WEIR, HAPROXY), 1.5))
+                        .withNote("direct / HAProxy " + Numbers.format(newConnections.ratio(DIRECT, HAPROXY))));
             }
         } finally {
-            Http.delete(files);
+            Http.deleteRecursively(directory);
         }
     }
 
-    private static Row rates(
-            String name, Map<String, String> addresses, Effort effort, Function<String, Load.Result> load) {
-        Map<String, List<Load.Result>> results = new TreeMap<>();
+    private static Row measureRates(
+            String name, Map<String, String> hosts, Effort effort, Function<String, WrkLoad.Result> load) {
+        Map<String, List<WrkLoad.Result>> results = new TreeMap<>();
         for (int round = 0; round < effort.trafficRounds(); round++) {
-            addresses.forEach((contender, address) ->
+            hosts.forEach((contender, address) ->
                     results.computeIfAbsent(contender, _ -> new ArrayList<>()).add(load.apply(address)));
         }
-        return Http.row(name, "requests a second", results, Load.Result::perSecond);
+        return Http.row(name, "requests a second", results, WrkLoad.Result::perSecond);
     }
 
     /**
      * Starts Weir in full NAT mode, in the lane's network namespace. The lane's role ("native" or "tc") is used as the
      * :xdp-mode setting.
      */
-    private static WeirProcess weir(Site site, Site.Lane lane) {
+    private static WeirProcess startWeir(Site site, Site.Lane lane) {
         String proxy =
                 "{:name \"p%2$d\" :mode :full-nat :listen {:interfaces [\"client0\"] :address \"%1$s\" :port %2$d :protocols [:tcp]}"
                         + " :default-target {:ip \"%3$s\" :port %2$d} %4$s}";
-        String proxies = "[" + proxy.formatted(lane.vip(), Http.HTTP, lane.backend(), "")
-                + proxy.formatted(lane.vip(), Http.WITH_HEADER, lane.backend(), ":proxy-protocol :v2") + "]";
+        String proxies = "[" + proxy.formatted(lane.vip(), Http.HTTP_PORT, lane.backend(), "")
+                + proxy.formatted(lane.vip(), Http.PROXY_PROTOCOL_PORT, lane.backend(), ":proxy-protocol :v2") + "]";
         return new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :" + lane.role());
     }
 
-    private static List<String> haproxy(Path files, Site.Lane lane) throws IOException {
-        return Http.haproxy(files, """
+    private static List<String> haproxyCommand(Path directory, Site.Lane lane) throws IOException {
+        return Http.haproxy(directory, """
                 listen web
                     bind %1$s:%3$d
                     server one %2$s:%3$d
                 listen header
                     bind %1$s:%4$d
                     server one %2$s:%4$d send-proxy-v2
-                """.formatted(lane.gateway(), lane.backend(), Http.HTTP, Http.WITH_HEADER));
+                """.formatted(lane.gateway(), lane.backend(), Http.HTTP_PORT, Http.PROXY_PROTOCOL_PORT));
     }
 }

@@ -15,7 +15,7 @@ final class Generator implements AutoCloseable {
     /** The size of the UDP frames. On a wire, the frame check sequence makes it 64 bytes. */
     static final int FRAME_BYTES = 60;
 
-    private static final int CHUNK = 1 << 14;
+    private static final int BATCH_FRAMES = 1 << 14;
 
     /**
      * A burst normally ends when it has used its CPU time budget. On a busy host that could take long, so the burst
@@ -30,22 +30,22 @@ final class Generator implements AutoCloseable {
     /**
      * The result of a burst of frames.
      *
-     * @param sunk the number of frames that reached the receiver
-     * @param seconds the CPU time that the burst took
+     * @param received the number of frames that reached the receiver
+     * @param cpuSeconds the CPU time that the burst took
      */
-    record Burst(long sent, long sunk, double seconds) {
-        double sunkPerSecond() {
-            return sunk / seconds;
+    record Burst(long sent, long received, double cpuSeconds) {
+        double receivedPerSecond() {
+            return received / cpuSeconds;
         }
     }
 
     /** Attaches a program to an interface in the calling thread's namespace. */
     BpfLink attach(String program, String interfaceName) {
-        return BpfLink.xdp(object.program(program), Router.index(interfaceName), Xdp.Mode.NATIVE);
+        return BpfLink.xdp(object.program(program), Router.ifindex(interfaceName), Xdp.Mode.NATIVE);
     }
 
     /** Opens a traffic source in this thread's network namespace. The BPF program "generate" fills in its frames. */
-    FrameSource source() {
+    FrameSource openSource() {
         return FrameSource.of(object.program("generate"), FRAME_BYTES);
     }
 
@@ -60,47 +60,47 @@ final class Generator implements AutoCloseable {
     }
 
     /** Configures the frame template, the flows and the output interface for the following calls to {@code send}. */
-    void prepare(Addresses net, Frame frame, Driver.Pick pick, int flows, int interfaceIndex) {
+    void prepare(Addresses addresses, Frame frame, Driver.FlowOrder flowOrder, int flows, int interfaceIndex) {
         byte[] padded = new byte[Frame.BYTES];
         System.arraycopy(frame.bytes(), 0, padded, 0, frame.bytes().length);
         plan.put("frame", padded);
-        plan.set("address_at", frame.addressAt());
-        plan.set("port_at", frame.portAt());
+        plan.set("address_at", frame.addressOffset());
+        plan.set("port_at", frame.portOffset());
         plan.set("mask", flows - 1);
-        plan.set("pick", pick.ordinal());
-        plan.set("client", net.clientWord());
+        plan.set("pick", flowOrder.ordinal());
+        plan.set("client", addresses.clientWord());
         plan.set("interface", interfaceIndex);
         plan.set("sequence", 0);
         plan.set("random", 88172645463325252L);
     }
 
     /** Sends frames until {@code cpuSeconds} of CPU time have been used. */
-    Burst send(FrameSource source, Core core, double seconds) {
-        return send(source, core, seconds, Long.MAX_VALUE);
+    Burst send(FrameSource source, Core core, double cpuSeconds) {
+        return send(source, core, cpuSeconds, Long.MAX_VALUE);
     }
 
     /** Sends frames until {@code cpuSeconds} of CPU time have been used or {@code maxFrames} frames have been sent. */
-    Burst send(FrameSource source, Core core, double seconds, long most) {
-        long sunk = sunk();
+    Burst send(FrameSource source, Core core, double cpuSeconds, long maxFrames) {
+        long receivedBefore = receivedFrames();
         long sent = 0;
-        long deadline = System.nanoTime() + (long) (seconds * TIMEOUT_FACTOR * 1e9);
-        long start = core.spent();
+        long deadline = System.nanoTime() + (long) (cpuSeconds * TIMEOUT_FACTOR * 1e9);
+        long start = core.cpuNanos();
         double elapsed;
         do {
-            source.send(CHUNK);
-            sent += CHUNK;
-            elapsed = (core.spent() - start) / 1e9;
-        } while (elapsed < seconds && sent < most && System.nanoTime() < deadline);
-        return new Burst(sent, sunk() - sunk, elapsed);
+            source.send(BATCH_FRAMES);
+            sent += BATCH_FRAMES;
+            elapsed = (core.cpuNanos() - start) / 1e9;
+        } while (elapsed < cpuSeconds && sent < maxFrames && System.nanoTime() < deadline);
+        return new Burst(sent, receivedFrames() - receivedBefore, elapsed);
     }
 
-    private long sunk() {
+    private long receivedFrames() {
         BpfMap counts = object.map("counts");
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment value = counts.element(arena);
+            MemorySegment value = counts.firstValue(arena);
             long sum = 0;
-            for (long at = 0; at < value.byteSize(); at += counts.cpuStride()) {
-                sum += value.get(ValueLayout.JAVA_LONG, at);
+            for (long offset = 0; offset < value.byteSize(); offset += counts.cpuStride()) {
+                sum += value.get(ValueLayout.JAVA_LONG, offset);
             }
             return sum;
         }

@@ -5,21 +5,21 @@ import java.util.Locale;
 /**
  * A goal for a measured value.
  *
- * @param what the value's name, such as "weir / prototype"
+ * @param label the value's name, such as "weir / prototype"
  * @param value the measured value
  * @param atMost whether the limit is a maximum rather than a minimum
  */
-record Goal(String what, double value, boolean atMost, double limit) {
+record Goal(String label, double value, boolean atMost, double limit) {
 
-    static Goal atMost(String what, double value, double limit) {
-        return new Goal(what, value, true, limit);
+    static Goal atMost(String label, double value, double limit) {
+        return new Goal(label, value, true, limit);
     }
 
-    static Goal atLeast(String what, double value, double limit) {
-        return new Goal(what, value, false, limit);
+    static Goal atLeast(String label, double value, double limit) {
+        return new Goal(label, value, false, limit);
     }
 
-    boolean reached() {
+    boolean isMet() {
         return atMost ? value <= limit : value >= limit;
     }
 
@@ -27,10 +27,10 @@ record Goal(String what, double value, boolean atMost, double limit) {
         return String.format(
                 Locale.ROOT,
                 "%s %s, %s %s: %s",
-                what,
-                Numbers.text(value),
+                label,
+                Numbers.format(value),
                 atMost ? "at most" : "at least",
-                Numbers.text(limit),
-                reached() ? "reached" : "NOT REACHED");
+                Numbers.format(limit),
+                isMet() ? "reached" : "NOT REACHED");
     }
 }

@@ -14,7 +14,7 @@ final class Handshakes implements Part {
     private static final String FULL = "full NAT";
     private static final String HEADER = "PROXY header";
 
-    private static final int PACKETS = 3;
+    private static final int HANDSHAKE_PACKETS = 3;
     private static final int SINGLE_FLOWS = 200;
 
     /**
@@ -24,8 +24,8 @@ final class Handshakes implements Part {
     private static final int ROUNDS_FACTOR = 3;
 
     /** Runs one benchmark round on a node, and returns the nanoseconds per handshake. */
-    private interface Turn {
-        double on(DrivenNode node, int round) throws Exception;
+    private interface Measurement {
+        double measure(DrivenNode node, int round) throws Exception;
     }
 
     @Override
@@ -34,7 +34,7 @@ final class Handshakes implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns for SYN, SYN-ACK and ACK together, in the programs of running nodes. In batches: in XDP, as in 'packets'."
                 + " One by one: a system call for each packet, in XDP and then in TC if XDP passes it; that includes reading"
                 + " the clock, but not the kernel's socket buffer. A PROXY header adds the target's ACK as a fourth packet.";
@@ -44,62 +44,62 @@ final class Handshakes implements Part {
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         int rounds = ROUNDS_FACTOR * effort.rounds();
         try (Driver driver = new Driver();
-                DrivenNode nat = new DrivenNode(Checkout.OWN, Mode.NAT, driver, 1);
-                DrivenNode full = new DrivenNode(Checkout.OWN, Mode.FULL_NAT, driver, 2);
-                DrivenNode header = new DrivenNode(Checkout.OWN, Mode.FULL_NAT, true, driver, 3)) {
+                DrivenNode nat = new DrivenNode(Checkout.WORKING_TREE, Mode.NAT, driver, 1);
+                DrivenNode full = new DrivenNode(Checkout.WORKING_TREE, Mode.FULL_NAT, driver, 2);
+                DrivenNode withHeader = new DrivenNode(Checkout.WORKING_TREE, Mode.FULL_NAT, true, driver, 3)) {
             List<Addresses> families = List.of(Addresses.V4, Addresses.V6);
-            int singles = rounds * SINGLE_FLOWS;
-            for (Addresses net : families) {
+            int singleFlows = rounds * SINGLE_FLOWS;
+            for (Addresses addresses : families) {
                 // Skip the flow numbers that measureSingleHandshakes() uses below. Otherwise both measurements would
                 // use the same client addresses and ports.
-                driver.goOnFrom(singles);
-                Row row = inTurns(
-                        "in batches, v" + net.family(),
+                driver.resumeAfter(singleFlows);
+                Row row = measureInterleaved(
+                        "in batches, v" + addresses.family(),
                         Map.of(NAT, nat, FULL, full),
                         rounds,
-                        (node, _) -> PACKETS * batch(node, net));
-                rows.accept(row.with(Goal.atMost(FULL + " / " + NAT, row.ratio(FULL, NAT), 1.4)));
+                        (node, _) -> HANDSHAKE_PACKETS * measureBatch(node, addresses));
+                rows.accept(row.withGoal(Goal.atMost(FULL + " / " + NAT, row.ratio(FULL, NAT), 1.4)));
             }
-            for (Addresses net : families) {
-                Row row = inTurns(
-                        "one by one, v" + net.family(),
-                        Map.of(NAT, nat, FULL, full, HEADER, header),
+            for (Addresses addresses : families) {
+                Row row = measureInterleaved(
+                        "one by one, v" + addresses.family(),
+                        Map.of(NAT, nat, FULL, full, HEADER, withHeader),
                         rounds,
-                        (node, round) -> node.measureSingleHandshakes(net, round * SINGLE_FLOWS, SINGLE_FLOWS));
-                rows.accept(row.noting("%s / %s %s, %s / %2$s %s"
+                        (node, round) -> node.measureSingleHandshakes(addresses, round * SINGLE_FLOWS, SINGLE_FLOWS));
+                rows.accept(row.withNote("%s / %s %s, %s / %2$s %s"
                         .formatted(
                                 FULL,
                                 NAT,
-                                Numbers.text(row.ratio(FULL, NAT)),
+                                Numbers.format(row.ratio(FULL, NAT)),
                                 HEADER,
-                                Numbers.text(row.ratio(HEADER, NAT)))));
+                                Numbers.format(row.ratio(HEADER, NAT)))));
             }
             for (DrivenNode node : List.of(nat, full)) {
-                node.requireEstablished(families.size() * (singles + rounds * Driver.TOGETHER));
+                node.requireEstablished(families.size() * (singleFlows + rounds * Driver.BATCH_FLOWS));
             }
-            header.requireEstablished(families.size() * singles);
+            withHeader.requireEstablished(families.size() * singleFlows);
         }
     }
 
     /** Returns the nanoseconds per packet in one batch of handshakes. */
-    private static double batch(DrivenNode node, Addresses net) throws Exception {
+    private static double measureBatch(DrivenNode node, Addresses addresses) throws Exception {
         return node.measure(
-                net,
-                node.handshake(net),
-                Driver.Pick.SEQUENCE,
+                addresses,
+                node.handshake(addresses),
+                Driver.FlowOrder.SEQUENCE,
                 1L << 32,
-                PACKETS * Driver.TOGETHER,
+                HANDSHAKE_PACKETS * Driver.BATCH_FLOWS,
                 Packets.XDP_REDIRECT);
     }
 
-    private static Row inTurns(String name, Map<String, DrivenNode> nodes, int rounds, Turn turn) throws Exception {
+    private static Row measureInterleaved(String name, Map<String, DrivenNode> nodes, int rounds, Measurement measurement) throws Exception {
         Map<String, Samples> values = new TreeMap<>();
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());
         for (int round = 0; round < rounds; round++) {
             // Reverse the order of the nodes in odd rounds, so that the state of the CPU caches favors no node.
             for (String column : round % 2 == 0 ? columns : columns.reversed()) {
-                values.get(column).values()[round] = turn.on(nodes.get(column), round);
+                values.get(column).values()[round] = measurement.measure(nodes.get(column), round);
             }
         }
         return Row.of(name, "ns a handshake", values);

@@ -26,12 +26,12 @@ final class Http implements Part {
     private static final String HAPROXY = "HAProxy";
 
     /** The port on which nginx serves plain HTTP. */
-    static final int HTTP = 8080;
+    static final int HTTP_PORT = 8080;
 
     /** The port on which nginx expects a PROXY protocol header before the HTTP request. */
-    static final int WITH_HEADER = 8081;
+    static final int PROXY_PROTOCOL_PORT = 8081;
 
-    private static final int BULK = 5201;
+    private static final int IPERF_PORT = 5201;
 
     @Override
     public String name() {
@@ -39,7 +39,7 @@ final class Http implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "wrk (64 connections) against nginx, and iperf3; each contender has its own namespace between the same client"
                 + " and backend. 'direct': routed by the kernel; 'XDP passing': the same with an XDP program that passes"
                 + " everything. CPU: time of wrk, nginx, HAProxy and ksoftirqd together, to which the kernel charges packet"
@@ -47,54 +47,54 @@ final class Http implements Part {
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("wrk", "nginx", "haproxy", "iperf3", "nft", "curl", "ethtool");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        List<AutoCloseable> open = new ArrayList<>();
+        List<AutoCloseable> resources = new ArrayList<>();
         try {
-            measure(effort, rows, open);
+            measure(effort, rows, resources);
         } finally {
-            for (AutoCloseable one : open.reversed()) {
-                one.close();
+            for (AutoCloseable resource : resources.reversed()) {
+                resource.close();
             }
         }
     }
 
-    private void measure(Effort effort, Consumer<Row> rows, List<AutoCloseable> open) throws Exception {
-        Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-http");
-        open.add(() -> delete(files));
+    private void measure(Effort effort, Consumer<Row> rows, List<AutoCloseable> resources) throws Exception {
+        Path workDir = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-http");
+        resources.add(() -> deleteRecursively(workDir));
         Site site = new Site();
-        open.add(site);
+        resources.add(site);
         Map<String, Contender> contenders = new LinkedHashMap<>();
-        direct(site, contenders);
-        nftables(site, contenders);
-        passing(site, contenders, open);
-        weir(site, contenders, open, WEIR, ":native", " :reply-interfaces [\"server0\"]");
-        weir(site, contenders, open, WEIR_TC, ":tc", "");
-        BackgroundProcess nginx = daemon(site, Site.BACKEND, nginx(files), open);
-        BackgroundProcess haproxy = haproxy(site, contenders, files, open);
-        daemon(site, Site.BACKEND, List.of("iperf3", "-s", "-p", "" + BULK), open);
+        addDirect(site, contenders);
+        addNftables(site, contenders);
+        addXdpPass(site, contenders, resources);
+        addWeir(site, contenders, resources, WEIR, ":native", " :reply-interfaces [\"server0\"]");
+        addWeir(site, contenders, resources, WEIR_TC, ":tc", "");
+        BackgroundProcess nginx = startDaemon(site, Site.BACKEND, nginxCommand(workDir), resources);
+        BackgroundProcess haproxy = haproxy(site, contenders, workDir, resources);
+        startDaemon(site, Site.BACKEND, List.of("iperf3", "-s", "-p", "" + IPERF_PORT), resources);
         contenders.values().forEach(contender -> awaitService(site, contender.address(), contender.port()));
-        Load load = new Load(site, List.of(nginx, haproxy));
+        WrkLoad load = new WrkLoad(site, List.of(nginx, haproxy));
         keepAlive(load, contenders, effort, rows);
         newConnections(load, contenders, effort, rows);
-        bulk(site, contenders, effort, rows);
+        measureThroughput(site, contenders, effort, rows);
     }
 
     /** A load balancer under test, with the addresses and ports that wrk and iperf3 connect to. */
     private record Contender(Lane lane, String address, int port, String bulkAddress, int bulkPort) {}
 
-    private static void direct(Site site, Map<String, Contender> contenders) {
-        Lane lane = site.lane("direct");
-        contenders.put(DIRECT, new Contender(lane, lane.backend(), HTTP, lane.backend(), BULK));
+    private static void addDirect(Site site, Map<String, Contender> contenders) {
+        Lane lane = site.addLane("direct");
+        contenders.put(DIRECT, new Contender(lane, lane.backend(), HTTP_PORT, lane.backend(), IPERF_PORT));
     }
 
-    private static void nftables(Site site, Map<String, Contender> contenders) {
-        Lane lane = site.lane("nft");
-        site.in(lane.role(), """
+    private static void addNftables(Site site, Map<String, Contender> contenders) {
+        Lane lane = site.addLane("nft");
+        site.shell(lane.role(), """
                 nft -f - <<RULES
                 table ip weirbench {
                     chain before { type nat hook prerouting priority dstnat;
@@ -103,40 +103,40 @@ final class Http implements Part {
                     }
                 }
                 RULES
-                """.formatted(lane.vip(), lane.backend(), HTTP, BULK));
+                """.formatted(lane.vip(), lane.backend(), HTTP_PORT, IPERF_PORT));
         contenders.put(NFTABLES, new Contender(lane, lane.vip(), 80, lane.vip(), 81));
     }
 
-    private static void passing(Site site, Map<String, Contender> contenders, List<AutoCloseable> open)
+    private static void addXdpPass(Site site, Map<String, Contender> contenders, List<AutoCloseable> resources)
             throws Exception {
-        Lane lane = site.lane("pass");
+        Lane lane = site.addLane("pass");
         Generator generator = new Generator();
-        open.add(generator);
+        resources.add(generator);
         for (String side : List.of(Router.CLIENT_SIDE, Router.SERVER_SIDE)) {
             BpfLink link = NetworkNamespace.run(site.path(lane.role()), () -> generator.attach("pass", side));
-            open.add(link);
+            resources.add(link);
         }
-        contenders.put(PASS, new Contender(lane, lane.backend(), HTTP, lane.backend(), BULK));
+        contenders.put(PASS, new Contender(lane, lane.backend(), HTTP_PORT, lane.backend(), IPERF_PORT));
     }
 
-    private static void weir(
+    private static void addWeir(
             Site site,
             Map<String, Contender> contenders,
-            List<AutoCloseable> open,
+            List<AutoCloseable> resources,
             String name,
             String mode,
-            String more) {
-        Lane lane = site.lane(mode.substring(1));
+            String extraSettings) {
+        Lane lane = site.addLane(mode.substring(1));
         String proxy = "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d :protocols [:tcp]}"
                 + " :default-target {:ip \"%s\" :port %d}}";
-        String proxies = "[" + proxy.formatted("web", lane.vip(), 80, lane.backend(), HTTP) + "\n"
-                + proxy.formatted("bulk", lane.vip(), 81, lane.backend(), BULK) + "]";
-        open.add(new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode " + mode + more));
+        String proxies = "[" + proxy.formatted("web", lane.vip(), 80, lane.backend(), HTTP_PORT) + "\n"
+                + proxy.formatted("bulk", lane.vip(), 81, lane.backend(), IPERF_PORT) + "]";
+        resources.add(new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode " + mode + extraSettings));
         contenders.put(name, new Contender(lane, lane.vip(), 80, lane.vip(), 81));
     }
 
-    static List<String> nginx(Path files) throws IOException {
-        Path configuration = files.resolve("nginx.conf");
+    static List<String> nginxCommand(Path workDir) throws IOException {
+        Path configuration = workDir.resolve("nginx.conf");
         Files.writeString(configuration, """
                 daemon off;
                 master_process off;
@@ -148,27 +148,27 @@ final class Http implements Part {
                     keepalive_requests 100000000;
                     server { listen %2$d backlog=4096; listen %3$d backlog=4096 proxy_protocol; location / { return 200 "hello\\n"; } }
                 }
-                """.formatted(files, HTTP, WITH_HEADER));
-        return List.of("nginx", "-c", configuration.toString(), "-p", files.toString());
+                """.formatted(workDir, HTTP_PORT, PROXY_PROTOCOL_PORT));
+        return List.of("nginx", "-c", configuration.toString(), "-p", workDir.toString());
     }
 
     private static BackgroundProcess haproxy(
-            Site site, Map<String, Contender> contenders, Path files, List<AutoCloseable> open) throws IOException {
-        Lane lane = site.lane("haproxy");
+            Site site, Map<String, Contender> contenders, Path workDir, List<AutoCloseable> resources) throws IOException {
+        Lane lane = site.addLane("haproxy");
         contenders.put(HAPROXY, new Contender(lane, lane.gateway(), 80, lane.gateway(), 81));
-        return daemon(
-                site, lane.role(), haproxy(files, """
+        return startDaemon(
+                site, lane.role(), haproxy(workDir, """
                 listen web
                     bind %1$s:80
                     server one %2$s:%3$d
                 listen bulk
                     bind %1$s:81
                     server one %2$s:%4$d
-                """.formatted(lane.gateway(), lane.backend(), HTTP, BULK)), open);
+                """.formatted(lane.gateway(), lane.backend(), HTTP_PORT, IPERF_PORT)), resources);
     }
 
-    static List<String> haproxy(Path files, String listeners) throws IOException {
-        Path configuration = files.resolve("haproxy.cfg");
+    static List<String> haproxy(Path workDir, String listeners) throws IOException {
+        Path configuration = workDir.resolve("haproxy.cfg");
         Files.writeString(configuration, """
                 global
                     nbthread 1
@@ -182,57 +182,57 @@ final class Http implements Part {
         return List.of("haproxy", "-db", "-f", configuration.toString());
     }
 
-    private static BackgroundProcess daemon(Site site, String role, List<String> words, List<AutoCloseable> open) {
-        BackgroundProcess daemon = BackgroundProcess.start(site.path(role), words);
-        open.add(daemon);
+    private static BackgroundProcess startDaemon(Site site, String role, List<String> command, List<AutoCloseable> resources) {
+        BackgroundProcess daemon = BackgroundProcess.start(site.path(role), command);
+        resources.add(daemon);
         return daemon;
     }
 
     static void awaitService(Site site, String address, int port) {
-        site.in(
+        site.shell(
                 Site.CLIENT,
                 "curl -s -o /dev/null --retry 30 --retry-delay 1 --retry-connrefused --max-time 40 http://" + address
                         + ":" + port + "/");
     }
 
-    private static void keepAlive(Load load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
-        Map<String, List<Load.Result>> results = turns(load, contenders, effort, "");
-        Row rate = row("keep-alive", "requests a second", results, Load.Result::perSecond);
-        rows.accept(rate.with(Goal.atLeast("weir XDP / direct", rate.ratio(WEIR, DIRECT), 0.9)));
-        rows.accept(row("keep-alive, p50", "ms", results, Load.Result::medianMillis));
-        rows.accept(row("keep-alive, p99", "ms", results, Load.Result::slowMillis));
-        Row cpu = row("CPU of a keep-alive request", "µs", results, Load.Result::cpuMicros);
+    private static void keepAlive(WrkLoad load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
+        Map<String, List<WrkLoad.Result>> results = measureInterleaved(load, contenders, effort, "");
+        Row rate = row("keep-alive", "requests a second", results, WrkLoad.Result::perSecond);
+        rows.accept(rate.withGoal(Goal.atLeast("weir XDP / direct", rate.ratio(WEIR, DIRECT), 0.9)));
+        rows.accept(row("keep-alive, p50", "ms", results, WrkLoad.Result::medianMillis));
+        rows.accept(row("keep-alive, p99", "ms", results, WrkLoad.Result::p99Millis));
+        Row cpu = row("CPU of a keep-alive request", "µs", results, WrkLoad.Result::cpuMicros);
 
-        rows.accept(cpu.with(Goal.atMost("weir XDP adds / HAProxy adds", added(cpu, WEIR) / added(cpu, HAPROXY), 0.2)));
+        rows.accept(cpu.withGoal(Goal.atMost("weir XDP adds / HAProxy adds", addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, HAPROXY), 0.2)));
     }
 
     private static void newConnections(
-            Load load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
-        Map<String, List<Load.Result>> results = turns(load, contenders, effort, "-H 'Connection: close'");
-        Row rate = row("new connection for each request", "requests a second", results, Load.Result::perSecond);
-        rows.accept(rate.with(Goal.atLeast("weir XDP / XDP passing", rate.ratio(WEIR, PASS), 0.95)));
-        rows.accept(row("new connections, p50", "ms", results, Load.Result::medianMillis));
-        rows.accept(row("new connections, p99", "ms", results, Load.Result::slowMillis));
-        Row cpu = row("CPU of a connection", "µs", results, Load.Result::cpuMicros);
-        rows.accept(cpu.with(Goal.atMost("weir XDP adds / nftables adds", added(cpu, WEIR) / added(cpu, NFTABLES), 0.5))
-                .noting(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", added(cpu, PASS))));
+            WrkLoad load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
+        Map<String, List<WrkLoad.Result>> results = measureInterleaved(load, contenders, effort, "-H 'Connection: close'");
+        Row rate = row("new connection for each request", "requests a second", results, WrkLoad.Result::perSecond);
+        rows.accept(rate.withGoal(Goal.atLeast("weir XDP / XDP passing", rate.ratio(WEIR, PASS), 0.95)));
+        rows.accept(row("new connections, p50", "ms", results, WrkLoad.Result::medianMillis));
+        rows.accept(row("new connections, p99", "ms", results, WrkLoad.Result::p99Millis));
+        Row cpu = row("CPU of a connection", "µs", results, WrkLoad.Result::cpuMicros);
+        rows.accept(cpu.withGoal(Goal.atMost("weir XDP adds / nftables adds", addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, NFTABLES), 0.5))
+                .withNote(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", addedCpuMicros(cpu, PASS))));
     }
 
     /**
      * Returns how much more CPU time a load balancer uses than plain routing. The difference is computed for each round
      * of the benchmark, and the median is returned.
      */
-    private static double added(Row cpu, String contender) {
+    private static double addedCpuMicros(Row cpu, String contender) {
         return Math.max(
                 0,
                 cpu.of(contender)
-                        .with(cpu.of(DIRECT), (one, other) -> one - other)
+                        .combine(cpu.of(DIRECT), (measured, baseline) -> measured - baseline)
                         .median());
     }
 
-    private static Map<String, List<Load.Result>> turns(
-            Load load, Map<String, Contender> contenders, Effort effort, String options) {
-        Map<String, List<Load.Result>> results = new LinkedHashMap<>();
+    private static Map<String, List<WrkLoad.Result>> measureInterleaved(
+            WrkLoad load, Map<String, Contender> contenders, Effort effort, String options) {
+        Map<String, List<WrkLoad.Result>> results = new LinkedHashMap<>();
         for (int round = 0; round < effort.trafficRounds(); round++) {
             contenders.forEach((name, contender) -> results.computeIfAbsent(name, key -> new ArrayList<>())
                     .add(load.run(contender.address(), contender.port(), effort.loadSeconds(), options)));
@@ -243,11 +243,11 @@ final class Http implements Part {
     static Row row(
             String name,
             String unit,
-            Map<String, List<Load.Result>> results,
-            java.util.function.ToDoubleFunction<Load.Result> figure) {
+            Map<String, List<WrkLoad.Result>> results,
+            java.util.function.ToDoubleFunction<WrkLoad.Result> metric) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        results.forEach((contender, all) -> values.put(
-                contender, new Samples(all.stream().mapToDouble(figure).toArray())));
+        results.forEach((contender, runs) -> values.put(
+                contender, new Samples(runs.stream().mapToDouble(metric).toArray())));
         return Row.of(name, unit, values);
     }
 
@@ -255,22 +255,22 @@ final class Http implements Part {
      * Measures the throughput of one TCP stream, first without NIC offloads and then with them. The second run leaves
      * out XDP: with offloads, a veth delivers packets with unfinished checksums, which XDP cannot handle.
      */
-    private static void bulk(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
-        rows.accept(bulk(site, contenders, effort, "one stream, offloads off"));
-        Map<String, Contender> suited = new LinkedHashMap<>(contenders);
-        suited.keySet().removeAll(List.of(PASS, WEIR));
-        suited.values().forEach(contender -> site.offloads(contender.lane(), true));
-        rows.accept(bulk(site, suited, effort, "one stream, offloads on"));
+    private static void measureThroughput(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
+        rows.accept(measureThroughput(site, contenders, effort, "one stream, offloads off"));
+        Map<String, Contender> offloadCapable = new LinkedHashMap<>(contenders);
+        offloadCapable.keySet().removeAll(List.of(PASS, WEIR));
+        offloadCapable.values().forEach(contender -> site.setOffloads(contender.lane(), true));
+        rows.accept(measureThroughput(site, offloadCapable, effort, "one stream, offloads on"));
     }
 
-    private static Row bulk(Site site, Map<String, Contender> contenders, Effort effort, String name) {
+    private static Row measureThroughput(Site site, Map<String, Contender> contenders, Effort effort, String name) {
         Map<String, double[]> rates = new LinkedHashMap<>();
         contenders.keySet().forEach(contender -> rates.put(contender, new double[effort.bulkRounds()]));
         for (int round = 0; round < effort.bulkRounds(); round++) {
             for (Map.Entry<String, Contender> entry : contenders.entrySet()) {
                 Contender contender = entry.getValue();
                 rates.get(entry.getKey())[round] =
-                        Bulk.gigabits(site, contender.bulkAddress(), contender.bulkPort(), effort.loadSeconds());
+                        IperfStream.gigabitsPerSecond(site, contender.bulkAddress(), contender.bulkPort(), effort.loadSeconds());
             }
         }
         Map<String, Samples> values = new LinkedHashMap<>();
@@ -278,9 +278,9 @@ final class Http implements Part {
         return Row.of(name, "Gb/s", values);
     }
 
-    static void delete(Path directory) throws IOException {
-        try (var files = Files.walk(directory)) {
-            for (Path file : files.sorted(java.util.Comparator.reverseOrder()).toList()) {
+    static void deleteRecursively(Path directory) throws IOException {
+        try (var paths = Files.walk(directory)) {
+            for (Path file : paths.sorted(java.util.Comparator.reverseOrder()).toList()) {
                 Files.delete(file);
             }
         }

@@ -42,8 +42,8 @@ final class Imports implements Part {
     }
 
     @Override
-    public String method() {
-        return "weir import with " + Numbers.text(SERVERS)
+    public String description() {
+        return "weir import with " + Numbers.format(SERVERS)
                 + " servers, from its start to its end. That includes what weir check does.";
     }
 
@@ -54,10 +54,10 @@ final class Imports implements Part {
             for (int services : List.of(10, 1000)) {
                 Map<String, Samples> seconds = new LinkedHashMap<>();
                 for (Dialect dialect : DIALECTS) {
-                    Files.writeString(file, text(dialect, services));
+                    Files.writeString(file, configText(dialect, services));
                     seconds.put(
                             dialect.program(),
-                            new Samples(DoubleStream.generate(() -> seconds(file))
+                            new Samples(DoubleStream.generate(() -> timeImport(file))
                                     .limit(effort.bulkRounds())
                                     .toArray()));
                 }
@@ -68,7 +68,7 @@ final class Imports implements Part {
         }
     }
 
-    private static String text(Dialect dialect, int services) {
+    private static String configText(Dialect dialect, int services) {
         StringBuilder text = new StringBuilder();
         for (int service = 0, server = 0; service < services; service++) {
             text.append(dialect.head().formatted(1000 + service));
@@ -80,9 +80,9 @@ final class Imports implements Part {
         return text.toString();
     }
 
-    private static double seconds(Path file) {
+    private static double timeImport(Path file) {
         long start = System.nanoTime();
-        Run.command(BuiltProgram.words("import", file.toString()).toArray(String[]::new));
+        Run.command(BuiltProgram.command("import", file.toString()).toArray(String[]::new));
         return (System.nanoTime() - start) / 1e9;
     }
 }

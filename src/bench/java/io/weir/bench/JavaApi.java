@@ -22,7 +22,7 @@ final class JavaApi implements ControlBenchmark {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "The changes of 'change', until the call returns, in a program of its own with both of the JVM's compilers.";
     }
 
@@ -37,12 +37,12 @@ final class JavaApi implements ControlBenchmark {
     }
 
     @Override
-    public Release release() {
+    public Release baselineRelease() {
         return Release.F321F1A;
     }
 
     @Override
-    public OptionalDouble limit(String row, int proxies) {
+    public OptionalDouble maxRatio(String row, int proxies) {
         return row.equals(ALL) ? OptionalDouble.of(1) : OptionalDouble.empty();
     }
 
@@ -54,9 +54,9 @@ final class JavaApi implements ControlBenchmark {
             try {
                 String output = Run.command(command(checkout, namespace, pins, proxies, effort));
                 return rows(output.lines()
-                        .filter(line -> line.startsWith(JavaChanges.RESULT))
+                        .filter(line -> line.startsWith(JavaChanges.RESULT_PREFIX))
                         .flatMap(line -> Arrays.stream(
-                                line.substring(JavaChanges.RESULT.length()).split(" ")))
+                                line.substring(JavaChanges.RESULT_PREFIX.length()).split(" ")))
                         .mapToDouble(Double::parseDouble)
                         .toArray());
             } finally {
@@ -66,7 +66,7 @@ final class JavaApi implements ControlBenchmark {
     }
 
     private static String[] command(Checkout checkout, Path namespace, Path pins, int proxies, Effort effort) {
-        List<String> weir = BuiltProgram.wordsOf(checkout.root());
+        List<String> weir = BuiltProgram.commandForCheckout(checkout.root());
         return new String[] {
             "nsenter",
             "--net=" + namespace,
@@ -75,11 +75,11 @@ final class JavaApi implements ControlBenchmark {
             "-XX:+UseSerialGC",
             "-Xmx2g",
             "-cp",
-            weir.get(weir.indexOf("-cp") + 1) + ":" + Checkout.OWN.root().resolve("target/test-classes"),
+            weir.get(weir.indexOf("-cp") + 1) + ":" + Checkout.WORKING_TREE.root().resolve("target/test-classes"),
             JavaChanges.class.getName(),
             pins.toString(),
             Integer.toString(proxies),
-            Integer.toString(Changes.EACH * effort.rounds())
+            Integer.toString(Changes.CHANGES_PER_ROUND * effort.rounds())
         };
     }
 

@@ -8,15 +8,15 @@ import java.nio.file.Path;
 /** Measures the kernel memory that a BPF map uses, in megabytes. */
 final class KernelMemory {
 
-    private static final String BYTES = "memlock:";
+    private static final String MEMLOCK_PREFIX = "memlock:";
 
     private KernelMemory() {}
 
-    static double of(BpfMap map) throws IOException {
+    static double megabytes(BpfMap map) throws IOException {
         return Files.readAllLines(Path.of("/proc/self/fdinfo", Integer.toString(map.descriptor()))).stream()
-                .filter(line -> line.startsWith(BYTES))
+                .filter(line -> line.startsWith(MEMLOCK_PREFIX))
                 .mapToDouble(line ->
-                        Double.parseDouble(line.substring(BYTES.length()).strip()) / (1 << 20))
+                        Double.parseDouble(line.substring(MEMLOCK_PREFIX.length()).strip()) / (1 << 20))
                 .sum();
     }
 }

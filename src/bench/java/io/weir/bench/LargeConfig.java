@@ -18,7 +18,7 @@ final class LargeConfig {
 
     private LargeConfig() {}
 
-    static String one() {
+    static String singleProxy() {
         return "[" + proxy(MAIN, "192.0.2.1", "{:ip \"172.16.2.2\" :port 8080}", "") + "]";
     }
 
@@ -46,15 +46,15 @@ final class LargeConfig {
     }
 
     /** Returns the configuration of a proxy with one target. The seed determines the target. */
-    static String small(int number, int seed) {
+    static String singleTargetProxy(int number, int seed) {
         return proxy(name(number), address(number), target(seed), "");
     }
 
     /** A thousand proxies with two targets each. All weights depend on the seed. */
-    static String pairs(int seed) {
-        int share = 20 + seed % 60;
-        String pair = "[{:ip \"172.20.%d.%d\" :port 8080 :weight " + share
-                + "} {:ip \"172.20.%1$d.%2$d\" :port 8081 :weight " + (100 - share) + "}]";
+    static String twoTargetProxies(int seed) {
+        int weight = 20 + seed % 60;
+        String pair = "[{:ip \"172.20.%d.%d\" :port 8080 :weight " + weight
+                + "} {:ip \"172.20.%1$d.%2$d\" :port 8081 :weight " + (100 - weight) + "}]";
         return IntStream.range(0, PROXIES)
                 .mapToObj(i -> proxy(name(i), address(i), pair.formatted(i / 200, 1 + i % 200), ""))
                 .collect(Collectors.joining("\n", "[", "]"));
@@ -72,8 +72,8 @@ final class LargeConfig {
         return "{:ip \"172.20.9." + (1 + seed % 200) + "\" :port 8080}";
     }
 
-    static String proxy(String name, String address, String targets, String more) {
+    static String proxy(String name, String address, String targets, String extraOptions) {
         return "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"%s\" :port 80 :protocols [:tcp]} :default-target %s%s}"
-                .formatted(name, address, targets, more);
+                .formatted(name, address, targets, extraOptions);
     }
 }

@@ -34,7 +34,7 @@ final class ManyConnections implements ControlBenchmark {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "Two processes with the program's own JVM options, a keyring, and a router between them, with offloads on, as on a real NIC. One gets half of the"
                 + " connections, 'weir connections --limit' lists them into a pipe, and it gets the rest. Then the other is started; the time"
                 + " runs from its command until it says that it is ready. With --long, also ten million connections.";
@@ -53,7 +53,7 @@ final class ManyConnections implements ControlBenchmark {
     }
 
     @Override
-    public OptionalDouble limit(String row, int connections) {
+    public OptionalDouble maxRatio(String row, int connections) {
         return OptionalDouble.of(connections >= MILLION && (row.equals(BY_API) || row.equals(JOIN)) ? 0.5 : 1);
     }
 
@@ -62,27 +62,27 @@ final class ManyConnections implements ControlBenchmark {
         Path keyring = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring");
         try (Site site = new Site()) {
             Files.writeString(keyring, HexFormat.of().formatHex(new SecureRandom().generateSeed(32)) + "\n");
-            site.in(Site.BACKEND, "echo 1 >/proc/sys/net/ipv4/ip_forward");
+            site.shell(Site.BACKEND, "echo 1 >/proc/sys/net/ipv4/ip_forward");
             Site.Lane first = lane(site, "first");
             Site.Lane second = lane(site, "second");
-            try (WeirProcess carrier = node(checkout, site, first, second, keyring, connections)) {
+            try (WeirProcess activeNode = startNode(checkout, site, first, second, keyring, connections)) {
                 int half = Math.ceilDiv(connections, 2);
-                fill(carrier, Addresses.V4, half);
-                Row byApi = list(checkout, site, first, BY_API, "--url http://127.0.0.1:8081", half);
-                Row fromPins = list(checkout, site, first, FROM_PINS, "--pin-path " + carrier.pins(), half);
-                fill(carrier, OTHER_CLIENTS, half);
+                addFlows(activeNode, Addresses.V4, half);
+                Row byApi = timeListing(checkout, site, first, BY_API, "--url http://127.0.0.1:8081", half);
+                Row fromPins = timeListing(checkout, site, first, FROM_PINS, "--pin-path " + activeNode.pins(), half);
+                addFlows(activeNode, OTHER_CLIENTS, half);
                 long start = System.nanoTime();
-                try (WeirProcess joiner = node(checkout, site, second, first, keyring, connections)) {
-                    joiner.awaitReady();
+                try (WeirProcess joiningNode = startNode(checkout, site, second, first, keyring, connections)) {
+                    joiningNode.awaitReady();
                     Row join = Row.of(JOIN, "s", WEIR, (System.nanoTime() - start) / 1e9)
-                            .noting("weir's start took " + Numbers.text(joiner.startSeconds()) + " s");
-                    requireHeld(joiner, connections);
+                            .withNote("weir's start took " + Numbers.format(joiningNode.startSeconds()) + " s");
+                    requireReplicas(joiningNode, connections);
                     return List.of(
                             byApi,
                             fromPins,
                             join,
-                            Row.of("resident, the joining node", "MB", WEIR, joiner.residentMegabytes()),
-                            Row.of("resident, its peer", "MB", WEIR, carrier.residentMegabytes()));
+                            Row.of("resident, the joining node", "MB", WEIR, joiningNode.residentMegabytes()),
+                            Row.of("resident, its peer", "MB", WEIR, activeNode.residentMegabytes()));
                 }
             }
         } finally {
@@ -91,13 +91,13 @@ final class ManyConnections implements ControlBenchmark {
     }
 
     private static Site.Lane lane(Site site, String name) {
-        Site.Lane lane = site.lane(name);
-        site.offloads(lane, true);
-        site.in(lane.role(), "ip link set lo up; ip route add 10.2.0.0/16 via " + lane.backend());
+        Site.Lane lane = site.addLane(name);
+        site.setOffloads(lane, true);
+        site.shell(lane.role(), "ip link set lo up; ip route add 10.2.0.0/16 via " + lane.backend());
         return lane;
     }
 
-    private static WeirProcess node(
+    private static WeirProcess startNode(
             Checkout checkout, Site site, Site.Lane lane, Site.Lane peer, Path keyring, int connections) {
         return new WeirProcess(checkout, site.path(lane.role()), lane.role(), """
                 [{:name "web" :listen {:interfaces ["client0"] :address "192.0.2.1" :port 80}
@@ -107,13 +107,13 @@ final class ManyConnections implements ControlBenchmark {
                         connections + connections / 4, lane.role(), lane.number(), peer.number(), keyring));
     }
 
-    private static void fill(WeirProcess weir, Addresses net, int connections) throws IOException {
+    private static void addFlows(WeirProcess weir, Addresses addresses, int connections) throws IOException {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(weir.checkout(), maps::get)) {
             // The node gives its only proxy and its only target the number 1.
             table.add(
-                    net,
+                    addresses,
                     WeirTables.TCP,
                     connections,
                     1,
@@ -125,24 +125,24 @@ final class ManyConnections implements ControlBenchmark {
         }
     }
 
-    private static Row list(Checkout checkout, Site site, Site.Lane lane, String name, String source, int wanted) {
+    private static Row timeListing(Checkout checkout, Site site, Site.Lane lane, String name, String source, int expectedCount) {
         long start = System.nanoTime();
-        String listed = site.in(
-                lane.role(), checkout.command("connections --limit " + wanted + " " + source + " | grep -c ^tcp"));
+        String listed = site.shell(
+                lane.role(), checkout.command("connections --limit " + expectedCount + " " + source + " | grep -c ^tcp"));
         double seconds = (System.nanoTime() - start) / 1e9;
-        if (!listed.strip().equals(Integer.toString(wanted))) {
-            throw new IllegalStateException(name + " gave " + listed.strip() + " of " + wanted + " connections");
+        if (!listed.strip().equals(Integer.toString(expectedCount))) {
+            throw new IllegalStateException(name + " gave " + listed.strip() + " of " + expectedCount + " connections");
         }
         return Row.of(name, "s", WEIR, seconds);
     }
 
-    private static void requireHeld(WeirProcess weir, int connections) throws IOException {
+    private static void requireReplicas(WeirProcess weir, int connections) throws IOException {
         try (BpfMap state = new PinnedMaps(weir.pins()).open(MapShape.SHADOW_STATE);
                 Arena arena = Arena.ofConfined()) {
-            long held = FlowCommandAbi.ShadowState.ALL.get(state.element(arena));
-            if (held < connections) {
+            long replicas = FlowCommandAbi.ShadowState.ALL.get(state.firstValue(arena));
+            if (replicas < connections) {
                 throw new IllegalStateException(
-                        "the node is ready with " + held + " of " + connections + " connections");
+                        "the node is ready with " + replicas + " of " + connections + " connections");
             }
         }
     }

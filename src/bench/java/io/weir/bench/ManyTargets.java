@@ -16,9 +16,9 @@ import java.util.stream.IntStream;
 /** Measures the cost of querying a node with 100 to 16,000 targets. 16,000 is close to the data path's limit. */
 final class ManyTargets implements ControlBenchmark {
 
-    private static final int FEW = 100;
-    private static final int MOST = 16_000;
-    private static final int GROUP = 10;
+    private static final int MIN_TARGETS = 100;
+    private static final int MAX_TARGETS = 16_000;
+    private static final int TARGETS_PER_PROXY = 10;
     private static final String METRICS = "curl -sf http://127.0.0.1:9090/metrics";
 
     private static final String SCRAPE = "scrape";
@@ -27,10 +27,10 @@ final class ManyTargets implements ControlBenchmark {
     private static final String RESIDENT = "resident";
 
     /**
-     * The goal for the resident memory of a node with {@link #FEW} targets, in MB. It is based on a measurement with a
+     * The goal for the resident memory of a node with {@link #MIN_TARGETS} targets, in MB. It is based on a measurement with a
      * fixed 128 MB heap.
      */
-    private static final int FEW_MEGABYTES = 144;
+    private static final int SMALL_NODE_MEGABYTES = 144;
 
     @Override
     public String name() {
@@ -38,21 +38,21 @@ final class ManyTargets implements ControlBenchmark {
     }
 
     @Override
-    public String method() {
-        return "A process with the program's own JVM options checks proxies of " + GROUP
+    public String description() {
+        return "A process with the program's own JVM options checks proxies of " + TARGETS_PER_PROXY
                 + " targets each by TCP, every ten"
                 + " seconds, against nginx. Commands: from their start to their end. Resident: the maximum after a scrape or the status."
                 + " A reload changes a weight in each proxy.";
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("curl", "nginx");
     }
 
     @Override
     public List<Integer> sizes(Effort effort) {
-        return List.of(FEW, MOST / 10, MOST);
+        return List.of(MIN_TARGETS, MAX_TARGETS / 10, MAX_TARGETS);
     }
 
     @Override
@@ -61,9 +61,9 @@ final class ManyTargets implements ControlBenchmark {
     }
 
     @Override
-    public OptionalDouble limit(String row, int targets) {
+    public OptionalDouble maxRatio(String row, int targets) {
         return switch (row) {
-            case SCRAPE, STATUS, RELOAD -> OptionalDouble.of(targets == MOST ? 0.4 : 1);
+            case SCRAPE, STATUS, RELOAD -> OptionalDouble.of(targets == MAX_TARGETS ? 0.4 : 1);
             case RESIDENT -> OptionalDouble.of(1);
             default -> OptionalDouble.empty();
         };
@@ -72,91 +72,91 @@ final class ManyTargets implements ControlBenchmark {
     @Override
     public List<Goal> goals(Row row, int targets) {
         return row.name().equals(RESIDENT)
-                ? List.of(Goal.atMost(RESIDENT, row.median(WEIR), targets == FEW ? FEW_MEGABYTES : 450))
+                ? List.of(Goal.atMost(RESIDENT, row.median(WEIR), targets == MIN_TARGETS ? SMALL_NODE_MEGABYTES : 450))
                 : List.of();
     }
 
     @Override
     public List<Row> measure(Checkout checkout, int targets, Effort effort) throws IOException {
-        if (targets % GROUP != 0) {
-            throw new IllegalArgumentException("the size must be a multiple of " + GROUP);
+        if (targets % TARGETS_PER_PROXY != 0) {
+            throw new IllegalArgumentException("the size must be a multiple of " + TARGETS_PER_PROXY);
         }
         String settings = ":health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}";
-        Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-targets");
+        Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-targets");
         try (Site site = new Site()) {
             Site.Lane lane = CheckedTargets.lane(site, name());
-            try (BackgroundProcess _ = CheckedTargets.nginx(site, files);
+            try (BackgroundProcess _ = CheckedTargets.startNginx(site, directory);
                     WeirProcess weir = new WeirProcess(
                             checkout, site.path(lane.role()), lane.role(), proxies(lane, targets, 0), settings)) {
                 return measure(site, lane, weir, targets, effort);
             }
         } finally {
-            Http.delete(files);
+            Http.deleteRecursively(directory);
         }
     }
 
     private static List<Row> measure(Site site, Site.Lane lane, WeirProcess weir, int targets, Effort effort) {
-        String checked = METRICS + " | grep -c '^lb_health_check_latency_seconds_count' || true";
+        String countCommand = METRICS + " | grep -c '^lb_health_check_latency_seconds_count' || true";
         Await.until(
                 "all targets are checked",
-                () -> site.in(lane.role(), checked).strip().equals(String.valueOf(targets)));
-        Looks looks = new Looks(site, lane, weir, effort.bulkRounds());
-        IntConsumer change = round -> weir.write(proxies(lane, targets, 1 + round));
+                () -> site.shell(lane.role(), countCommand).strip().equals(String.valueOf(targets)));
+        CommandTimer timer = new CommandTimer(site, lane, weir, effort.bulkRounds());
+        IntConsumer change = round -> weir.writeConfig(proxies(lane, targets, 1 + round));
         return List.of(
-                Row.of(SCRAPE, "s", WEIR, looks.seconds(METRICS, _ -> {})),
-                Row.of(STATUS, "s", WEIR, looks.command("status", _ -> {})),
-                Row.of(RESIDENT, "MB", WEIR, looks.resident),
-                Row.of("weir health", "s", WEIR, looks.command("health", _ -> {})),
-                Row.of("weir top", "s", WEIR, looks.command("top --interval 0.1", _ -> {})),
-                Row.of(RELOAD, "s", WEIR, looks.command("reload", change)));
+                Row.of(SCRAPE, "s", WEIR, timer.timeShell(METRICS, _ -> {})),
+                Row.of(STATUS, "s", WEIR, timer.timeWeir("status", _ -> {})),
+                Row.of(RESIDENT, "MB", WEIR, timer.peakMegabytes),
+                Row.of("weir health", "s", WEIR, timer.timeWeir("health", _ -> {})),
+                Row.of("weir top", "s", WEIR, timer.timeWeir("top --interval 0.1", _ -> {})),
+                Row.of(RELOAD, "s", WEIR, timer.timeWeir("reload", change)));
     }
 
     /** Times CLI commands. Also samples the node's resident memory after each command, and keeps the maximum. */
-    private static final class Looks {
+    private static final class CommandTimer {
 
         private final Site site;
         private final Site.Lane lane;
         private final WeirProcess weir;
         private final int rounds;
-        private double resident;
+        private double peakMegabytes;
 
-        Looks(Site site, Site.Lane lane, WeirProcess weir, int rounds) {
+        CommandTimer(Site site, Site.Lane lane, WeirProcess weir, int rounds) {
             this.site = site;
             this.lane = lane;
             this.weir = weir;
             this.rounds = rounds;
         }
 
-        double[] command(String arguments, IntConsumer before) {
-            return seconds(weir.checkout().command(arguments + " --url http://127.0.0.1:8081"), before);
+        double[] timeWeir(String arguments, IntConsumer setup) {
+            return timeShell(weir.checkout().command(arguments + " --url http://127.0.0.1:8081"), setup);
         }
 
-        double[] seconds(String command, IntConsumer before) {
+        double[] timeShell(String command, IntConsumer setup) {
             double[] seconds = new double[rounds];
             for (int round = 0; round < rounds; round++) {
-                before.accept(round);
+                setup.accept(round);
                 long start = System.nanoTime();
-                site.in(lane.role(), command + " >/dev/null");
+                site.shell(lane.role(), command + " >/dev/null");
                 seconds[round] = (System.nanoTime() - start) / 1e9;
-                resident = Math.max(resident, weir.residentMegabytes());
+                peakMegabytes = Math.max(peakMegabytes, weir.residentMegabytes());
             }
             return seconds;
         }
     }
 
     /** Returns the proxies' configuration. {@code weightDelta} is added to the weight of each proxy's first target. */
-    private static String proxies(Site.Lane lane, int targets, int shift) {
-        return IntStream.range(0, targets / GROUP)
+    private static String proxies(Site.Lane lane, int targets, int weightDelta) {
+        return IntStream.range(0, targets / TARGETS_PER_PROXY)
                 .mapToObj(i ->
                         "{:name \"p%d\" :listen {:interfaces [\"client0\"] :address \"%s\" :port %d} :default-target %s}"
-                                .formatted(i, lane.vip(), 1000 + i, group(i * GROUP, shift)))
+                                .formatted(i, lane.vip(), 1000 + i, group(i * TARGETS_PER_PROXY, weightDelta)))
                 .collect(Collectors.joining("\n", "[", "]"));
     }
 
-    private static String group(int first, int shift) {
-        return IntStream.range(first, first + GROUP)
+    private static String group(int first, int weightDelta) {
+        return IntStream.range(first, first + TARGETS_PER_PROXY)
                 .mapToObj(i -> "{:ip \"10.3.%d.%d\" :port 8080 :weight %d}"
-                        .formatted(i / 250, 1 + i % 250, i == first ? 10 + shift : 10))
+                        .formatted(i / 250, 1 + i % 250, i == first ? 10 + weightDelta : 10))
                 .collect(Collectors.joining(" ", "[", "]"));
     }
 }

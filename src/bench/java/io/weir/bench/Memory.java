@@ -26,13 +26,13 @@ final class Memory implements Part {
     private static final int FLOWS = 100_000;
 
     /** How long the node runs its health checks before its memory is first measured. */
-    private static final int WARM_SECONDS = 10;
+    private static final int WARM_UP_SECONDS = 10;
 
     /** Memory use is sampled once a second, for SAMPLES * {@link Effort#loadSeconds} seconds. */
-    private static final int LOOKS = 20;
+    private static final int SAMPLES = 20;
 
     private static final String API = "http://127.0.0.1:8081/api/v1/";
-    private static final List<String> PAGES = List.of(
+    private static final List<String> URLS = List.of(
             "http://127.0.0.1:9090/metrics",
             API + "status",
             API + "health",
@@ -46,7 +46,7 @@ final class Memory implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "A process with the program's own JVM options; 100 proxies of 10 targets each, all checked by HTTP once a second,"
                 + " statistics on, " + FLOWS
                 + " connections in the flow table. Each second the metrics, status, health, traffic,"
@@ -54,16 +54,16 @@ final class Memory implements Part {
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("curl", "nginx");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-memory");
+        Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-memory");
         try (Site site = new Site()) {
             Site.Lane lane = CheckedTargets.lane(site, "memory");
-            try (BackgroundProcess _ = CheckedTargets.nginx(site, files);
+            try (BackgroundProcess _ = CheckedTargets.startNginx(site, directory);
                     WeirProcess weir = new WeirProcess(
                             site.path(lane.role()),
                             lane.role(),
@@ -71,17 +71,17 @@ final class Memory implements Part {
                             ":stats-enabled true :health-check-enabled true :metrics {:enabled true} :admin-api {:enabled true}"
                                     + " :health-check-defaults {:type :http :interval-ms 1000 :timeout-ms 1000}"
                                     + " :connection-timeout-sec 86400 :max-connections " + FLOWS)) {
-                double fresh = weir.residentMegabytes();
-                fill(weir);
-                measure(site, lane, weir, LOOKS * effort.loadSeconds(), fresh, rows);
+                double initialMegabytes = weir.residentMegabytes();
+                addFlows(weir);
+                measure(site, lane, weir, SAMPLES * effort.loadSeconds(), initialMegabytes, rows);
             }
         } finally {
-            Http.delete(files);
+            Http.deleteRecursively(directory);
         }
     }
 
     /** Fills the flow table with {@link #FLOWS} TCP connections, as if clients had opened them. */
-    private static void fill(WeirProcess weir) throws Exception {
+    private static void addFlows(WeirProcess weir) throws Exception {
         Map<String, BpfMap> maps = new PinnedMaps(weir.pins()).openAll();
         try (Driver driver = new Driver();
                 FlowTable table = new FlowTable(maps::get, Optional.empty())) {
@@ -92,31 +92,31 @@ final class Memory implements Part {
     }
 
     private static void measure(
-            Site site, Site.Lane lane, WeirProcess weir, int looks, double fresh, Consumer<Row> rows) throws Exception {
-        TimeUnit.SECONDS.sleep(WARM_SECONDS);
-        double[] resident = new double[looks];
-        double[] own = new double[looks];
-        for (int look = 0; look < looks; look++) {
-            ask(site, lane);
-            resident[look] = weir.residentMegabytes();
-            own[look] = weir.anonymousMegabytes();
+            Site site, Site.Lane lane, WeirProcess weir, int samples, double initialMegabytes, Consumer<Row> rows) throws Exception {
+        TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
+        double[] resident = new double[samples];
+        double[] anonymous = new double[samples];
+        for (int sample = 0; sample < samples; sample++) {
+            requestAll(site, lane);
+            resident[sample] = weir.residentMegabytes();
+            anonymous[sample] = weir.anonymousMegabytes();
             TimeUnit.SECONDS.sleep(1);
         }
-        String counted = site.in(lane.role(), "curl -sf '" + API + "connections/count'");
+        String countResponse = site.shell(lane.role(), "curl -sf '" + API + "connections/count'");
         // Expect at least FLOWS connections. There can be more, because addFlows() adds flows in whole batches.
-        if (Integer.parseInt(counted.replaceAll("\\D", "")) < FLOWS) {
-            throw new IllegalStateException("the node sees fewer connections than were made: " + counted);
+        if (Integer.parseInt(countResponse.replaceAll("\\D", "")) < FLOWS) {
+            throw new IllegalStateException("the node sees fewer connections than were made: " + countResponse);
         }
-        double most = DoubleStream.of(resident).max().orElseThrow();
+        double peak = DoubleStream.of(resident).max().orElseThrow();
         Row row = Row.of("resident, " + TARGETS + " targets, " + FLOWS + " flows", "MB", WEIR, resident);
-        rows.accept(row.with(Goal.atMost("peak", most, 200))
-                .noting("before the first request " + Numbers.text(fresh) + " MB"));
-        rows.accept(Row.of("of that without files and shared memory", "MB", WEIR, own));
+        rows.accept(row.withGoal(Goal.atMost("peak", peak, 200))
+                .withNote("before the first request " + Numbers.format(initialMegabytes) + " MB"));
+        rows.accept(Row.of("of that without files and shared memory", "MB", WEIR, anonymous));
     }
 
-    private static void ask(Site site, Site.Lane lane) {
-        for (String page : PAGES) {
-            site.in(lane.role(), "curl -sf --max-time 10 -o /dev/null '" + page + "'");
+    private static void requestAll(Site site, Site.Lane lane) {
+        for (String url : URLS) {
+            site.shell(lane.role(), "curl -sf --max-time 10 -o /dev/null '" + url + "'");
         }
     }
 }

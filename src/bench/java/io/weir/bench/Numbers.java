@@ -7,11 +7,11 @@ final class Numbers {
 
     private Numbers() {}
 
-    static String text(double value) {
-        double size = Math.abs(value);
-        if (size >= 100) {
+    static String format(double value) {
+        double magnitude = Math.abs(value);
+        if (magnitude >= 100) {
             return String.format(Locale.ROOT, "%,.0f", value);
         }
-        return String.format(Locale.ROOT, size >= 10 ? "%.1f" : "%.2f", value);
+        return String.format(Locale.ROOT, magnitude >= 10 ? "%.1f" : "%.2f", value);
     }
 }

@@ -12,31 +12,31 @@ import java.util.Set;
 /** The command-line arguments. Each option is removed from the list when it is read. */
 final class Options {
 
-    private final List<String> words;
+    private final List<String> arguments;
 
-    Options(String... words) {
-        this.words = new ArrayList<>(List.of(words));
+    Options(String... arguments) {
+        this.arguments = new ArrayList<>(List.of(arguments));
     }
 
-    static final class Usage extends RuntimeException {
+    static final class UsageException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        Usage(String why) {
-            super(why);
+        UsageException(String message) {
+            super(message);
         }
     }
 
     boolean flag(String option) {
-        return words.removeIf(option::equals);
+        return arguments.removeIf(option::equals);
     }
 
-    int number(String option, int otherwise) {
-        List<String> value = value(option, "a number");
+    int number(String option, int defaultValue) {
+        List<String> value = takeValue(option, "a number");
         if (value.isEmpty()) {
-            return otherwise;
+            return defaultValue;
         }
         if (!value.getFirst().matches("[0-9]{1,8}")) {
-            throw new Usage(option + " takes a number");
+            throw new UsageException(option + " takes a number");
         }
         return Integer.parseInt(value.getFirst());
     }
@@ -44,13 +44,13 @@ final class Options {
     OptionalInt positive(String option) {
         int number = number(option, -1);
         if (number == 0) {
-            throw new Usage(option + " must be at least 1");
+            throw new UsageException(option + " must be at least 1");
         }
         return number < 0 ? OptionalInt.empty() : OptionalInt.of(number);
     }
 
     Optional<Path> directory(String option) {
-        return value(option, "a revision or a directory").stream().map(Path::of).findFirst();
+        return takeValue(option, "a revision or a directory").stream().map(Path::of).findFirst();
     }
 
     /**
@@ -59,31 +59,31 @@ final class Options {
      */
     Set<String> choice(String option, List<String> known) {
         String names = String.join(",", known);
-        List<String> value = value(option, "some of " + names);
+        List<String> value = takeValue(option, "some of " + names);
         if (value.isEmpty()) {
             return new LinkedHashSet<>(known);
         }
         List<String> chosen = Arrays.asList(value.getFirst().split(","));
         if (!known.containsAll(chosen)) {
-            throw new Usage(option + " takes some of " + names);
+            throw new UsageException(option + " takes some of " + names);
         }
         return new LinkedHashSet<>(known.stream().filter(chosen::contains).toList());
     }
 
     /** Removes an option from the arguments and returns its value, or an empty list if the option is absent. */
-    private List<String> value(String option, String what) {
-        int place = words.indexOf(option);
-        if (place < 0) {
+    private List<String> takeValue(String option, String expected) {
+        int index = arguments.indexOf(option);
+        if (index < 0) {
             return List.of();
         }
-        if (place + 1 == words.size()) {
-            throw new Usage(option + " takes " + what);
+        if (index + 1 == arguments.size()) {
+            throw new UsageException(option + " takes " + expected);
         }
-        words.remove(place);
-        return List.of(words.remove(place));
+        arguments.remove(index);
+        return List.of(arguments.remove(index));
     }
 
-    List<String> rest() {
-        return List.copyOf(words);
+    List<String> remaining() {
+        return List.copyOf(arguments);
     }
 }

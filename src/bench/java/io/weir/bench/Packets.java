@@ -19,7 +19,7 @@ final class Packets implements Part {
     private static final List<Integer> FLOWS = List.of(1, 1 << 10, 1 << 17, 1 << 20);
 
     /** The number of new connections per measurement. It is kept small so that the flow tables never fill up. */
-    private static final int OPENINGS = 10_000;
+    private static final int NEW_CONNECTIONS = 10_000;
 
     /**
      * The TCP sequence offset and the target's window scale for the benchmark's SNI-routed flows. The scale differs
@@ -48,7 +48,7 @@ final class Packets implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns a packet by BPF_PROG_TEST_RUN; the header is restored, a random flow picked and the program tail-called; the"
                 + " cost of a program that does nothing is subtracted. Tables for " + CONNECTIONS + " connections.";
     }
@@ -56,7 +56,7 @@ final class Packets implements Part {
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 measure(router, effort, rows);
                 return true;
             });
@@ -65,245 +65,245 @@ final class Packets implements Part {
 
     private void measure(Router router, Effort effort, Consumer<Row> rows) {
         try (Driver driver = new Driver()) {
-            WeirTables.Wire wire = router.wire(driver);
-            Turns turns = new Turns(driver, effort);
+            WeirTables.Topology wire = router.linkInfo(driver);
+            InterleavedRunner runner = new InterleavedRunner(driver, effort);
             try (Contenders contenders = new Contenders(driver, wire, CONNECTIONS)) {
-                unmatched(rows, turns, contenders);
-                openings(rows, turns, contenders);
+                measureUnmatched(rows, runner, contenders);
+                measureNewConnections(rows, runner, contenders);
             }
             try (Contenders contenders = new Contenders(driver, wire, CONNECTIONS);
                     FlowTable v4 = contenders.table(Addresses.V4);
                     FlowTable v6 = contenders.table(Addresses.V6)) {
                 contenders.installFlows();
-                established(rows, turns, contenders, v4, v6);
+                measureEstablished(rows, runner, contenders, v4, v6);
                 memoryLatency(rows);
-                lookups(rows, effort, v4, v6);
-                flood(rows, turns, CONNECTIONS);
+                measureLookups(rows, effort, v4, v6);
+                measureSynFlood(rows, runner, CONNECTIONS);
             }
-            variants(rows, turns, driver, wire, Addresses.V4);
-            variants(rows, turns, driver, wire, Addresses.V6);
-            int usual = Settings.DEFAULT.maxConnections();
-            try (Contenders contenders = new Contenders(driver, wire, usual)) {
+            measureSniAndStats(rows, runner, driver, wire, Addresses.V4);
+            measureSniAndStats(rows, runner, driver, wire, Addresses.V6);
+            int defaultCapacity = Settings.DEFAULT.maxConnections();
+            try (Contenders contenders = new Contenders(driver, wire, defaultCapacity)) {
                 contenders.installFlows();
-                flood(rows, turns, usual);
+                measureSynFlood(rows, runner, defaultCapacity);
             }
         }
     }
 
-    private void unmatched(Consumer<Row> rows, Turns turns, Contenders contenders) {
-        Map<String, Turns.Turn> otherPort = Map.of(
-                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototype(), Addresses.V4.vip(), OTHER_PORT),
-                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weir(Addresses.V4), Addresses.V4.vip(), OTHER_PORT),
+    private void measureUnmatched(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders) {
+        Map<String, InterleavedRunner.Variant> otherPort = Map.of(
+                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), Addresses.V4.vip(), OTHER_PORT),
+                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weirIndex(Addresses.V4), Addresses.V4.vip(), OTHER_PORT),
                 "weir v6",
-                        unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
-        Row row = turns.take("not for a listener: another port", otherPort, XDP_PASS);
-        MemoryAccess access = MemoryAccess.measure();
-        rows.accept(row.with(access.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
-        Map<String, Turns.Turn> otherAddress = Map.of(
-                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototype(), OTHER_V4, Addresses.VIP_PORT),
-                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weir(Addresses.V4), OTHER_V4, Addresses.VIP_PORT),
-                "weir v6", unmatchedPacket(Addresses.V6, Contenders.weir(Addresses.V6), OTHER_V6, Addresses.VIP_PORT));
-        row = turns.take("not for a listener: its port, another address", otherAddress, XDP_PASS);
-        rows.accept(row.with(access.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
+                        unmatchedPacket(Addresses.V6, Contenders.weirIndex(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
+        Row row = runner.measure("not for a listener: another port", otherPort, XDP_PASS);
+        MemoryLatency latency = MemoryLatency.measure();
+        rows.accept(row.withGoal(latency.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
+        Map<String, InterleavedRunner.Variant> otherAddress = Map.of(
+                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), OTHER_V4, Addresses.VIP_PORT),
+                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weirIndex(Addresses.V4), OTHER_V4, Addresses.VIP_PORT),
+                "weir v6", unmatchedPacket(Addresses.V6, Contenders.weirIndex(Addresses.V6), OTHER_V6, Addresses.VIP_PORT));
+        row = runner.measure("not for a listener: its port, another address", otherAddress, XDP_PASS);
+        rows.accept(row.withGoal(latency.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
         contenders.requireOnly(Reason.NOT_SERVICE);
     }
 
-    private static Turns.Turn unmatchedPacket(Addresses net, int program, byte[] address, int port) {
-        Frame frame = Frame.tcp(net, true, address, port, Frame.ACK, 1, 1);
-        return new Turns.Turn(
-                Driver.Plan.of(net, Router.index(Router.CLIENT_SIDE), 1 << 10, frame), program, () -> {}, 0);
+    private static InterleavedRunner.Variant unmatchedPacket(Addresses addresses, int program, byte[] address, int port) {
+        Frame frame = Frame.tcp(addresses, true, address, port, Frame.ACK, 1, 1);
+        return new InterleavedRunner.Variant(
+                Driver.Plan.of(addresses, Router.ifindex(Router.CLIENT_SIDE), 1 << 10, frame), program, () -> {}, 0);
     }
 
-    private void openings(Consumer<Row> rows, Turns turns, Contenders contenders) {
-        Row row = turns.take("SYN of a new connection", opening(Packets::synAlone), XDP_REDIRECT);
-        rows.accept(row.with(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), 1)));
-        Row packet = turns.take("handshake", opening(Packets::handshake), XDP_REDIRECT);
-        Map<String, Samples> whole = new LinkedHashMap<>();
-        packet.values()
-                .forEach((contender, samples) -> whole.put(contender, samples.with(samples, (one, same) -> 3 * one)));
-        Row handshake = Row.of("SYN, SYN-ACK and ACK together", packet.unit(), whole)
-                .noting("the prototype makes both its entries with the SYN");
+    private void measureNewConnections(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders) {
+        Row row = runner.measure("SYN of a new connection", newConnections(Packets::synOnly), XDP_REDIRECT);
+        rows.accept(row.withGoal(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), 1)));
+        Row perPacket = runner.measure("handshake", newConnections(Packets::handshake), XDP_REDIRECT);
+        Map<String, Samples> perHandshake = new LinkedHashMap<>();
+        perPacket.values()
+                .forEach((contender, samples) -> perHandshake.put(contender, samples.combine(samples, (nanos, unused) -> 3 * nanos)));
+        Row handshake = Row.of("SYN, SYN-ACK and ACK together", perPacket.unit(), perHandshake)
+                .withNote("the prototype makes both its entries with the SYN");
         rows.accept(handshake
-                .with(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
-                .with(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
+                .withGoal(Goal.atMost("v4 / prototype", handshake.ratio("weir v4", "prototype v4"), 1.4))
+                .withGoal(Goal.atMost("v6 / prototype", handshake.ratio("weir v6", "prototype v4"), 1.58)));
         // Allow HALF_OPEN_EVICTED, because this benchmark fills the flow table with unanswered SYNs. The cost of
         // evicting those flows is part of the measurement.
         contenders.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
     }
 
-    private static Map<String, Turns.Turn> opening(Function<Addresses, List<Driver.Step>> steps) {
+    private static Map<String, InterleavedRunner.Variant> newConnections(Function<Addresses, List<Driver.Step>> steps) {
         return Map.of(
-                "prototype v4", opening(Addresses.V4, Contenders.prototype(), steps),
-                "weir v4", opening(Addresses.V4, Contenders.weir(Addresses.V4), steps),
-                "weir v6", opening(Addresses.V6, Contenders.weir(Addresses.V6), steps));
+                "prototype v4", newConnections(Addresses.V4, Contenders.prototypeIndex(), steps),
+                "weir v4", newConnections(Addresses.V4, Contenders.weirIndex(Addresses.V4), steps),
+                "weir v6", newConnections(Addresses.V6, Contenders.weirIndex(Addresses.V6), steps));
     }
 
-    private static Turns.Turn opening(Addresses net, int program, Function<Addresses, List<Driver.Step>> steps) {
-        Driver.Plan plan = new Driver.Plan(net, steps.apply(net), Driver.Pick.SEQUENCE, 1L << 32);
-        return new Turns.Turn(plan, program, () -> {}, OPENINGS * plan.steps().size());
+    private static InterleavedRunner.Variant newConnections(Addresses addresses, int program, Function<Addresses, List<Driver.Step>> steps) {
+        Driver.Plan plan = new Driver.Plan(addresses, steps.apply(addresses), Driver.FlowOrder.SEQUENCE, 1L << 32);
+        return new InterleavedRunner.Variant(plan, program, () -> {}, NEW_CONNECTIONS * plan.steps().size());
     }
 
-    static List<Driver.Step> synAlone(Addresses net) {
-        return List.of(byClient(Frame.toVip(net, Frame.SYN, 1, 0)));
+    static List<Driver.Step> synOnly(Addresses addresses) {
+        return List.of(fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0)));
     }
 
-    private static List<Driver.Step> handshake(Addresses net) {
+    private static List<Driver.Step> handshake(Addresses addresses) {
         return List.of(
-                byClient(Frame.toVip(net, Frame.SYN, 1, 0)),
+                fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0)),
                 new Driver.Step(
-                        Frame.fromTarget(net, Frame.SYN | Frame.ACK, 1000, 2), Router.index(Router.SERVER_SIDE)),
-                byClient(Frame.toVip(net, Frame.ACK, 2, 1001)));
+                        Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2), Router.ifindex(Router.SERVER_SIDE)),
+                fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001)));
     }
 
-    private static Driver.Step byClient(Frame frame) {
-        return new Driver.Step(frame, Router.index(Router.CLIENT_SIDE));
+    private static Driver.Step fromClient(Frame frame) {
+        return new Driver.Step(frame, Router.ifindex(Router.CLIENT_SIDE));
     }
 
     /** The direction in which the benchmark sends packets on an established connection. */
-    enum Way {
+    enum Direction {
         TO_TARGET("to the target"),
         TO_CLIENT("to the client"),
         /** Requests and replies alternate, as in most real connections. */
         BOTH("both in turn");
 
-        final String text;
+        final String label;
 
-        Way(String text) {
-            this.text = text;
+        Direction(String label) {
+            this.label = label;
         }
 
-        Driver.Step step(Addresses net) {
-            Frame forward = Frame.toVip(net, Frame.ACK, 1, 1);
-            Frame back = Frame.fromTarget(net, Frame.ACK, 1, 1);
-            int clients = Router.index(Router.CLIENT_SIDE);
+        Driver.Step step(Addresses addresses) {
+            Frame request = Frame.toVip(addresses, Frame.ACK, 1, 1);
+            Frame reply = Frame.fromTarget(addresses, Frame.ACK, 1, 1);
+            int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
             return switch (this) {
-                case TO_TARGET -> new Driver.Step(forward, clients);
-                case TO_CLIENT -> new Driver.Step(back, Router.index(Router.SERVER_SIDE));
-                case BOTH -> new Driver.Step(forward, Optional.of(back), clients, Driver.Sources.IGNORE);
+                case TO_TARGET -> new Driver.Step(request, clientIfindex);
+                case TO_CLIENT -> new Driver.Step(reply, Router.ifindex(Router.SERVER_SIDE));
+                case BOTH -> new Driver.Step(request, Optional.of(reply), clientIfindex, Driver.NatSourceAction.IGNORE);
             };
         }
     }
 
-    private void established(Consumer<Row> rows, Turns turns, Contenders contenders, FlowTable v4, FlowTable v6) {
-        for (Way way : Way.values()) {
+    private void measureEstablished(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders, FlowTable v4, FlowTable v6) {
+        for (Direction direction : Direction.values()) {
             for (int flows : FLOWS) {
-                Map<String, Turns.Turn> turn = Map.of(
+                Map<String, InterleavedRunner.Variant> variants = Map.of(
                         "prototype v4",
-                                segment(Addresses.V4, Contenders.prototype(), way, flows, contenders::agePrototype),
+                                establishedVariant(Addresses.V4, Contenders.prototypeIndex(), direction, flows, contenders::agePrototype),
                         "weir v4",
-                                segment(
+                                establishedVariant(
                                         Addresses.V4,
-                                        Contenders.weir(Addresses.V4),
-                                        way,
+                                        Contenders.weirIndex(Addresses.V4),
+                                        direction,
                                         flows,
                                         () -> v4.age(Addresses.V4)),
                         "weir v6",
-                                segment(
+                                establishedVariant(
                                         Addresses.V6,
-                                        Contenders.weir(Addresses.V6),
-                                        way,
+                                        Contenders.weirIndex(Addresses.V6),
+                                        direction,
                                         flows,
                                         () -> v6.age(Addresses.V6)));
-                String name = "established, " + way.text + ", " + flows + (flows == 1 ? " flow" : " flows");
-                Row row = turns.take(name, turn, XDP_REDIRECT);
-                if (way == Way.TO_TARGET || (way == Way.BOTH && flows > 1 << 10)) {
-                    double most = way == Way.BOTH ? 0.4 : flows > 1 << 10 ? 0.5 : 0.6;
-                    row = row.with(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), most));
+                String name = "established, " + direction.label + ", " + flows + (flows == 1 ? " flow" : " flows");
+                Row row = runner.measure(name, variants, XDP_REDIRECT);
+                if (direction == Direction.TO_TARGET || (direction == Direction.BOTH && flows > 1 << 10)) {
+                    double maxRatio = direction == Direction.BOTH ? 0.4 : flows > 1 << 10 ? 0.5 : 0.6;
+                    row = row.withGoal(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), maxRatio));
                 }
-                rows.accept(row.with(Goal.atMost("v6 / v4", row.ratio("weir v6", "weir v4"), 1.3)));
+                rows.accept(row.withGoal(Goal.atMost("v6 / v4", row.ratio("weir v6", "weir v4"), 1.3)));
             }
         }
         contenders.requireOnly(Reason.NONE);
     }
 
     /** Measures the extra time per packet that SNI routing and statistics each add to a plain connection. */
-    private void variants(Consumer<Row> rows, Turns turns, Driver driver, WeirTables.Wire wire, Addresses net) {
-        int most = 1 << 17;
+    private void measureSniAndStats(Consumer<Row> rows, InterleavedRunner runner, Driver driver, WeirTables.Topology wire, Addresses addresses) {
+        int capacity = 1 << 17;
         int plainProgram = 1;
         int splicedProgram = 2;
-        int countedProgram = 3;
-        try (WeirTables plain = new WeirTables(most, wire);
-                WeirTables spliced = new WeirTables(most, wire);
-                WeirTables counted = WeirTables.withStatistics(most, wire);
-                FlowTable countedFlows = new FlowTable(counted::map, Optional.empty());
+        int statsProgram = 3;
+        try (WeirTables plain = new WeirTables(capacity, wire);
+                WeirTables spliced = new WeirTables(capacity, wire);
+                WeirTables withStats = WeirTables.withStatistics(capacity, wire);
+                FlowTable statsFlows = new FlowTable(withStats::map, Optional.empty());
                 FlowTable plainFlows = new FlowTable(plain::map, Optional.empty());
                 FlowTable splicedFlows = new FlowTable(spliced::map, Optional.empty())) {
             driver.install(plainProgram, plain.xdp());
             driver.install(splicedProgram, spliced.xdp());
-            driver.install(countedProgram, counted.xdp());
-            counted.installFlows(net, most, driver.jiffies());
-            plain.installFlows(net, most, driver.jiffies());
-            spliced.installFlows(net, most, driver.jiffies(), Optional.of(SPLICE));
-            for (Way way : List.of(Way.TO_TARGET, Way.TO_CLIENT)) {
-                for (int flows : List.of(1 << 10, most)) {
-                    Map<String, Turns.Turn> turn = Map.of(
+            driver.install(statsProgram, withStats.xdp());
+            withStats.installFlows(addresses, capacity, driver.jiffies());
+            plain.installFlows(addresses, capacity, driver.jiffies());
+            spliced.installFlows(addresses, capacity, driver.jiffies(), Optional.of(SPLICE));
+            for (Direction direction : List.of(Direction.TO_TARGET, Direction.TO_CLIENT)) {
+                for (int flows : List.of(1 << 10, capacity)) {
+                    Map<String, InterleavedRunner.Variant> variants = Map.of(
                             "plain",
-                            segment(net, plainProgram, way, flows, () -> plainFlows.age(net)),
+                            establishedVariant(addresses, plainProgram, direction, flows, () -> plainFlows.age(addresses)),
                             "spliced",
-                            segment(net, splicedProgram, way, flows, () -> splicedFlows.age(net)),
+                            establishedVariant(addresses, splicedProgram, direction, flows, () -> splicedFlows.age(addresses)),
                             "statistics",
-                            segment(net, countedProgram, way, flows, () -> countedFlows.age(net)));
-                    String name = "by server name or with statistics, " + (net.v4() ? "v4, " : "v6, ") + way.text + ", "
+                            establishedVariant(addresses, statsProgram, direction, flows, () -> statsFlows.age(addresses)));
+                    String name = "by server name or with statistics, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", "
                             + flows + " flows";
-                    Row row = turns.take(name, turn, XDP_REDIRECT);
-                    rows.accept(row.with(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15))
-                            .with(Goal.atMost("statistics / plain", row.ratio("statistics", "plain"), 1.25)));
+                    Row row = runner.measure(name, variants, XDP_REDIRECT);
+                    rows.accept(row.withGoal(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15))
+                            .withGoal(Goal.atMost("statistics / plain", row.ratio("statistics", "plain"), 1.25)));
                 }
             }
             plain.requireOnly(Reason.NONE);
             spliced.requireOnly(Reason.NONE);
-            counted.requireOnly(Reason.NONE);
+            withStats.requireOnly(Reason.NONE);
         }
     }
 
-    static Turns.Turn segment(Addresses net, int program, Way way, int flows, Runnable age) {
+    static InterleavedRunner.Variant establishedVariant(Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
         // A packet updates its flow's timestamp if the timestamp is over a second old. After a pause between runs,
         // every flow would need that extra write, which distorts the result if there are many flows. So the
         // callback refreshes all timestamps before each run.
-        return new Turns.Turn(Driver.Plan.of(net, way.step(net), flows), program, flows > 1 << 10 ? age : () -> {}, 0);
+        return new InterleavedRunner.Variant(Driver.Plan.of(addresses, direction.step(addresses), flows), program, flows > 1 << 10 ? refreshTimestamps : () -> {}, 0);
     }
 
     /** Measures the memory latency of a random read from a BPF array that is as large as the flow table. */
     private static void memoryLatency(Consumer<Row> rows) {
         int tableBytes = new Sizes(CONNECTIONS).buckets() * FlowAbi.FlowBucket.LAYOUT.size();
         for (int flows : FLOWS.subList(1, FLOWS.size())) {
-            Samples nanos = new Samples(MemoryAccess.inBpfArray(tableBytes, flows));
+            Samples nanos = new Samples(MemoryLatency.bpfArrayReadNanos(tableBytes, flows));
             rows.accept(Row.of("one memory read among " + flows + " records", "ns", Map.of("BPF array", nanos)));
         }
     }
 
-    private void lookups(Consumer<Row> rows, Effort effort, FlowTable v4, FlowTable v6) {
+    private void measureLookups(Consumer<Row> rows, Effort effort, FlowTable v4, FlowTable v6) {
         for (int flows : List.of(1 << 10, 1 << 14, 1 << 17, 1 << 20)) {
             Map<String, Samples> values = new LinkedHashMap<>();
-            values.put("two entries, v4", look(effort, v4, FlowTable.Kind.PAIR, Addresses.V4, flows));
-            values.put("weir v4", look(effort, v4, FlowTable.Kind.RECORD, Addresses.V4, flows));
-            values.put("weir v6", look(effort, v6, FlowTable.Kind.RECORD, Addresses.V6, flows));
+            values.put("two entries, v4", lookupNanos(effort, v4, FlowTable.Kind.PAIR, Addresses.V4, flows));
+            values.put("weir v4", lookupNanos(effort, v4, FlowTable.Kind.RECORD, Addresses.V4, flows));
+            values.put("weir v6", lookupNanos(effort, v6, FlowTable.Kind.RECORD, Addresses.V6, flows));
             rows.accept(Row.of("a lookup among " + flows + " flows", "ns", values));
         }
     }
 
-    private static Samples look(Effort effort, FlowTable table, FlowTable.Kind kind, Addresses net, int flows) {
+    private static Samples lookupNanos(Effort effort, FlowTable table, FlowTable.Kind kind, Addresses addresses, int flows) {
         double[] nanos = new double[effort.rounds()];
         for (int round = 0; round < nanos.length; round++) {
-            table.look(kind, net, flows, Math.min(flows, 100_000), true);
-            nanos[round] = table.look(kind, net, flows, 100_000, true) - table.look(kind, net, flows, 100_000, false);
+            table.measureLookup(kind, addresses, flows, Math.min(flows, 100_000), true);
+            nanos[round] = table.measureLookup(kind, addresses, flows, 100_000, true) - table.measureLookup(kind, addresses, flows, 100_000, false);
         }
         return new Samples(nanos);
     }
 
     /** Measures a SYN flood. This must run last, because the flood evicts the baseline program's established flows. */
-    private void flood(Consumer<Row> rows, Turns turns, int connections) {
-        Map<String, Turns.Turn> contenders = new LinkedHashMap<>();
-        contenders.put("prototype v4", flooding(Addresses.V4, Contenders.prototype()));
-        contenders.put("weir v4", flooding(Addresses.V4, Contenders.weir(Addresses.V4)));
-        contenders.put("weir v6", flooding(Addresses.V6, Contenders.weir(Addresses.V6)));
-        Row row = turns.take("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
-        rows.accept(row.with(
-                MemoryAccess.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
+    private void measureSynFlood(Consumer<Row> rows, InterleavedRunner runner, int connections) {
+        Map<String, InterleavedRunner.Variant> contenders = new LinkedHashMap<>();
+        contenders.put("prototype v4", synFloodVariant(Addresses.V4, Contenders.prototypeIndex()));
+        contenders.put("weir v4", synFloodVariant(Addresses.V4, Contenders.weirIndex(Addresses.V4)));
+        contenders.put("weir v6", synFloodVariant(Addresses.V6, Contenders.weirIndex(Addresses.V6)));
+        Row row = runner.measure("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
+        rows.accept(row.withGoal(
+                MemoryLatency.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
     }
 
-    private static Turns.Turn flooding(Addresses net, int program) {
-        Driver.Plan plan = new Driver.Plan(net, synAlone(net), Driver.Pick.RANDOM, 1L << 32);
-        return new Turns.Turn(plan, program, () -> {}, 0);
+    private static InterleavedRunner.Variant synFloodVariant(Addresses addresses, int program) {
+        Driver.Plan plan = new Driver.Plan(addresses, synOnly(addresses), Driver.FlowOrder.RANDOM, 1L << 32);
+        return new InterleavedRunner.Variant(plan, program, () -> {}, 0);
     }
 }

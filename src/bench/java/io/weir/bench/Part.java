@@ -10,15 +10,15 @@ interface Part {
     String name();
 
     /** Returns one or two sentences for the report that say what is measured and how. */
-    String method();
+    String description();
 
     /** The external programs that this benchmark needs. */
-    default List<String> commands() {
+    default List<String> requiredCommands() {
         return List.of();
     }
 
     /** Whether this benchmark runs only when named explicitly, because it takes minutes or boots virtual machines. */
-    default boolean byHand() {
+    default boolean isOptIn() {
         return false;
     }
 

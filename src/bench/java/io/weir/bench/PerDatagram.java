@@ -24,7 +24,7 @@ final class PerDatagram implements Part {
 
     private static final int ROUNDS_FACTOR = 5;
     private static final int PROGRAM = 1;
-    private static final Addresses NET = Addresses.V4;
+    private static final Addresses ADDRESSES = Addresses.V4;
 
     private static final String SYN = "SYN";
     private static final String ONE_SOCKET = "one socket";
@@ -36,7 +36,7 @@ final class PerDatagram implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "ns a packet as in 'packets', IPv4, eight targets: datagrams that all come from one socket, datagrams that each"
                 + " come from a new socket, and SYNs of new connections in the same mode.";
     }
@@ -44,9 +44,9 @@ final class PerDatagram implements Part {
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 try (Driver driver = new Driver()) {
-                    WeirTables.Wire wire = router.wire(driver);
+                    WeirTables.Topology wire = router.linkInfo(driver);
                     for (Mode mode : Mode.values()) {
                         rows.accept(measure(driver, wire, mode, effort));
                     }
@@ -56,26 +56,26 @@ final class PerDatagram implements Part {
         }
     }
 
-    private static Row measure(Driver driver, WeirTables.Wire wire, Mode mode, Effort effort) {
+    private static Row measure(Driver driver, WeirTables.Topology wire, Mode mode, Effort effort) {
         try (WeirTables tables = new WeirTables(CONNECTIONS, wire)) {
             new PoolTables(tables, driver, wire.hz()).writePerDatagram(mode);
             driver.install(PROGRAM, tables.xdp());
             List<Driver.Step> datagram = List.of(new Driver.Step(
-                    Frame.udp(NET, true, NET.vip(), Addresses.VIP_PORT, Frame.BYTES),
-                    Router.index(Router.CLIENT_SIDE)));
-            Map<String, Turns.Turn> turns = Map.of(
-                    SYN, turn(Packets.synAlone(NET), Driver.Pick.SEQUENCE),
-                    ONE_SOCKET, turn(datagram, Driver.Pick.SAME),
-                    NEW_SOCKETS, turn(datagram, Driver.Pick.SEQUENCE));
+                    Frame.udp(ADDRESSES, true, ADDRESSES.vip(), Addresses.VIP_PORT, Frame.BYTES),
+                    Router.ifindex(Router.CLIENT_SIDE)));
+            Map<String, InterleavedRunner.Variant> variants = Map.of(
+                    SYN, variant(Packets.synOnly(ADDRESSES), Driver.FlowOrder.SEQUENCE),
+                    ONE_SOCKET, variant(datagram, Driver.FlowOrder.SAME),
+                    NEW_SOCKETS, variant(datagram, Driver.FlowOrder.SEQUENCE));
             String name = ":mode :" + mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
-            Row row = new Turns(driver, effort.withMoreRounds(ROUNDS_FACTOR)).take(name, turns, Packets.XDP_REDIRECT);
+            Row row = new InterleavedRunner(driver, effort.withMoreRounds(ROUNDS_FACTOR)).measure(name, variants, Packets.XDP_REDIRECT);
             tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
-            return row.with(Goal.atMost(ONE_SOCKET + " / " + SYN, row.ratio(ONE_SOCKET, SYN), 1))
-                    .with(Goal.atMost(NEW_SOCKETS + " / " + SYN, row.ratio(NEW_SOCKETS, SYN), 1));
+            return row.withGoal(Goal.atMost(ONE_SOCKET + " / " + SYN, row.ratio(ONE_SOCKET, SYN), 1))
+                    .withGoal(Goal.atMost(NEW_SOCKETS + " / " + SYN, row.ratio(NEW_SOCKETS, SYN), 1));
         }
     }
 
-    private static Turns.Turn turn(List<Driver.Step> steps, Driver.Pick pick) {
-        return new Turns.Turn(new Driver.Plan(NET, steps, pick, 1L << 30), PROGRAM, () -> {}, PACKETS);
+    private static InterleavedRunner.Variant variant(List<Driver.Step> steps, Driver.FlowOrder flowOrder) {
+        return new InterleavedRunner.Variant(new Driver.Plan(ADDRESSES, steps, flowOrder, 1L << 30), PROGRAM, () -> {}, PACKETS);
     }
 }

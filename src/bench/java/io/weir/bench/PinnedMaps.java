@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 record PinnedMaps(Path root) {
 
     BpfMap open(String name) throws IOException {
-        return BpfMap.open(all().stream()
+        return BpfMap.open(paths().stream()
                 .filter(pin -> pin.getFileName().toString().equals(name))
                 .findFirst()
                 .orElseThrow());
@@ -22,13 +22,13 @@ record PinnedMaps(Path root) {
     /** Opens all maps and returns them by name. The caller closes them. */
     Map<String, BpfMap> openAll() throws IOException {
         Map<String, BpfMap> maps = new HashMap<>();
-        for (Path pin : all()) {
+        for (Path pin : paths()) {
             maps.put(pin.getFileName().toString(), BpfMap.open(pin));
         }
         return maps;
     }
 
-    List<Path> all() throws IOException {
+    List<Path> paths() throws IOException {
         try (Stream<Path> directories = Files.list(root)) {
             Path maps = directories
                     .filter(path -> path.getFileName().toString().matches("[0-9a-f]{12}"))

@@ -27,15 +27,15 @@ import java.util.stream.IntStream;
 /** Sets up the BPF maps to measure one balancing option, such as round robin, on a listener with eight targets. */
 record PoolTables(WeirTables tables, Driver driver, int hz) {
 
-    private static final Addresses NET = Addresses.V4;
+    private static final Addresses ADDRESSES = Addresses.V4;
     private static final int TARGETS = 8;
     private static final int FIRST_TARGET = 2;
     private static final int SOURCES = 16;
     private static final int SLOTS = 4096;
-    private static final int STORED_SECONDS = 3600;
+    private static final int PERSISTENCE_SECONDS = 3600;
 
     /** The balancing options to measure, with their names in the report. */
-    enum Key {
+    enum Option {
         NONE("none", 0),
         ROUND_ROBIN("round robin", Flag.ROUND_ROBIN.bit()),
         LEAST_CONNECTIONS("least connections", Flag.LEAST.bit()),
@@ -45,23 +45,23 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         FEW_DENIED("deny 10", Flag.ACCESS.bit()),
         MANY_DENIED("deny 100,000", Flag.ACCESS.bit());
 
-        final String text;
+        final String label;
         private final int flags;
 
-        Key(String text, int flags) {
-            this.text = text;
+        Option(String label, int flags) {
+            this.label = label;
             this.flags = flags;
         }
     }
 
     /** Writes a TCP listener with the given balancing option to the BPF maps. The mode is NAT or full NAT. */
-    void write(Key key, Mode mode) {
+    void write(Option option, Mode mode) {
         try (Arena arena = Arena.ofConfined()) {
-            targets();
-            listener(key, mode, arena);
-            switch (key) {
-                case MAX_CONNECTIONS -> limits();
-                case STORED -> store();
+            writeTargets();
+            writeListener(option, mode, arena);
+            switch (option) {
+                case MAX_CONNECTIONS -> writeLimits();
+                case STORED -> writePersistence();
                 case FEW_DENIED -> deny(10, arena);
                 case MANY_DENIED -> deny(100_000, arena);
                 default -> {}
@@ -71,36 +71,36 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
 
     /** Writes a TCP and a UDP listener in the given forwarding mode. The UDP listener has {@code :per-datagram}. */
     void writePerDatagram(Mode mode) {
-        targets();
+        writeTargets();
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-            int flags = prepare(mode, service);
+            int flags = applyMode(mode, service);
             ServiceAbi.Service.FLAGS.set(service, flags);
-            tables.writeService(NET, WeirTables.TCP, service);
+            tables.writeService(ADDRESSES, WeirTables.TCP, service);
             ServiceAbi.Service.FLAGS.set(service, flags | Flag.PER_DATAGRAM.bit());
-            tables.writeService(NET, WeirTables.UDP, service);
+            tables.writeService(ADDRESSES, WeirTables.UDP, service);
         }
     }
 
     /** Returns the listener flags for {@code mode}. For full NAT, also adds source addresses to {@code service}. */
-    private int prepare(Mode mode, MemorySegment service) {
+    private int applyMode(Mode mode, MemorySegment service) {
         int flags = Flag.HAS_VIP.bit() | (mode == Mode.DSR ? Flag.DSR.bit() : 0);
         if (mode == Mode.FULL_NAT) {
             flags |= Flag.FULL_NAT.bit();
-            tables.addSources(NET, SOURCES);
+            tables.addSources(ADDRESSES, SOURCES);
             ServiceAbi.Service.SOURCE_COUNTS.set(service, 0, SOURCES);
             IntStream.range(0, SOURCES).forEach(n -> ServiceAbi.Service.SOURCES.set(service, n, 1 + n));
         }
         return flags;
     }
 
-    private void targets() {
+    private void writeTargets() {
         try (MappedArray slots = tables.map(MapShape.SLOTS).map();
                 MappedArray members = tables.map(MapShape.MEMBERS).map();
                 MappedArray groups = tables.map(MapShape.GROUPS).map()) {
             members.writeShorts(0, (short) TARGETS, (short) 0);
             for (int n = 0; n < TARGETS; n++) {
-                tables.writeEndpoint(FIRST_TARGET + n, NET, Addresses.TARGET_PORT + n);
+                tables.writeEndpoint(FIRST_TARGET + n, ADDRESSES, Addresses.TARGET_PORT + n);
                 members.writeShorts(2 + n, (short) (FIRST_TARGET + n));
                 members.writeShorts(2 + TARGETS + n, (short) 1);
             }
@@ -111,19 +111,19 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
         }
     }
 
-    private void listener(Key key, Mode mode, Arena arena) {
+    private void writeListener(Option option, Mode mode, Arena arena) {
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
-        ServiceAbi.Service.FLAGS.set(service, prepare(mode, service) | key.flags);
-        ServiceAbi.Service.RETRIES.set(service, key == Key.RETRIES ? 2 : 0);
-        if (key == Key.STORED) {
+        ServiceAbi.Service.FLAGS.set(service, applyMode(mode, service) | option.flags);
+        ServiceAbi.Service.RETRIES.set(service, option == Option.RETRIES ? 2 : 0);
+        if (option == Option.STORED) {
             MemorySegment options = ServiceAbi.Service.OPTIONS.slice(service, 0);
-            PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(options, STORED_SECONDS);
+            PoolAbi.ProxyOptions.PERSISTENCE_TIMEOUT_SEC.set(options, PERSISTENCE_SECONDS);
             PoolAbi.ProxyOptions.PERSISTENCE_PREFIX.set(options, 0, Integer.SIZE);
         }
-        tables.writeService(NET, WeirTables.TCP, service);
+        tables.writeService(ADDRESSES, WeirTables.TCP, service);
     }
 
-    private void limits() {
+    private void writeLimits() {
         try (MappedArray loads = tables.map(MapShape.LOADS).map();
                 MappedArray settings = tables.map(MapShape.SETTINGS).map()) {
             IntStream.range(0, TARGETS)
@@ -133,30 +133,30 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
     }
 
     /** Creates session persistence entries for the first 50,000 client addresses. */
-    private void store() {
+    private void writePersistence() {
         new KernelPersistence(tables.map(MapShape.PERSISTENCE), new Jiffies(hz), driver::jiffies)
                 .merge(IntStream.range(0, 50_000)
                         .mapToObj(client -> new PersistenceEntry(
                                 new PersistenceEntry.Key(
-                                        0, Cidr.of(IpAddress.ofBytes(NET.clientOf(client << Addresses.PORT_BITS)))),
+                                        0, Cidr.of(IpAddress.ofBytes(ADDRESSES.clientOf(client << Addresses.PORT_BITS)))),
                                 Optional.of(new Endpoint(
-                                        IpAddress.ofBytes(NET.target()),
+                                        IpAddress.ofBytes(ADDRESSES.target()),
                                         Optional.empty(),
                                         Addresses.TARGET_PORT + client % TARGETS)),
                                 Duration.ZERO,
-                                Duration.ofSeconds(STORED_SECONDS)))
+                                Duration.ofSeconds(PERSISTENCE_SECONDS)))
                         .toList());
     }
 
     /** Adds random /24 networks to the deny list. None of them contains a client of the benchmark. */
     private void deny(int prefixes, Arena arena) {
         MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
-        PoolAbi.AccessKey.FAMILY.set(key, NET.family());
+        PoolAbi.AccessKey.FAMILY.set(key, ADDRESSES.family());
         PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96);
         tables.map(MapShape.ACCESS_LISTS).update(key, arena.allocateFrom(JAVA_INT, 1));
         PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + 24);
         MemorySegment denied = arena.allocate(JAVA_INT);
-        int clients = ByteBuffer.wrap(NET.client()).getInt() >>> 20;
+        int clients = ByteBuffer.wrap(ADDRESSES.client()).getInt() >>> 20;
         new Random(1)
                 .ints()
                 .filter(network -> network >>> 20 != clients)

@@ -30,19 +30,19 @@ final class ProbeLoad implements HealthProber.Sink {
 
     private static final int PORT = 8080;
     private static final int WARM_UP_SECONDS = 10;
-    private static final long INTERVAL = TimeUnit.SECONDS.toNanos(1);
+    private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Map<ProxyTarget, Series> results = new ConcurrentHashMap<>();
-    private volatile boolean counts;
+    private volatile boolean recording;
 
     /** The times of one target's health check results, and its number of failed checks. */
     private static final class Series {
-        private final long[] at;
+        private final long[] timesNanos;
         private int size;
         private int failures;
 
         Series(int seconds) {
-            at = new long[seconds + 8];
+            timesNanos = new long[seconds + 8];
         }
     }
 
@@ -67,12 +67,12 @@ final class ProbeLoad implements HealthProber.Sink {
                 HealthProber prober = new HealthProber(load, checks).start()) {
             prober.setTargets(targets, Set.of(), _ -> Status.UNKNOWN);
             TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
-            long cpu = cpu();
+            long startCpuNanos = cpuNanos();
             long start = System.nanoTime();
-            load.counts = true;
+            load.recording = true;
             TimeUnit.SECONDS.sleep(load.seconds);
-            load.counts = false;
-            double cores = (double) (cpu() - cpu) / (System.nanoTime() - start);
+            load.recording = false;
+            double cores = (double) (cpuNanos() - startCpuNanos) / (System.nanoTime() - start);
             System.out.println(load.summary(cores));
         }
         TimeUnit.HOURS.sleep(1); // stay alive, so that the parent process can measure our memory
@@ -82,8 +82,8 @@ final class ProbeLoad implements HealthProber.Sink {
         return new HealthCheck(
                 type,
                 "/name",
-                Duration.ofNanos(INTERVAL),
-                Duration.ofNanos(INTERVAL),
+                Duration.ofNanos(INTERVAL_NANOS),
+                Duration.ofNanos(INTERVAL_NANOS),
                 2,
                 3,
                 List.of(200),
@@ -92,28 +92,28 @@ final class ProbeLoad implements HealthProber.Sink {
                 false);
     }
 
-    private static long cpu() {
+    private static long cpuNanos() {
         return ProcessHandle.current().info().totalCpuDuration().orElseThrow().toNanos();
     }
 
     @Override
-    public void result(ProxyTarget target, CheckResult result) {
-        if (counts) { // no locking is needed, because the prober never calls this concurrently
+    public void onResult(ProxyTarget target, CheckResult result) {
+        if (recording) { // no locking is needed, because the prober never calls this concurrently
             Series series = results.computeIfAbsent(target, _ -> new Series(seconds));
-            series.at[series.size++] = System.nanoTime();
+            series.timesNanos[series.size++] = System.nanoTime();
             series.failures += result instanceof CheckResult.Passed ? 0 : 1;
         }
     }
 
     @Override
-    public void changed(ProxyTarget target, HealthTrack track) {}
+    public void onChange(ProxyTarget target, HealthTrack track) {}
 
     private String summary(double cores) {
-        double[] late = results.values().stream()
+        double[] lagMillis = results.values().stream()
                 .flatMapToDouble(series -> {
                     long[] phases = new long[series.size];
                     for (int i = 0; i < series.size; i++) {
-                        phases[i] = series.at[i] - i * INTERVAL;
+                        phases[i] = series.timesNanos[i] - i * INTERVAL_NANOS;
                     }
                     long earliest = Arrays.stream(phases).min().orElseThrow();
                     return Arrays.stream(phases).mapToDouble(phase -> (phase - earliest) / 1e6);
@@ -125,11 +125,11 @@ final class ProbeLoad implements HealthProber.Sink {
         return String.format(
                 java.util.Locale.ROOT,
                 "measured %d %d %.3f %.3f %.3f %.4f",
-                late.length,
+                lagMillis.length,
                 failures,
-                late[late.length / 2],
-                late[late.length * 99 / 100],
-                late[late.length - 1],
+                lagMillis[lagMillis.length / 2],
+                lagMillis[lagMillis.length * 99 / 100],
+                lagMillis[lagMillis.length - 1],
                 cores);
     }
 }

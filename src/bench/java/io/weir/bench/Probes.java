@@ -15,7 +15,7 @@ final class Probes implements Part {
     private static final int TARGETS = 2_000;
     private static final String WEIR = "weir";
 
-    private static final String NGINX = """
+    private static final String NGINX_CONFIG = """
             daemon off;
             user root;
             worker_processes 1;
@@ -42,65 +42,65 @@ final class Probes implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "2,000 targets checked once a second by one process on one core (-Xmx128m, C1 compiler only), against nginx on"
                 + " the other. Lag: a result's delay against a one-second schedule, aligned to the target's most punctual result."
                 + " CPU: of the process, in cores; memory: resident.";
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("nginx", "taskset");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-probe");
-        Path file = files.resolve("nginx.conf");
-        Files.writeString(file, NGINX.formatted(files));
+        Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-probe");
+        Path file = directory.resolve("nginx.conf");
+        Files.writeString(file, NGINX_CONFIG.formatted(directory));
         try (Namespaces namespaces = new Namespaces(Bench.NAME)) {
-            Path node = namespaces.make("node");
-            List<String> server = List.of("taskset", "-c", "1", "nginx", "-p", files.toString(), "-c", file.toString());
-            try (BackgroundProcess _ = BackgroundProcess.start(node, server)) {
+            Path namespace = namespaces.create("node");
+            List<String> server = List.of("taskset", "-c", "1", "nginx", "-p", directory.toString(), "-c", file.toString());
+            try (BackgroundProcess _ = BackgroundProcess.start(namespace, server)) {
                 for (String type : List.of("TCP", "HTTP")) {
-                    measure(node, type, 5 * effort.loadSeconds() + 5, rows);
+                    measure(namespace, type, 5 * effort.loadSeconds() + 5, rows);
                 }
             }
         } finally {
-            Http.delete(files);
+            Http.deleteRecursively(directory);
         }
     }
 
-    private static void measure(Path node, String type, int seconds, Consumer<Row> rows) {
-        try (BackgroundProcess prober = BackgroundProcess.start(node, program(type, seconds))) {
-            List<String> words =
-                    List.of(prober.await(said -> said.startsWith("measured ")).split(" "));
+    private static void measure(Path namespace, String type, int seconds, Consumer<Row> rows) {
+        try (BackgroundProcess prober = BackgroundProcess.start(namespace, proberCommand(type, seconds))) {
+            List<String> fields =
+                    List.of(prober.awaitLine(line -> line.startsWith("measured ")).split(" "));
             String checks = type + " checks";
-            double failures = Double.parseDouble(words.get(2));
-            rows.accept(Row.of(checks, "in " + seconds + " s", WEIR, Double.parseDouble(words.get(1)))
-                    .with(Goal.atLeast("made", Double.parseDouble(words.get(1)), 0.99 * TARGETS * seconds))
-                    .with(Goal.atMost("failed", failures, 0)));
-            rows.accept(Row.of(checks + ", lag p50", "ms", WEIR, Double.parseDouble(words.get(3))));
-            double late = Double.parseDouble(words.get(4));
-            rows.accept(Row.of(checks + ", lag p99", "ms", WEIR, late)
-                    .with(MemoryAccess.measure().millisAtMost("lag p99", late, 310_000)));
-            rows.accept(Row.of(checks + ", lag max", "ms", WEIR, Double.parseDouble(words.get(5))));
-            rows.accept(Row.of(checks + ", CPU", "cores", WEIR, Double.parseDouble(words.get(6))));
+            double failures = Double.parseDouble(fields.get(2));
+            rows.accept(Row.of(checks, "in " + seconds + " s", WEIR, Double.parseDouble(fields.get(1)))
+                    .withGoal(Goal.atLeast("made", Double.parseDouble(fields.get(1)), 0.99 * TARGETS * seconds))
+                    .withGoal(Goal.atMost("failed", failures, 0)));
+            rows.accept(Row.of(checks + ", lag p50", "ms", WEIR, Double.parseDouble(fields.get(3))));
+            double p99LagMillis = Double.parseDouble(fields.get(4));
+            rows.accept(Row.of(checks + ", lag p99", "ms", WEIR, p99LagMillis)
+                    .withGoal(MemoryLatency.measure().millisAtMost("lag p99", p99LagMillis, 310_000)));
+            rows.accept(Row.of(checks + ", lag max", "ms", WEIR, Double.parseDouble(fields.get(5))));
+            rows.accept(Row.of(checks + ", CPU", "cores", WEIR, Double.parseDouble(fields.get(6))));
             rows.accept(Row.of(checks + ", memory", "MB resident", WEIR, prober.residentMegabytes()));
         }
     }
 
-    private static List<String> program(String type, int seconds) {
-        List<String> words = new ArrayList<>(List.of("taskset", "-c", "0"));
-        words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        words.addAll(List.of(
+    private static List<String> proberCommand(String type, int seconds) {
+        List<String> command = new ArrayList<>(List.of("taskset", "-c", "0"));
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(List.of(
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xmx128m",
                 "-Xss512k",
                 "-XX:ReservedCodeCacheSize=48m"));
-        words.addAll(List.of("-cp", System.getProperty("java.class.path"), ProbeLoad.class.getName()));
-        words.addAll(List.of(type, "" + TARGETS, "" + seconds));
-        return words;
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), ProbeLoad.class.getName()));
+        command.addAll(List.of(type, "" + TARGETS, "" + seconds));
+        return command;
     }
 }

@@ -20,32 +20,32 @@ final class Prototype implements AutoCloseable {
 
     private final BenchObject object;
     private final Arena arena = Arena.ofShared();
-    private final WeirTables.Wire wire;
+    private final WeirTables.Topology wire;
     private final int protocol;
 
     /** @param entries the size of the NAT table, in which each flow takes two entries */
-    Prototype(int entries, WeirTables.Wire wire) {
+    Prototype(int entries, WeirTables.Topology wire) {
         this(entries, wire, TCP);
     }
 
     /** @param protocol the IP protocol number of the listener and of all flows */
-    Prototype(int entries, WeirTables.Wire wire, int protocol) {
+    Prototype(int entries, WeirTables.Topology wire, int protocol) {
         this.protocol = protocol;
         this.object =
                 BenchObject.load("prototype", Map.of("nat_entries", entries), Map.of(), "prototype", "age_entries");
         this.wire = wire;
-        Addresses net = Addresses.V4;
+        Addresses addresses = Addresses.V4;
         ByteBuffer vip = ByteBuffer.allocate(8)
-                .put(net.vip())
-                .put(Delta.port(Addresses.VIP_PORT))
+                .put(addresses.vip())
+                .put(ChecksumDelta.portBytes(Addresses.VIP_PORT))
                 .put((byte) protocol);
         BpfMap vips = object.map("nat_vips");
         vips.update(copy(vip.array()), arena.allocateFrom(JAVA_INT, 0));
         StructMemory backend = struct("nat_backend");
-        backend.put("address", net.target());
-        backend.put("port", Delta.port(Addresses.TARGET_PORT));
-        fill(backend.inner("to_backend", 0), true);
-        fill(backend.inner("to_client", 0), false);
+        backend.put("address", addresses.target());
+        backend.put("port", ChecksumDelta.portBytes(Addresses.TARGET_PORT));
+        writeNextHop(backend.inner("to_backend", 0), true);
+        writeNextHop(backend.inner("to_client", 0), false);
         object.map("nat_backends").update(arena.allocateFrom(JAVA_INT, 0), backend.memory());
     }
 
@@ -66,28 +66,28 @@ final class Prototype implements AutoCloseable {
 
     /** Spreads the flows' last-seen times over the last second. */
     void age() {
-        TestRun.packet(new byte[Frame.BYTES]).on(object.program("age_entries"));
+        TestRun.packet(new byte[Frame.BYTES]).run(object.program("age_entries"));
     }
 
     private MemorySegment entry(boolean forward) {
-        Addresses net = Addresses.V4;
-        byte[] from = forward ? net.vip() : net.target();
-        byte[] to = forward ? net.target() : net.vip();
+        Addresses addresses = Addresses.V4;
+        byte[] from = forward ? addresses.vip() : addresses.target();
+        byte[] to = forward ? addresses.target() : addresses.vip();
         int fromPort = forward ? Addresses.VIP_PORT : Addresses.TARGET_PORT;
         int toPort = forward ? Addresses.TARGET_PORT : Addresses.VIP_PORT;
         StructMemory entry = struct("nat_entry");
         entry.put("address", to);
-        entry.put("port", Delta.port(toPort));
+        entry.put("port", ChecksumDelta.portBytes(toPort));
         entry.set("reply", forward ? 0 : 1);
-        entry.set("address_delta", Delta.of(from, to));
-        entry.set("both_delta", Delta.fold((long) Delta.of(from, to) + Delta.ofPort(fromPort, toPort)));
-        fill(entry.inner("way", 0), forward);
+        entry.set("address_delta", ChecksumDelta.of(from, to));
+        entry.set("both_delta", ChecksumDelta.fold((long) ChecksumDelta.of(from, to) + ChecksumDelta.ofPort(fromPort, toPort)));
+        writeNextHop(entry.inner("way", 0), forward);
         return entry.memory();
     }
 
-    private void fill(StructMemory way, boolean forward) {
-        way.set("interface", forward ? wire.serverSide() : wire.clientSide());
-        way.put(
+    private void writeNextHop(StructMemory nextHop, boolean forward) {
+        nextHop.set("interface", forward ? wire.serverIfindex() : wire.clientIfindex());
+        nextHop.put(
                 "macs",
                 ByteBuffer.allocate(12)
                         .put(forward ? wire.serverMac() : wire.clientMac())

@@ -10,7 +10,7 @@ import java.nio.ByteOrder;
 final class PrototypeFlows {
 
     private static final int BATCH = 65_536;
-    private static final Addresses NET = Addresses.V4;
+    private static final Addresses ADDRESSES = Addresses.V4;
     private static final ValueLayout.OfShort BE16 = ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
     private static final ValueLayout.OfInt BE32 = ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.BIG_ENDIAN);
 
@@ -30,25 +30,25 @@ final class PrototypeFlows {
                 MemorySegment.copy(value, 0, values, (long) i * map.valueSize(), map.valueSize());
             }
             for (int done = 0; done < count; done += batch) {
-                int now = Math.min(batch, count - done);
-                for (int i = 0; i < now; i++) {
-                    write(keys.asSlice((long) i * map.keySize(), map.keySize()), forward, protocol, done + i);
+                int batchCount = Math.min(batch, count - done);
+                for (int i = 0; i < batchCount; i++) {
+                    writeKey(keys.asSlice((long) i * map.keySize(), map.keySize()), forward, protocol, done + i);
                 }
-                map.updateAll(keys, values, now);
+                map.updateAll(keys, values, batchCount);
             }
         }
     }
 
     /** Writes a {@code struct nat_key} (prototype.h). */
-    private static void write(MemorySegment key, boolean forward, int protocol, int flow) {
-        int client = Addresses.clientWord(NET.clientWord(), flow);
+    private static void writeKey(MemorySegment key, boolean forward, int protocol, int flow) {
+        int client = Addresses.clientWord(ADDRESSES.clientWord(), flow);
         int clientPort = Addresses.clientPort(flow);
-        int other = Addresses.word(forward ? NET.vip() : NET.target(), 0);
-        int otherPort = forward ? Addresses.VIP_PORT : Addresses.TARGET_PORT;
-        key.set(BE32, 0, forward ? client : other);
-        key.set(BE32, 4, forward ? other : client);
-        key.set(BE16, 8, (short) (forward ? clientPort : otherPort));
-        key.set(BE16, 10, (short) (forward ? otherPort : clientPort));
+        int peer = Addresses.word(forward ? ADDRESSES.vip() : ADDRESSES.target(), 0);
+        int peerPort = forward ? Addresses.VIP_PORT : Addresses.TARGET_PORT;
+        key.set(BE32, 0, forward ? client : peer);
+        key.set(BE32, 4, forward ? peer : client);
+        key.set(BE16, 8, (short) (forward ? clientPort : peerPort));
+        key.set(BE16, 10, (short) (forward ? peerPort : clientPort));
         key.set(ValueLayout.JAVA_INT, 12, protocol);
     }
 }

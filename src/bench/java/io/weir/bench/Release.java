@@ -13,7 +13,7 @@ enum Release {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    boolean isIn(Checkout checkout) {
+    boolean matches(Checkout checkout) {
         return checkout.name().startsWith(commit());
     }
 }

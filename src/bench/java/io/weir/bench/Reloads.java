@@ -2,14 +2,14 @@ package io.weir.bench;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.weir.bench.AdminCalls.Call;
+import io.weir.bench.AdminApiConnection.Call;
 import java.util.function.Consumer;
 
 /** Measures a configuration reload that changes every target weight in a thousand proxies. */
 final class Reloads implements Part {
 
     private static final String WEIR = "weir";
-    private static final int WARM = 2;
+    private static final int WARM_UP_ROUNDS = 2;
     private static final int CHANGES = 2 * LargeConfig.PROXIES;
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -17,7 +17,7 @@ final class Reloads implements Part {
      * A reload's time budget for each changed weight: as long as this many main memory accesses take. With this unit,
      * the budget scales with the speed of the machine.
      */
-    private static final int WEIGHT_ACCESSES = 3_100;
+    private static final int ACCESSES_PER_WEIGHT = 3_100;
 
     private int seed;
 
@@ -27,7 +27,7 @@ final class Reloads implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return LargeConfig.PROXIES
                 + " proxies of two targets each in a process with the program's own JVM options, all weights"
                 + " changed in the file. POST reload: until the response, which lists every change. weir reload: the whole command,"
@@ -37,14 +37,14 @@ final class Reloads implements Part {
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.in(Router.BALANCER, "ip link set lo up");
-            router.inside(Router.BALANCER, () -> {
+            router.shell(Router.BALANCER, "ip link set lo up");
+            router.callIn(Router.BALANCER, () -> {
                 try (WeirProcess weir = new WeirProcess(
                                 router.path(Router.BALANCER),
                                 "reload",
-                                LargeConfig.pairs(seed),
+                                LargeConfig.twoTargetProxies(seed),
                                 ":xdp-mode :native :admin-api {:enabled true}");
-                        AdminCalls calls = new AdminCalls()) {
+                        AdminApiConnection calls = new AdminApiConnection()) {
                     measure(router, weir, calls, effort, rows);
                 }
                 return true;
@@ -52,31 +52,31 @@ final class Reloads implements Part {
         }
     }
 
-    private void measure(Router router, WeirProcess weir, AdminCalls calls, Effort effort, Consumer<Row> rows)
+    private void measure(Router router, WeirProcess weir, AdminApiConnection calls, Effort effort, Consumer<Row> rows)
             throws Exception {
-        String verb = Checkout.OWN.command("reload | wc -l");
+        String command = Checkout.WORKING_TREE.command("reload | wc -l");
         int rounds = effort.rounds();
-        double[] node = new double[rounds];
-        double[] cpu = new double[rounds];
-        double[] whole = new double[rounds];
-        double[] idle = new double[rounds];
-        for (int round = -WARM; round < rounds; round++) {
-            int at = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
-            weir.write(LargeConfig.pairs(++seed));
-            long spent = weir.spentNanos();
-            node[at] = seconds(() -> require(changes(calls), CHANGES));
-            cpu[at] = (weir.spentNanos() - spent) / 1e9;
-            weir.write(LargeConfig.pairs(++seed));
-            whole[at] = seconds(() -> require(lines(router.in(Router.BALANCER, verb)), CHANGES));
-            idle[at] = seconds(() -> lines(router.in(Router.BALANCER, verb)));
+        double[] apiSeconds = new double[rounds];
+        double[] cpuSeconds = new double[rounds];
+        double[] cliSeconds = new double[rounds];
+        double[] unchangedSeconds = new double[rounds];
+        for (int round = -WARM_UP_ROUNDS; round < rounds; round++) {
+            int index = Math.max(0, round); // warm-up rounds are negative; round 0 overwrites their results
+            weir.writeConfig(LargeConfig.twoTargetProxies(++seed));
+            long startCpuNanos = weir.cpuNanos();
+            apiSeconds[index] = seconds(() -> requireChanges(reloadViaApi(calls), CHANGES));
+            cpuSeconds[index] = (weir.cpuNanos() - startCpuNanos) / 1e9;
+            weir.writeConfig(LargeConfig.twoTargetProxies(++seed));
+            cliSeconds[index] = seconds(() -> requireChanges(parseCount(router.shell(Router.BALANCER, command)), CHANGES));
+            unchangedSeconds[index] = seconds(() -> parseCount(router.shell(Router.BALANCER, command)));
         }
-        MemoryAccess access = MemoryAccess.measure();
-        Row reload = Row.of("POST reload, " + CHANGES + " weights changed", "s", WEIR, node);
-        rows.accept(reload.with(access.atMost("a weight", 1e9 * reload.median(WEIR) / CHANGES, WEIGHT_ACCESSES)));
-        rows.accept(Row.of("the same, CPU of the node", "s", WEIR, cpu));
-        Row program = Row.of("weir reload, " + CHANGES + " weights changed", "s", WEIR, whole);
-        rows.accept(program.with(access.atMost("a weight", 1e9 * program.median(WEIR) / CHANGES, WEIGHT_ACCESSES)));
-        rows.accept(Row.of("weir reload, nothing changed", "s", WEIR, idle));
+        MemoryLatency latency = MemoryLatency.measure();
+        Row reload = Row.of("POST reload, " + CHANGES + " weights changed", "s", WEIR, apiSeconds);
+        rows.accept(reload.withGoal(latency.atMost("a weight", 1e9 * reload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
+        rows.accept(Row.of("the same, CPU of the node", "s", WEIR, cpuSeconds));
+        Row cliReload = Row.of("weir reload, " + CHANGES + " weights changed", "s", WEIR, cliSeconds);
+        rows.accept(cliReload.withGoal(latency.atMost("a weight", 1e9 * cliReload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
+        rows.accept(Row.of("weir reload, nothing changed", "s", WEIR, unchangedSeconds));
         rows.accept(Row.of("resident after that", "MB", WEIR, weir.residentMegabytes()));
     }
 
@@ -90,18 +90,18 @@ final class Reloads implements Part {
         return (System.nanoTime() - start) / 1e9;
     }
 
-    private static int changes(AdminCalls calls) throws Exception {
-        JsonNode answer = JSON.readTree(calls.ask(new Call("POST", "reload", "")));
-        return answer.path("changes").size();
+    private static int reloadViaApi(AdminApiConnection calls) throws Exception {
+        JsonNode response = JSON.readTree(calls.execute(new Call("POST", "reload", "")));
+        return response.path("changes").size();
     }
 
-    private static int lines(String counted) {
-        return Integer.parseInt(counted.strip());
+    private static int parseCount(String output) {
+        return Integer.parseInt(output.strip());
     }
 
-    private static void require(int found, int wanted) {
-        if (found != wanted) {
-            throw new IllegalStateException("a reload reported " + found + " changes instead of " + wanted);
+    private static void requireChanges(int actual, int expected) {
+        if (actual != expected) {
+            throw new IllegalStateException("a reload reported " + actual + " changes instead of " + expected);
         }
     }
 }

@@ -25,11 +25,11 @@ final class Report {
     private final Instant started = Instant.now();
     private final Map<String, String> machine;
     private final List<Map<String, Object>> parts = new ArrayList<>();
-    private final List<Figure> figures = new ArrayList<>();
+    private final List<GoalResult> goalResults = new ArrayList<>();
     private final List<String> failures = new ArrayList<>();
 
     /** A performance goal, with the benchmark and the report row that it belongs to. */
-    private record Figure(String part, String row, Goal goal) {}
+    private record GoalResult(String part, String row, Goal goal) {}
 
     Report(Map<String, String> machine) {
         this.machine = machine;
@@ -42,52 +42,52 @@ final class Report {
 
     String heading() {
         return machine.entrySet().stream()
-                .map(fact -> String.format("%-9s %s", fact.getKey(), fact.getValue()))
+                .map(property -> String.format("%-9s %s", property.getKey(), property.getValue()))
                 .collect(Collectors.joining("\n"));
     }
 
     void add(Part part, List<Row> rows, double seconds) {
         parts.add(Map.of(
                 "name", part.name(),
-                "method", part.method(),
+                "method", part.description(),
                 "seconds", seconds,
                 "rows", rows.stream().map(Report::json).toList()));
-        note(part, rows);
+        collectGoals(part, rows);
     }
 
     /** @param rows the rows that were measured before the failure */
-    void fail(Part part, List<Row> rows, String why) {
+    void fail(Part part, List<Row> rows, String reason) {
         parts.add(Map.of(
                 "name", part.name(),
-                "failed", why,
+                "failed", reason,
                 "rows", rows.stream().map(Report::json).toList()));
-        note(part, rows);
-        failures.add(String.format("  %-8s did not complete: %s", part.name(), why));
+        collectGoals(part, rows);
+        failures.add(String.format("  %-8s did not complete: %s", part.name(), reason));
     }
 
-    private void note(Part part, List<Row> rows) {
-        rows.forEach(row -> row.goals().forEach(goal -> figures.add(new Figure(part.name(), row.name(), goal))));
+    private void collectGoals(Part part, List<Row> rows) {
+        rows.forEach(row -> row.goals().forEach(goal -> goalResults.add(new GoalResult(part.name(), row.name(), goal))));
     }
 
     /** Returns one line per benchmark goal with its result, followed by the number of goals that were reached. */
     String summary() {
         StringBuilder text = new StringBuilder("\nfigures\n");
-        figures.forEach(figure -> text.append(String.format(
-                "  %-8s %-58s %s%n", figure.part(), figure.row(), figure.goal().text())));
+        goalResults.forEach(result -> text.append(String.format(
+                "  %-8s %-58s %s%n", result.part(), result.row(), result.goal().text())));
         failures.forEach(failure -> text.append(failure).append("\n"));
         long reached =
-                figures.stream().filter(figure -> figure.goal().reached()).count();
-        return text + "\n" + reached + " of " + figures.size() + " figures reached";
+                goalResults.stream().filter(result -> result.goal().isMet()).count();
+        return text + "\n" + reached + " of " + goalResults.size() + " figures reached";
     }
 
     Path write(Path directory) {
-        Map<String, Object> all = new LinkedHashMap<>();
-        all.put("started", started.toString());
-        all.put("machine", machine);
-        all.put("parts", parts);
+        Map<String, Object> root = new LinkedHashMap<>();
+        root.put("started", started.toString());
+        root.put("machine", machine);
+        root.put("parts", parts);
         try {
             Path file = Files.createDirectories(directory).resolve(FILE_NAME.format(started) + ".json");
-            mapper.writeValue(file.toFile(), all);
+            mapper.writeValue(file.toFile(), root);
             return file;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
@@ -118,12 +118,12 @@ final class Report {
     private static Map<String, Object> json(Goal goal) {
         return Map.of(
                 "what",
-                goal.what(),
+                goal.label(),
                 "value",
                 goal.value(),
                 goal.atMost() ? "at-most" : "at-least",
                 goal.limit(),
                 "reached",
-                goal.reached());
+                goal.isMet());
     }
 }

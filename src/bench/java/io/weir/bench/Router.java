@@ -31,7 +31,7 @@ final class Router implements AutoCloseable {
     static final String BALANCER_MAC = "02:00:00:00:00:03";
 
     private final Namespaces namespaces;
-    private final Thread cleaner;
+    private final Thread shutdownHook;
 
     Router() {
         this("");
@@ -40,28 +40,28 @@ final class Router implements AutoCloseable {
     /** @param instance distinguishes the namespaces of routers that exist at the same time */
     Router(String instance) {
         this.namespaces = new Namespaces(Bench.NAME, instance);
-        this.cleaner = Thread.ofPlatform().unstarted(namespaces::close);
+        this.shutdownHook = Thread.ofPlatform().unstarted(namespaces::close);
         // Remove the namespaces even if the benchmark is interrupted.
-        Runtime.getRuntime().addShutdownHook(cleaner);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             for (String role : List.of(CLIENT, BALANCER, BACKEND)) {
-                namespaces.make(role);
+                namespaces.create(role);
             }
             namespaces.connect(BALANCER, CLIENT_SIDE, CLIENT, CLIENT_END);
             namespaces.connect(BALANCER, SERVER_SIDE, BACKEND, BACKEND_END);
-            namespaces.in(CLIENT, """
+            namespaces.run(CLIENT, """
                     ip link set client1 address 02:00:00:00:00:01
                     ip address add 172.16.1.2/24 dev client1
                     ip -6 address add fd01::2/64 dev client1 nodad
                     ip route add default via 172.16.1.1
                     """);
-            namespaces.in(BACKEND, """
+            namespaces.run(BACKEND, """
                     ip link set server1 address 02:00:00:00:00:02
                     ip address add 172.16.2.2/24 dev server1
                     ip -6 address add fd20::2/64 dev server1 nodad
                     ip route add default via 172.16.2.1
                     """);
-            namespaces.in(BALANCER, """
+            namespaces.run(BALANCER, """
                     ip link set client0 address 02:00:00:00:00:03
                     ip link set server0 address 02:00:00:00:00:03
                     echo 1 >/proc/sys/net/ipv4/ip_forward
@@ -85,13 +85,13 @@ final class Router implements AutoCloseable {
     }
 
     /** Runs a task in the named network namespace. */
-    <T> T inside(String role, Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path(role), work);
+    <T> T callIn(String role, Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path(role), task);
     }
 
     /** Runs a shell line in a namespace and returns its output. */
-    String in(String role, String line) {
-        return namespaces.in(role, line);
+    String shell(String role, String command) {
+        return namespaces.run(role, command);
     }
 
     Path path(String role) {
@@ -99,12 +99,12 @@ final class Router implements AutoCloseable {
     }
 
     /** Reads the interface indices, MAC addresses and HZ. Must be called in the load balancer's network namespace. */
-    WeirTables.Wire wire(Driver driver) {
-        return new WeirTables.Wire(
-                index(CLIENT_SIDE),
-                index(SERVER_SIDE),
-                bytes(CLIENT_MAC),
-                bytes(BACKEND_MAC),
+    WeirTables.Topology linkInfo(Driver driver) {
+        return new WeirTables.Topology(
+                ifindex(CLIENT_SIDE),
+                ifindex(SERVER_SIDE),
+                parseMac(CLIENT_MAC),
+                parseMac(BACKEND_MAC),
                 mac(CLIENT_SIDE),
                 mac(SERVER_SIDE),
                 jiffiesPerSecond(driver));
@@ -112,12 +112,12 @@ final class Router implements AutoCloseable {
 
     /** Measures the kernel's HZ, and rounds it to one of the usual values. */
     private static int jiffiesPerSecond(Driver driver) {
-        long start = driver.jiffies();
-        long nanos = System.nanoTime();
-        while (System.nanoTime() - nanos < 500_000_000L) {
+        long startJiffies = driver.jiffies();
+        long startNanos = System.nanoTime();
+        while (System.nanoTime() - startNanos < 500_000_000L) {
             Thread.onSpinWait();
         }
-        double measured = (driver.jiffies() - start) / ((System.nanoTime() - nanos) / 1e9);
+        double measured = (driver.jiffies() - startJiffies) / ((System.nanoTime() - startNanos) / 1e9);
         int nearest = 0;
         for (int hz : new int[] {100, 250, 300, 1000}) {
             if (Math.abs(hz - measured) < Math.abs(nearest - measured)) {
@@ -128,18 +128,18 @@ final class Router implements AutoCloseable {
     }
 
     /** Returns the index of an interface in the calling thread's network namespace. */
-    static int index(String name) {
+    static int ifindex(String name) {
         return NetworkInterfaces.index(name).orElseThrow(() -> new IllegalStateException("no interface " + name));
     }
 
     /** Returns the MAC address of one of the load balancer's interfaces. */
     byte[] mac(String name) {
-        return bytes(namespaces
-                .in(BALANCER, "ip -o link show " + name + " | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
+        return parseMac(namespaces
+                .run(BALANCER, "ip -o link show " + name + " | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
                 .strip());
     }
 
-    static byte[] bytes(String mac) {
+    static byte[] parseMac(String mac) {
         String[] parts = mac.split(":");
         byte[] bytes = new byte[parts.length];
         for (int i = 0; i < parts.length; i++) {
@@ -152,8 +152,8 @@ final class Router implements AutoCloseable {
     public void close() {
         namespaces.close();
         try {
-            Runtime.getRuntime().removeShutdownHook(cleaner);
-        } catch (IllegalStateException alreadyEnding) {
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        } catch (IllegalStateException shuttingDown) {
             // The JVM is already shutting down, so the hook cannot be removed. A second cleanup is harmless.
         }
     }

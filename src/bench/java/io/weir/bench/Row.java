@@ -27,19 +27,19 @@ record Row(String name, String unit, Map<String, Samples> values, List<Goal> goa
         return of(name, unit, Map.of(contender, new Samples(samples)));
     }
 
-    Row with(Goal goal) {
-        List<Goal> more = new ArrayList<>(goals);
-        more.add(goal);
-        return new Row(name, unit, values, more, note);
+    Row withGoal(Goal goal) {
+        List<Goal> allGoals = new ArrayList<>(goals);
+        allGoals.add(goal);
+        return new Row(name, unit, values, allGoals, note);
     }
 
-    Row named(String newName) {
+    Row withName(String newName) {
         return new Row(newName, unit, values, goals, note);
     }
 
-    Row noting(String words) {
+    Row withNote(String text) {
         return new Row(
-                name, unit, values, goals, note.isEmpty() || words.isEmpty() ? note + words : note + "; " + words);
+                name, unit, values, goals, note.isEmpty() || text.isEmpty() ? note + text : note + "; " + text);
     }
 
     Samples of(String contender) {

@@ -19,9 +19,9 @@ record Samples(double... values) {
     }
 
     /** Returns a quantile of the samples. For example, 0.99 gives the 99th percentile. */
-    double quantile(double share) {
+    double quantile(double fraction) {
         double[] sorted = sorted();
-        return sorted[Math.max(0, (int) Math.ceil(share * sorted.length) - 1)];
+        return sorted[Math.max(0, (int) Math.ceil(fraction * sorted.length) - 1)];
     }
 
     /**
@@ -32,16 +32,16 @@ record Samples(double... values) {
         // Start with an interval that spans all samples, and repeatedly drop the lowest and the highest sample. Stop
         // before the risk that the interval misses the true median exceeds 5%. That risk, 2 * cumulative, follows the
         // binomial distribution, as in the sign test.
-        double exactly = Math.pow(0.5, values.length);
-        double atMost = exactly;
-        int outside = 0;
+        double probability = Math.pow(0.5, values.length);
+        double cumulative = probability;
+        int trimmed = 0;
         while (true) {
-            exactly *= (values.length - outside) / (outside + 1.0);
-            atMost += exactly;
-            if (2 * atMost > 0.05) {
-                return new Samples(Arrays.copyOfRange(sorted(), outside, values.length - outside));
+            probability *= (values.length - trimmed) / (trimmed + 1.0);
+            cumulative += probability;
+            if (2 * cumulative > 0.05) {
+                return new Samples(Arrays.copyOfRange(sorted(), trimmed, values.length - trimmed));
             }
-            outside++;
+            trimmed++;
         }
     }
 
@@ -57,7 +57,7 @@ record Samples(double... values) {
      * Combines this series with another one, round by round. {@code operation} gets the two samples of one round. Both
      * samples were taken under the same background load, so much of the noise cancels out.
      */
-    Samples with(Samples other, DoubleBinaryOperator operation) {
+    Samples combine(Samples other, DoubleBinaryOperator operation) {
         double[] result = new double[Math.min(values.length, other.values.length)];
         for (int i = 0; i < result.length; i++) {
             result[i] = operation.applyAsDouble(values[i], other.values[i]);
@@ -67,7 +67,7 @@ record Samples(double... values) {
 
     /** Returns the median ratio of this series to {@code other}. Each ratio compares two samples of the same round. */
     double ratioTo(Samples other) {
-        return with(other, (mine, theirs) -> mine / theirs).median();
+        return combine(other, (numerator, denominator) -> numerator / denominator).median();
     }
 
     private double[] sorted() {

@@ -18,8 +18,8 @@ import java.util.stream.IntStream;
 final class SharedChanges {
 
     private static final int NODES = 3;
-    private static final int WARM = 10;
-    private static final int EACH = 20;
+    private static final int WARM_UP_CHANGES = 10;
+    private static final int CHANGES_PER_ROUND = 20;
 
     private SharedChanges() {}
 
@@ -35,28 +35,28 @@ final class SharedChanges {
         Path keyring = Files.writeString(
                 Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".keyring"), "0123456789abcdef".repeat(4));
         List<WeirProcess> nodes = new ArrayList<>();
-        try (AdminCalls calls = new AdminCalls()) {
+        try (AdminApiConnection calls = new AdminApiConnection()) {
             for (String role : List.of(Router.BALANCER, Router.CLIENT, Router.BACKEND)) {
-                router.in(role, "ip link set lo up");
+                router.shell(role, "ip link set lo up");
                 nodes.add(new WeirProcess(router.path(role), role, proxies, """
                         :xdp-mode :tc :max-connections 10000 :revisions true :admin-api {:enabled true}
                         :cluster {:enabled true :node-id "%s" :bind-address :auto :keyring-file "%s"
                                   :seeds ["172.16.1.1:7946" "172.16.1.2:7946" "172.16.2.2:7946"]}""".formatted(role, keyring)));
             }
             nodes.forEach(WeirProcess::awaitReady);
-            double[] millis = new double[WARM + EACH * effort.rounds()];
+            double[] millis = new double[WARM_UP_CHANGES + CHANGES_PER_ROUND * effort.rounds()];
             for (int i = 0; i < millis.length; i++) {
                 long start = System.nanoTime();
-                String answer = calls.ask(
-                        new AdminCalls.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
+                String response = calls.execute(
+                        new AdminApiConnection.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
                 millis[i] = (System.nanoTime() - start) / 1e6;
-                if (!answer.contains("active on " + NODES + " nodes")) {
-                    throw new IOException("a change is not on all nodes: " + answer);
+                if (!response.contains("active on " + NODES + " nodes")) {
+                    throw new IOException("a change is not on all nodes: " + response);
                 }
             }
-            Samples samples = new Samples(Arrays.copyOfRange(millis, WARM, millis.length));
+            Samples samples = new Samples(Arrays.copyOfRange(millis, WARM_UP_CHANGES, millis.length));
             return Row.of("a revision of 10 proxies on three nodes, until answered", "ms", Map.of("weir", samples))
-                    .with(MemoryAccess.measure().millisAtMost("p99", samples.quantile(0.99), 620_000));
+                    .withGoal(MemoryLatency.measure().millisAtMost("p99", samples.quantile(0.99), 620_000));
         } finally {
             nodes.forEach(WeirProcess::close);
             Files.delete(keyring);

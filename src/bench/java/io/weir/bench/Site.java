@@ -14,8 +14,8 @@ final class Site implements AutoCloseable {
     static final String BACKEND = "backend";
 
     private final Namespaces namespaces = new Namespaces(Bench.NAME);
-    private final Thread cleaner = Thread.ofPlatform().unstarted(namespaces::close);
-    private int lanes;
+    private final Thread shutdownHook = Thread.ofPlatform().unstarted(namespaces::close);
+    private int laneCount;
 
     /**
      * The network namespace of one load balancer under test, with the interfaces client0 and server0.
@@ -41,12 +41,12 @@ final class Site implements AutoCloseable {
     }
 
     Site() {
-        Runtime.getRuntime().addShutdownHook(cleaner);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             for (String role : List.of(CLIENT, BACKEND)) {
-                namespaces.make(role);
+                namespaces.create(role);
                 // Widen the ephemeral port range, so that connections in TIME_WAIT do not use up all ports.
-                in(role, "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
+                shell(role, "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
             }
         } catch (RuntimeException failed) {
             close();
@@ -54,23 +54,23 @@ final class Site implements AutoCloseable {
         }
     }
 
-    Lane lane(String name) {
-        Lane lane = new Lane(name, ++lanes);
+    Lane addLane(String name) {
+        Lane lane = new Lane(name, ++laneCount);
         String client = "c" + lane.number();
         String backend = "s" + lane.number();
-        namespaces.make(name);
+        namespaces.create(name);
         namespaces.connect(name, "client0", CLIENT, client);
         namespaces.connect(name, "server0", BACKEND, backend);
-        in(
+        shell(
                 name,
                 "echo 1 >/proc/sys/net/ipv4/ip_forward; ip address add " + lane.gateway()
                         + "/24 dev client0; ip address add 10.2." + lane.number() + ".1/24 dev server0");
-        in(
+        shell(
                 CLIENT,
                 "ip address add 10.1." + lane.number() + ".2/24 dev " + client + "; ip route add "
                         + lane.vip() + " via " + lane.gateway() + "; ip route add 10.2." + lane.number() + ".0/24 via "
                         + lane.gateway());
-        in(
+        shell(
                 BACKEND,
                 "ip address add " + lane.backend() + "/24 dev " + backend + "; ip route add 10.1." + lane.number()
                         + ".0/24 via 10.2." + lane.number() + ".1");
@@ -78,17 +78,17 @@ final class Site implements AutoCloseable {
     }
 
     /** Turns checksum and segmentation offloads on or off, on both ends of a load balancer's two veth pairs. */
-    void offloads(Lane lane, boolean on) {
-        String state = on ? "on" : "off";
-        String line = "ethtool -K %s tx " + state + " tso " + state + " gso " + state + " >/dev/null";
-        in(CLIENT, String.format(line, "c" + lane.number()));
-        in(BACKEND, String.format(line, "s" + lane.number()));
-        in(lane.role(), String.format(line, "client0"));
-        in(lane.role(), String.format(line, "server0"));
+    void setOffloads(Lane lane, boolean enabled) {
+        String state = enabled ? "on" : "off";
+        String command = "ethtool -K %s tx " + state + " tso " + state + " gso " + state + " >/dev/null";
+        shell(CLIENT, String.format(command, "c" + lane.number()));
+        shell(BACKEND, String.format(command, "s" + lane.number()));
+        shell(lane.role(), String.format(command, "client0"));
+        shell(lane.role(), String.format(command, "server0"));
     }
 
-    String in(String role, String line) {
-        return namespaces.in(role, line);
+    String shell(String role, String command) {
+        return namespaces.run(role, command);
     }
 
     Path path(String role) {
@@ -99,8 +99,8 @@ final class Site implements AutoCloseable {
     public void close() {
         namespaces.close();
         try {
-            Runtime.getRuntime().removeShutdownHook(cleaner);
-        } catch (IllegalStateException alreadyEnding) {
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+        } catch (IllegalStateException shuttingDown) {
             // The JVM is already exiting, so the shutdown hook cannot be removed. A second cleanup is harmless.
         }
     }

@@ -5,8 +5,8 @@ import static io.weir.bench.SniContenders.HAPROXY;
 
 import io.weir.bench.SniContenders.Contender;
 import io.weir.bench.SniContenders.Hook;
-import io.weir.bench.TlsEnds.Kind;
-import io.weir.bench.TlsEnds.Result;
+import io.weir.bench.TlsEndpoints.Kind;
+import io.weir.bench.TlsEndpoints.Result;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.Leftovers;
 import java.nio.file.Files;
@@ -36,7 +36,7 @@ final class Sni implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "A minimal client (" + CONNECTIONS
                 + " handshakes at a time; one for latency) and server, through each contender in turn."
                 + " 'plain': a proxy without SNI routes. 'recorded flights' is not TLS: the ends only exchange the bytes of a"
@@ -44,26 +44,26 @@ final class Sni implements Part {
     }
 
     @Override
-    public List<String> commands() {
+    public List<String> requiredCommands() {
         return List.of("nginx", "haproxy", "openssl", "ethtool", "ss");
     }
 
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
-        List<AutoCloseable> open = new ArrayList<>();
+        List<AutoCloseable> resources = new ArrayList<>();
         try {
-            Path files = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-sni");
-            open.add(() -> Http.delete(files));
+            Path directory = Files.createTempDirectory(Leftovers.ownName(Bench.NAME) + "-sni");
+            resources.add(() -> Http.deleteRecursively(directory));
             Site site = new Site();
-            open.add(site);
-            TlsEnds ends = new TlsEnds(site, files);
-            List<Contender> contenders = new SniContenders(site, files, open::add).all();
-            handshakes(ends, contenders, effort, rows);
-            latency(ends, contenders, effort, rows);
-            bulk(site, ends, contenders, effort, rows);
+            resources.add(site);
+            TlsEndpoints endpoints = new TlsEndpoints(site, directory);
+            List<Contender> contenders = new SniContenders(site, directory, resources::add).all();
+            measureHandshakes(endpoints, contenders, effort, rows);
+            measureLatency(endpoints, contenders, effort, rows);
+            measureThroughput(site, endpoints, contenders, effort, rows);
         } finally {
-            for (AutoCloseable one : open.reversed()) {
-                one.close();
+            for (AutoCloseable resource : resources.reversed()) {
+                resource.close();
             }
         }
     }
@@ -71,102 +71,102 @@ final class Sni implements Part {
     /** The results of all rounds for each load balancer. */
     private record Rounds(Map<String, List<Result>> results) {
 
-        static Rounds take(
-                TlsEnds ends, Kind kind, List<Contender> contenders, int connections, int rounds, int millis) {
+        static Rounds measure(
+                TlsEndpoints endpoints, Kind kind, List<Contender> contenders, int connections, int rounds, int millis) {
             Map<String, List<Result>> results = new LinkedHashMap<>();
-            try (BackgroundProcess _ = ends.serve(kind)) {
+            try (BackgroundProcess _ = endpoints.startServer(kind)) {
                 for (int round = 0; round < rounds; round++) {
                     for (Contender contender : contenders) {
                         results.computeIfAbsent(contender.name(), _ -> new ArrayList<>())
-                                .add(ends.call(kind, contender, connections, millis));
+                                .add(endpoints.runClient(kind, contender, connections, millis));
                     }
                 }
             }
             return new Rounds(results);
         }
 
-        Row row(String name, String unit, ToDoubleFunction<Result> figure) {
+        Row row(String name, String unit, ToDoubleFunction<Result> metric) {
             Map<String, Samples> values = new LinkedHashMap<>();
             List<String> notes = new ArrayList<>();
-            results.forEach((contender, all) -> {
+            results.forEach((contender, runs) -> {
                 values.put(
-                        contender, new Samples(all.stream().mapToDouble(figure).toArray()));
-                long broken = all.stream().mapToLong(Result::broken).sum();
+                        contender, new Samples(runs.stream().mapToDouble(metric).toArray()));
+                long broken = runs.stream().mapToLong(Result::broken).sum();
                 if (broken > 0) {
                     notes.add(broken + " connections failed via " + contender);
                 }
             });
-            return Row.of(name, unit, values).noting(String.join("; ", notes));
+            return Row.of(name, unit, values).withNote(String.join("; ", notes));
         }
     }
 
-    private static void handshakes(TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void measureHandshakes(TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Map<Kind, Row> costs = new EnumMap<>(Kind.class);
         for (Kind kind : List.of(Kind.FULL, Kind.RESUMED, Kind.RECORDED)) {
-            Rounds rounds = Rounds.take(
-                    ends,
+            Rounds rounds = Rounds.measure(
+                    endpoints,
                     kind,
                     contenders,
                     CONNECTIONS,
                     ROUNDS_FACTOR * effort.trafficRounds(),
                     400 * effort.loadSeconds());
-            Row rate = rounds.row(kind.text, "handshakes a second", Result::perSecond);
+            Row rate = rounds.row(kind.label, "handshakes a second", Result::perSecond);
             for (Hook hook : Hook.values()) {
-                rate = rate.with(Goal.atLeast(hook + " SNI / HAProxy", rate.ratio(hook.byName(), HAPROXY), 1.5));
+                rate = rate.withGoal(Goal.atLeast(hook + " SNI / HAProxy", rate.ratio(hook.sniColumn(), HAPROXY), 1.5));
             }
-            rows.accept(rate.noting("direct / HAProxy " + Numbers.text(rate.ratio(DIRECT, HAPROXY))));
-            costs.put(kind, rounds.row("CPU, " + kind.text, "µs a handshake", Result::cpuMicros));
+            rows.accept(rate.withNote("direct / HAProxy " + Numbers.format(rate.ratio(DIRECT, HAPROXY))));
+            costs.put(kind, rounds.row("CPU, " + kind.label, "µs a handshake", Result::cpuMicros));
         }
         costs.values().forEach(rows);
-        costs.forEach((kind, cost) -> rows.accept(added(kind, cost)));
+        costs.forEach((kind, cost) -> rows.accept(addedCpuRow(kind, cost)));
     }
 
-    private static Row added(Kind kind, Row cost) {
+    private static Row addedCpuRow(Kind kind, Row cost) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        cost.values().keySet().forEach(contender -> values.put(contender, excess(cost, contender, DIRECT)));
-        Row added = Row.of("CPU added, " + kind.text, cost.unit(), values);
+        cost.values().keySet().forEach(contender -> values.put(contender, difference(cost, contender, DIRECT)));
+        Row added = Row.of("CPU added, " + kind.label, cost.unit(), values);
         for (Hook hook : Hook.values()) {
-            double weir = added.median(hook.byName());
+            double weir = added.median(hook.sniColumn());
             double haproxy = added.median(HAPROXY);
             // Check the goal only if both CPU overheads are positive. Measurement noise can make one negative, and the
             // ratio is then meaningless.
             added = weir > 0 && haproxy > 0
-                    ? added.with(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
-                    : added.noting(hook + ": too noisy to judge");
+                    ? added.withGoal(Goal.atMost(hook + " SNI / HAProxy", weir / haproxy, 0.4))
+                    : added.withNote(hook + ": too noisy to judge");
         }
         return added;
     }
 
-    private static Samples excess(Row row, String contender, String other) {
-        return row.of(contender).with(row.of(other), (its, others) -> its - others);
+    private static Samples difference(Row row, String contender, String other) {
+        return row.of(contender).combine(row.of(other), (measured, baseline) -> measured - baseline);
     }
 
-    private static void latency(TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
-        Rounds rounds = Rounds.take(ends, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
-        Row median = rounds.row("one at a time, " + Kind.FULL.text + ", p50", "ms", Result::medianMillis);
+    private static void measureLatency(TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+        Rounds rounds = Rounds.measure(endpoints, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
+        Row median = rounds.row("one at a time, " + Kind.FULL.label + ", p50", "ms", Result::medianMillis);
         for (Hook hook : Hook.values()) {
-            median = median.with(Goal.atMost(hook + " SNI / plain", median.ratio(hook.byName(), hook.plain()), 1.4));
+            median = median.withGoal(Goal.atMost(hook + " SNI / plain", median.ratio(hook.sniColumn(), hook.plainColumn()), 1.4));
         }
         rows.accept(median);
-        rows.accept(rounds.row("one at a time, " + Kind.FULL.text + ", p99", "ms", Result::slowMillis));
+        rows.accept(rounds.row("one at a time, " + Kind.FULL.label + ", p99", "ms", Result::slowMillis));
     }
 
     /**
      * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
      * because a veth then passes packets to XDP without valid checksums.
      */
-    private static void bulk(Site site, TlsEnds ends, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
-        rows.accept(stream(ends, contenders, effort, "offloads off"));
-        List<Contender> suited = contenders.stream()
+    private static void measureThroughput(Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+        rows.accept(throughputRow(endpoints, contenders, effort, "offloads off"));
+        List<Contender> offloadCapable = contenders.stream()
                 .filter(contender ->
-                        !List.of(Hook.XDP.plain(), Hook.XDP.byName()).contains(contender.name()))
+                        !List.of(Hook.XDP.plainColumn(), Hook.XDP.sniColumn()).contains(contender.name()))
                 .toList();
-        suited.forEach(contender -> site.offloads(contender.lane(), true));
-        rows.accept(stream(ends, suited, effort, "offloads on"));
+        offloadCapable.forEach(contender -> site.setOffloads(contender.lane(), true));
+        rows.accept(throughputRow(endpoints, offloadCapable, effort, "offloads on"));
     }
 
-    private static Row stream(TlsEnds ends, List<Contender> contenders, Effort effort, String how) {
-        return Rounds.take(ends, Kind.BULK, contenders, 1, effort.bulkRounds(), 600 * effort.loadSeconds())
-                .row(Kind.BULK.text + ", " + how, "Gb/s", Result::gigabits);
+    private static Row throughputRow(TlsEndpoints endpoints, List<Contender> contenders, Effort effort, String label) {
+        return Rounds.measure(endpoints, Kind.BULK, contenders, 1, effort.bulkRounds(), 600 * effort.loadSeconds())
+                .row(Kind.BULK.label + ", " + label, "Gb/s", Result::gigabits);
     }
 }

@@ -24,14 +24,14 @@ final class SniContenders {
     static final String DIRECT = "direct";
     static final String HAPROXY = "HAProxy";
 
-    private static final int BY_NAME = 443;
-    private static final int PLAIN = 444;
-    private static final int CLOSED = 9;
+    private static final int SNI_PORT = 443;
+    private static final int PLAIN_PORT = 444;
+    private static final int CLOSED_PORT = 9;
 
     private final Site site;
-    private final Path files;
-    private final Consumer<AutoCloseable> started;
-    private final List<Contender> all = new ArrayList<>();
+    private final Path directory;
+    private final Consumer<AutoCloseable> onStart;
+    private final List<Contender> contenders = new ArrayList<>();
 
     /** A load balancer under test, with the address and port that the client connects to. */
     record Contender(String name, Lane lane, String address, int port) {}
@@ -47,55 +47,55 @@ final class SniContenders {
             this.settings = settings;
         }
 
-        String plain() {
+        String plainColumn() {
             return "weir " + this + " plain";
         }
 
-        String byName() {
+        String sniColumn() {
             return "weir " + this + " SNI";
         }
     }
 
-    /** @param started receives each started process, so that the caller can close it */
-    SniContenders(Site site, Path files, Consumer<AutoCloseable> started) throws IOException {
+    /** @param onStart receives each started process, so that the caller can close it */
+    SniContenders(Site site, Path directory, Consumer<AutoCloseable> onStart) throws IOException {
         this.site = site;
-        this.files = files;
-        this.started = started;
-        Lane direct = site.lane(DIRECT);
-        all.add(new Contender(DIRECT, direct, direct.backend(), TlsEnds.PLAIN_PORT));
-        weir(Hook.XDP, site.lane("xdp"));
-        weir(Hook.TC, site.lane("tc"));
-        haproxy(site.lane("haproxy"));
-        nginx(site.lane("nginx"));
+        this.directory = directory;
+        this.onStart = onStart;
+        Lane direct = site.addLane(DIRECT);
+        contenders.add(new Contender(DIRECT, direct, direct.backend(), TlsEndpoints.PLAIN_PORT));
+        startWeir(Hook.XDP, site.addLane("xdp"));
+        startWeir(Hook.TC, site.addLane("tc"));
+        startHaproxy(site.addLane("haproxy"));
+        startNginx(site.addLane("nginx"));
     }
 
     List<Contender> all() {
-        return List.copyOf(all);
+        return List.copyOf(contenders);
     }
 
-    private static String otherNames(UnaryOperator<String> route) {
+    private static String otherRoutes(UnaryOperator<String> route) {
         return IntStream.range(1, 10)
                 .mapToObj(number -> route.apply("tenant-" + number + ".example.com"))
                 .collect(Collectors.joining("\n"));
     }
 
-    private void weir(Hook hook, Lane lane) {
+    private void startWeir(Hook hook, Lane lane) {
         String proxy = "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"" + lane.vip()
                 + "\" :port %s :protocols [:tcp]}" + " :default-target {:ip \"" + lane.backend() + "\" :port %s} %s}";
         String route = "{:sni-hostname \"%s\" :target {:ip \"" + lane.backend() + "\" :port %s}}";
         String routes =
-                route.formatted(TlsEnds.NAME, TlsEnds.NAMED_PORT) + otherNames(name -> route.formatted(name, CLOSED));
-        String proxies = proxy.formatted("plain", PLAIN, TlsEnds.PLAIN_PORT, "")
-                + proxy.formatted("named", BY_NAME, CLOSED, ":sni-routes [" + routes + "]");
-        started.accept(new WeirProcess(site.path(lane.role()), lane.role(), "[" + proxies + "]", hook.settings));
-        all.add(new Contender(hook.plain(), lane, lane.vip(), PLAIN));
-        all.add(new Contender(hook.byName(), lane, lane.vip(), BY_NAME));
+                route.formatted(TlsEndpoints.SERVER_NAME, TlsEndpoints.SNI_PORT) + otherRoutes(name -> route.formatted(name, CLOSED_PORT));
+        String proxies = proxy.formatted("plain", PLAIN_PORT, TlsEndpoints.PLAIN_PORT, "")
+                + proxy.formatted("named", SNI_PORT, CLOSED_PORT, ":sni-routes [" + routes + "]");
+        onStart.accept(new WeirProcess(site.path(lane.role()), lane.role(), "[" + proxies + "]", hook.settings));
+        contenders.add(new Contender(hook.plainColumn(), lane, lane.vip(), PLAIN_PORT));
+        contenders.add(new Contender(hook.sniColumn(), lane, lane.vip(), SNI_PORT));
     }
 
-    private void haproxy(Lane lane) throws IOException {
+    private void startHaproxy(Lane lane) throws IOException {
         String route = "    use_backend %s if { req.ssl_sni -i %s }\n";
-        String routes = route.formatted("named", TlsEnds.NAME) + otherNames(name -> route.formatted("closed", name));
-        Path configuration = Files.writeString(files.resolve("haproxy.cfg"), """
+        String routes = route.formatted("named", TlsEndpoints.SERVER_NAME) + otherRoutes(name -> route.formatted("closed", name));
+        Path configuration = Files.writeString(directory.resolve("haproxy.cfg"), """
                 global
                     nbthread 1
                     maxconn 4000
@@ -116,13 +116,13 @@ final class SniContenders {
                 backend closed
                     server one %4$s:%6$s
                 """.formatted(
-                        lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
-        proxy(HAPROXY, lane, List.of("haproxy", "-db", "-f", configuration.toString()));
+                        lane.gateway(), SNI_PORT, routes, lane.backend(), TlsEndpoints.SNI_PORT, CLOSED_PORT));
+        startProxy(HAPROXY, lane, List.of("haproxy", "-db", "-f", configuration.toString()));
     }
 
-    private void nginx(Lane lane) throws IOException {
-        String routes = TlsEnds.NAME + " named;\n" + otherNames(name -> name + " closed;");
-        Path configuration = Files.writeString(files.resolve("nginx.conf"), """
+    private void startNginx(Lane lane) throws IOException {
+        String routes = TlsEndpoints.SERVER_NAME + " named;\n" + otherRoutes(name -> name + " closed;");
+        Path configuration = Files.writeString(directory.resolve("nginx.conf"), """
                 load_module /usr/lib/nginx/modules/ngx_stream_module.so;
                 daemon off;
                 master_process off;
@@ -136,20 +136,20 @@ final class SniContenders {
                     server { listen %1$s:%2$s backlog=4096; ssl_preread on; proxy_pass $group; }
                 }
                 """.formatted(
-                        lane.gateway(), BY_NAME, routes, lane.backend(), TlsEnds.NAMED_PORT, CLOSED));
-        proxy("nginx", lane, List.of("nginx", "-c", configuration.toString(), "-p", files.toString()));
+                        lane.gateway(), SNI_PORT, routes, lane.backend(), TlsEndpoints.SNI_PORT, CLOSED_PORT));
+        startProxy("nginx", lane, List.of("nginx", "-c", configuration.toString(), "-p", directory.toString()));
     }
 
-    private void proxy(String name, Lane lane, List<String> command) {
-        site.in(lane.role(), "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
+    private void startProxy(String name, Lane lane, List<String> command) {
+        site.shell(lane.role(), "echo '1024 65000' >/proc/sys/net/ipv4/ip_local_port_range");
         BackgroundProcess process = BackgroundProcess.start(site.path(lane.role()), command);
-        started.accept(process);
+        onStart.accept(process);
         Await.until(
                 name + " listens",
-                () -> !process.isAlive() || !site.in(lane.role(), "ss -Hltn").isBlank());
+                () -> !process.isAlive() || !site.shell(lane.role(), "ss -Hltn").isBlank());
         if (!process.isAlive()) {
-            throw new IllegalStateException(name + " did not start: " + process.said());
+            throw new IllegalStateException(name + " did not start: " + process.output());
         }
-        all.add(new Contender(name, lane, lane.gateway(), BY_NAME));
+        contenders.add(new Contender(name, lane, lane.gateway(), SNI_PORT));
     }
 }

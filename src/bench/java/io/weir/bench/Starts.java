@@ -17,7 +17,7 @@ final class Starts implements ControlBenchmark {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "From the command 'weir run' of a source tree until the node says that it forwards. With several proxies, one"
                 + " of them has " + LargeConfig.ROUTES + " source routes and a group of " + LargeConfig.TARGETS
                 + " targets.";
@@ -45,7 +45,7 @@ final class Starts implements ControlBenchmark {
                         checkout,
                         router.path(Router.BALANCER),
                         name(),
-                        proxies == 1 ? LargeConfig.one() : LargeConfig.large(proxies),
+                        proxies == 1 ? LargeConfig.singleProxy() : LargeConfig.large(proxies),
                         ":xdp-mode :native :max-connections 100000")) {
             return List.of(
                     Row.of(START, "s", WEIR, weir.startSeconds()),
@@ -54,7 +54,7 @@ final class Starts implements ControlBenchmark {
     }
 
     @Override
-    public OptionalDouble limit(String row, int proxies) {
+    public OptionalDouble maxRatio(String row, int proxies) {
         return OptionalDouble.of(row.equals(START) ? 0.6 : 1);
     }
 

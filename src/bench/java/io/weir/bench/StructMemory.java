@@ -13,21 +13,21 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
     }
 
     void set(String field, long value) {
-        Btf.Field place = field(field);
-        switch (place.size()) {
-            case 1 -> memory.set(ValueLayout.JAVA_BYTE, place.offset(), (byte) value);
-            case 2 -> memory.set(ValueLayout.JAVA_SHORT_UNALIGNED, place.offset(), (short) value);
-            case 4 -> memory.set(ValueLayout.JAVA_INT_UNALIGNED, place.offset(), (int) value);
-            case 8 -> memory.set(ValueLayout.JAVA_LONG_UNALIGNED, place.offset(), value);
+        Btf.Field member = field(field);
+        switch (member.size()) {
+            case 1 -> memory.set(ValueLayout.JAVA_BYTE, member.offset(), (byte) value);
+            case 2 -> memory.set(ValueLayout.JAVA_SHORT_UNALIGNED, member.offset(), (short) value);
+            case 4 -> memory.set(ValueLayout.JAVA_INT_UNALIGNED, member.offset(), (int) value);
+            case 8 -> memory.set(ValueLayout.JAVA_LONG_UNALIGNED, member.offset(), value);
             default -> throw new IllegalArgumentException(field + " is not a number");
         }
     }
 
     long get(String field) {
-        Btf.Field place = field(field);
-        return switch (place.size()) {
-            case 4 -> memory.get(ValueLayout.JAVA_INT_UNALIGNED, place.offset()) & 0xffffffffL;
-            case 8 -> memory.get(ValueLayout.JAVA_LONG_UNALIGNED, place.offset());
+        Btf.Field member = field(field);
+        return switch (member.size()) {
+            case 4 -> memory.get(ValueLayout.JAVA_INT_UNALIGNED, member.offset()) & 0xffffffffL;
+            case 8 -> memory.get(ValueLayout.JAVA_LONG_UNALIGNED, member.offset());
             default -> throw new IllegalArgumentException(field + " is not a number");
         };
     }
@@ -39,9 +39,9 @@ record StructMemory(Btf btf, Btf.Struct type, MemorySegment memory) {
 
     /** An inner struct, or one element of an array of structs. */
     StructMemory inner(String field, int index) {
-        Btf.Field place = field(field);
-        String name = place.struct().orElseThrow(() -> new IllegalArgumentException(field + " is not a struct"));
-        return of(btf, name, memory.asSlice(place.offset() + (long) index * place.size(), place.size()));
+        Btf.Field member = field(field);
+        String name = member.struct().orElseThrow(() -> new IllegalArgumentException(field + " is not a struct"));
+        return of(btf, name, memory.asSlice(member.offset() + (long) index * member.size(), member.size()));
     }
 
     private Btf.Field field(String name) {

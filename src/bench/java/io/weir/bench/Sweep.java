@@ -18,9 +18,9 @@ final class Sweep implements AutoCloseable {
      * The number of full table scans to average. The measurement does not begin and end exactly at a scan boundary, and
      * averaging keeps the resulting error small.
      */
-    private static final int ROUNDS = 8;
+    private static final int SCANS = 8;
 
-    private static final int MOST_RUNS = 100_000;
+    private static final int MAX_RUNS = 100_000;
 
     private final BenchObject object;
     private final BpfMap expiry;
@@ -35,23 +35,23 @@ final class Sweep implements AutoCloseable {
     }
 
     /** The CPU time in milliseconds to scan the whole table. */
-    double millis() {
+    double scanMillis() {
         TestRun slices = TestRun.packet(new byte[64]).repeat(SLICES);
-        long start = rounds();
+        long start = completedScans();
         double nanos = 0;
         int runs = 0;
-        while (rounds() - start < ROUNDS) {
-            nanos += (double) slices.on(object.program("sweep_slice")).nanos() * SLICES;
-            if (++runs > MOST_RUNS) {
+        while (completedScans() - start < SCANS) {
+            nanos += (double) slices.run(object.program("sweep_slice")).nanos() * SLICES;
+            if (++runs > MAX_RUNS) {
                 throw new IllegalStateException("the expiry scan did not finish");
             }
         }
-        return nanos / (rounds() - start) / 1e6;
+        return nanos / (completedScans() - start) / 1e6;
     }
 
-    private long rounds() {
+    private long completedScans() {
         try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Expiry.ROUNDS.get(expiry.element(arena));
+            return NodeAbi.Expiry.ROUNDS.get(expiry.firstValue(arena));
         }
     }
 

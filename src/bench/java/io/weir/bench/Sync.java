@@ -1,6 +1,6 @@
 package io.weir.bench;
 
-import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.flow.FlowKind;
 import io.weir.flow.FlowRecord;
 import io.weir.flow.OwnFlows;
@@ -28,11 +28,11 @@ final class Sync implements Part {
     private static final int FLOWS = 1_000_000;
 
     /** The interval between two polls for data path events. */
-    private static final long LOOK_NANOS = 2_000_000;
+    private static final long POLL_INTERVAL_NANOS = 2_000_000;
 
-    private static final NodeId ONE = new NodeId("lb-1");
-    private static final NodeId TWO = new NodeId("lb-2");
-    private static final String NODE = "weir";
+    private static final NodeId FIRST_ID = new NodeId("lb-1");
+    private static final NodeId SECOND_ID = new NodeId("lb-2");
+    private static final String WEIR = "weir";
     private static final Map<Integer, String> PROXIES = Map.of(0, "web");
     private static final long TIMEOUT_NANOS = Duration.ofMinutes(2).toNanos();
 
@@ -42,7 +42,7 @@ final class Sync implements Part {
     }
 
     @Override
-    public String method() {
+    public String description() {
         return "two nodes in this process, each with tables of its own in the kernel, and a frame queue in each direction instead of"
                 + " a network. Lag: from the time of an event (events are polled every 2 ms) until the peer has"
                 + " confirmed that the flow is in its kernel.";
@@ -51,13 +51,13 @@ final class Sync implements Part {
     @Override
     public void run(Effort effort, Consumer<Row> rows) throws Exception {
         try (Router router = new Router()) {
-            router.inside(Router.BALANCER, () -> {
+            router.callIn(Router.BALANCER, () -> {
                 try (Driver driver = new Driver();
-                        WeirTables one = WeirTables.withPeers(FLOWS, router.wire(driver));
-                        WeirTables two = WeirTables.withPeers(FLOWS, router.wire(driver))) {
-                    lags(one, two, effort, rows);
-                    one.installFlows(Addresses.V4, FLOWS, driver.jiffies());
-                    all(one, two, effort, rows);
+                        WeirTables first = WeirTables.withPeers(FLOWS, router.linkInfo(driver));
+                        WeirTables second = WeirTables.withPeers(FLOWS, router.linkInfo(driver))) {
+                    measureLag(first, second, effort, rows);
+                    first.installFlows(Addresses.V4, FLOWS, driver.jiffies());
+                    measureFullSync(first, second, effort, rows);
                 }
                 return true;
             });
@@ -65,48 +65,48 @@ final class Sync implements Part {
     }
 
     /** Two nodes that replicate their flows to each other. */
-    private static final class Pair implements AutoCloseable {
-        private final ShadowTable shadowsOfOne;
-        private final ShadowTable shadowsOfTwo;
-        private final ReplicationThread one;
-        private final ReplicationThread two;
-        private final Pipe there;
-        private final Pipe back;
+    private static final class NodePair implements AutoCloseable {
+        private final KernelReplicaTable firstReplicas;
+        private final KernelReplicaTable secondReplicas;
+        private final ReplicationThread first;
+        private final ReplicationThread second;
+        private final Pipe toSecond;
+        private final Pipe toFirst;
         private int opened;
 
-        Pair(WeirTables tablesOfOne, WeirTables tablesOfTwo) {
-            shadowsOfOne = tablesOfOne.shadows(PROXIES);
-            shadowsOfTwo = tablesOfTwo.shadows(PROXIES);
-            shadowsOfOne.forget(TWO); // removes the flows left by an earlier measurement
-            shadowsOfTwo.forget(ONE);
-            one = start(ONE, tablesOfOne.ownFlows(PROXIES), shadowsOfOne);
-            two = start(TWO, tablesOfTwo.ownFlows(PROXIES), shadowsOfTwo);
-            there = new Pipe(ONE, TWO, two);
-            back = new Pipe(TWO, ONE, one);
+        NodePair(WeirTables firstTables, WeirTables secondTables) {
+            firstReplicas = firstTables.replicas(PROXIES);
+            secondReplicas = secondTables.replicas(PROXIES);
+            firstReplicas.removeAll(SECOND_ID); // removes the flows left by an earlier measurement
+            secondReplicas.removeAll(FIRST_ID);
+            first = start(FIRST_ID, firstTables.ownFlows(PROXIES), firstReplicas);
+            second = start(SECOND_ID, secondTables.ownFlows(PROXIES), secondReplicas);
+            toSecond = new Pipe(FIRST_ID, SECOND_ID, second);
+            toFirst = new Pipe(SECOND_ID, FIRST_ID, first);
         }
 
-        private static ReplicationThread start(NodeId id, OwnFlows own, ShadowTable shadows) {
-            return ReplicationThread.start(id, own, shadows, Duration.ofSeconds(10));
+        private static ReplicationThread start(NodeId id, OwnFlows own, KernelReplicaTable replicas) {
+            return ReplicationThread.start(id, own, replicas, Duration.ofSeconds(10));
         }
 
-        void link() {
-            one.up(there);
-            two.up(back);
+        void connect() {
+            first.up(toSecond);
+            second.up(toFirst);
         }
 
-        boolean isTold(NodeId peer, ReplicationThread node) {
+        boolean isSynced(NodeId peer, ReplicationThread node) {
             ReplicationStatus.Peer status = node.status().peers().get(peer);
             return status != null && status.told() && status.inSync();
         }
 
-        void await(String what, BooleanSupplier condition) {
+        void await(String description, BooleanSupplier condition) {
             long deadline = System.nanoTime() + TIMEOUT_NANOS;
             while (!condition.getAsBoolean()) {
                 if (System.nanoTime() > deadline) {
                     throw new IllegalStateException(
-                            "timed out waiting until " + what + ": " + one.status() + " " + two.status());
+                            "timed out waiting until " + description + ": " + first.status() + " " + second.status());
                 }
-                LockSupport.parkNanos(LOOK_NANOS);
+                LockSupport.parkNanos(POLL_INTERVAL_NANOS);
             }
         }
 
@@ -114,23 +114,23 @@ final class Sync implements Part {
          * Simulates new connections at the given rate. Like a real node, it passes them to the replication thread in
          * batches.
          */
-        void open(int perSecond, BooleanSupplier enough) {
-            long pause = 1_000_000_000L / perSecond;
+        void openFlows(int perSecond, BooleanSupplier isDone) {
+            long intervalNanos = 1_000_000_000L / perSecond;
             long next = System.nanoTime();
-            while (!enough.getAsBoolean()) {
-                LockSupport.parkNanos(LOOK_NANOS);
-                for (long now = System.nanoTime(); next <= now; next += pause) {
-                    one.opened(flow(opened++), next);
+            while (!isDone.getAsBoolean()) {
+                LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+                for (long now = System.nanoTime(); next <= now; next += intervalNanos) {
+                    first.opened(flow(opened++), next);
                 }
             }
         }
 
         @Override
         public void close() {
-            there.close();
-            back.close();
-            one.close();
-            two.close();
+            toSecond.close();
+            toFirst.close();
+            first.close();
+            second.close();
         }
     }
 
@@ -150,7 +150,7 @@ final class Sync implements Part {
                         if (frame != null) {
                             node.frame(from, frame);
                         }
-                    } catch (InterruptedException ended) {
+                    } catch (InterruptedException interrupted) {
                         return;
                     }
                 }
@@ -168,7 +168,7 @@ final class Sync implements Part {
         }
 
         @Override
-        public FlowKind holds() {
+        public FlowKind newestKind() {
             return FlowKind.NEWEST;
         }
 
@@ -196,33 +196,33 @@ final class Sync implements Part {
                 Duration.ZERO);
     }
 
-    private static void lags(WeirTables one, WeirTables two, Effort effort, Consumer<Row> rows) {
+    private static void measureLag(WeirTables first, WeirTables second, Effort effort, Consumer<Row> rows) {
         for (int perSecond : new int[] {50, 10_000}) {
-            try (Pair pair = new Pair(one, two)) {
-                pair.link();
-                pair.await("both are in sync", () -> pair.isTold(TWO, pair.one) && pair.isTold(ONE, pair.two));
-                pair.open(perSecond, until(Duration.ofSeconds(1))); // warms up the JIT compiler
+            try (NodePair pair = new NodePair(first, second)) {
+                pair.connect();
+                pair.await("both are in sync", () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
+                pair.openFlows(perSecond, elapsed(Duration.ofSeconds(1))); // warms up the JIT compiler
                 long end = System.nanoTime()
                         + Duration.ofSeconds(10L * effort.loadSeconds()).toNanos();
-                pair.open(perSecond, () -> System.nanoTime() > end);
-                pair.await("all is acknowledged", () -> pair.one.status().unprotected() == 0);
-                ReplicationStatus status = pair.one.status();
+                pair.openFlows(perSecond, () -> System.nanoTime() > end);
+                pair.await("all is acknowledged", () -> pair.first.status().unprotected() == 0);
+                ReplicationStatus status = pair.first.status();
                 rows.accept(Row.of(
-                        "lag at " + perSecond + " connections/s, median", "ms", NODE, millis(status.lagMedian())));
+                        "lag at " + perSecond + " connections/s, median", "ms", WEIR, millis(status.lagMedian())));
                 Row row =
-                        Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", NODE, millis(status.lag99()));
+                        Row.of("lag at " + perSecond + " connections/s, 99 of 100", "ms", WEIR, millis(status.lag99()));
                 // At 50 connections/s, the replication lag comes mostly from the polling interval, so the goal is a
                 // fixed 10 ms. At higher rates, the lag depends on the machine's speed, so the goal is the time that
                 // this machine needs for 620,000 memory accesses.
-                rows.accept(row.with(
+                rows.accept(row.withGoal(
                         perSecond == 50
-                                ? Goal.atMost(NODE, row.median(NODE), 10)
-                                : MemoryAccess.measure().millisAtMost(NODE, row.median(NODE), 620_000)));
+                                ? Goal.atMost(WEIR, row.median(WEIR), 10)
+                                : MemoryLatency.measure().millisAtMost(WEIR, row.median(WEIR), 620_000)));
             }
         }
     }
 
-    private static BooleanSupplier until(Duration time) {
+    private static BooleanSupplier elapsed(Duration time) {
         long end = System.nanoTime() + time.toNanos();
         return () -> System.nanoTime() > end;
     }
@@ -231,29 +231,29 @@ final class Sync implements Part {
         return time.toNanos() / 1e6;
     }
 
-    private static void all(WeirTables one, WeirTables two, Effort effort, Consumer<Row> rows) {
+    private static void measureFullSync(WeirTables first, WeirTables second, Effort effort, Consumer<Row> rows) {
         double[] seconds = new double[effort.bulkRounds()];
         double[] megabytes = new double[seconds.length];
         double[] lags = new double[seconds.length];
         for (int round = 0; round < seconds.length; round++) {
             double before = usedMegabytes();
-            try (Pair pair = new Pair(one, two)) {
+            try (NodePair pair = new NodePair(first, second)) {
                 long start = System.nanoTime();
-                pair.link();
-                pair.open(1_000, () -> pair.isTold(TWO, pair.one) && pair.isTold(ONE, pair.two));
+                pair.connect();
+                pair.openFlows(1_000, () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
                 seconds[round] = (System.nanoTime() - start) / 1e9;
-                if (pair.shadowsOfTwo.size() < FLOWS) {
-                    throw new IllegalStateException("only " + pair.shadowsOfTwo.size() + " flows are replicated");
+                if (pair.secondReplicas.size() < FLOWS) {
+                    throw new IllegalStateException("only " + pair.secondReplicas.size() + " flows are replicated");
                 }
-                lags[round] = millis(pair.one.status().lag99());
+                lags[round] = millis(pair.first.status().lag99());
                 megabytes[round] = usedMegabytes() - before;
             }
         }
-        Row told = Row.of(FLOWS + " flows to a new peer, at 1,000 new connections/s", "s", NODE, seconds);
-        rows.accept(told.with(MemoryAccess.measure().atMost("a flow", 1e9 * told.median(NODE) / FLOWS, 93)));
-        rows.accept(Row.of("lag meanwhile, 99 of 100", "ms", NODE, lags));
-        Row heap = Row.of("heap of both nodes then", "MB", NODE, megabytes);
-        rows.accept(heap.with(Goal.atMost("both", heap.median(NODE), 64)));
+        Row fullSync = Row.of(FLOWS + " flows to a new peer, at 1,000 new connections/s", "s", WEIR, seconds);
+        rows.accept(fullSync.withGoal(MemoryLatency.measure().atMost("a flow", 1e9 * fullSync.median(WEIR) / FLOWS, 93)));
+        rows.accept(Row.of("lag meanwhile, 99 of 100", "ms", WEIR, lags));
+        Row heap = Row.of("heap of both nodes then", "MB", WEIR, megabytes);
+        rows.accept(heap.withGoal(Goal.atMost("both", heap.median(WEIR), 64)));
     }
 
     /** The heap in use after a garbage collection. */

@@ -18,7 +18,7 @@ final class WeirProcess implements AutoCloseable {
     private final Checkout checkout;
     private final Path pins;
     private final String settings;
-    private final Path file;
+    private final Path configFile;
     private final Path namespace;
     private final BackgroundProcess daemon;
     private final double startSeconds;
@@ -31,7 +31,7 @@ final class WeirProcess implements AutoCloseable {
      * @param settings additional entries for the {@code :settings} map, in EDN syntax
      */
     WeirProcess(Path namespace, String name, String proxies, String settings) {
-        this(Checkout.OWN, namespace, name, proxies, settings);
+        this(Checkout.WORKING_TREE, namespace, name, proxies, settings);
     }
 
     /** Starts Weir from the given git checkout, for example to compare an earlier version. */
@@ -41,21 +41,21 @@ final class WeirProcess implements AutoCloseable {
         this.pins = pinPath(name);
         this.settings = settings;
         try {
-            this.file = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".edn");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            this.configFile = Files.createTempFile(Leftovers.ownName(Bench.NAME) + "-", ".edn");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
-        write(proxies);
-        long start = System.nanoTime();
+        writeConfig(proxies);
+        long startNanos = System.nanoTime();
         this.daemon = BackgroundProcess.start(
-                namespace, List.of(checkout.launcher().toString(), "run", "-c", file.toString()));
+                namespace, List.of(checkout.launcher().toString(), "run", "-c", configFile.toString()));
         try {
-            daemon.await(line -> line.contains("ready: ") || line.contains("forwarding;"));
-        } catch (RuntimeException failed) {
+            daemon.awaitLine(line -> line.contains("ready: ") || line.contains("forwarding;"));
+        } catch (RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
-        this.startSeconds = (System.nanoTime() - start) / 1e9;
+        this.startSeconds = (System.nanoTime() - startNanos) / 1e9;
     }
 
     /** Returns a bpffs directory for pinning. If this benchmark run leaves it behind, a later run removes it. */
@@ -64,12 +64,12 @@ final class WeirProcess implements AutoCloseable {
     }
 
     /** Rewrites the configuration file with the given proxies, but does not trigger a reload. */
-    void write(String proxies) {
+    void writeConfig(String proxies) {
         try {
             Files.writeString(
-                    file, "{:proxies " + proxies + "\n :settings {:pin-path \"" + pins + "\" " + settings + "}}\n");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+                    configFile, "{:proxies " + proxies + "\n :settings {:pin-path \"" + pins + "\" " + settings + "}}\n");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -80,7 +80,7 @@ final class WeirProcess implements AutoCloseable {
 
     /** Waits until the node logs that it is ready to take over the VIPs. */
     void awaitReady() {
-        daemon.await(line -> line.contains("this host is ready for the VIPs"));
+        daemon.awaitLine(line -> line.contains("this host is ready for the VIPs"));
     }
 
     Checkout checkout() {
@@ -91,8 +91,8 @@ final class WeirProcess implements AutoCloseable {
         return pins;
     }
 
-    long spentNanos() {
-        return daemon.spent();
+    long cpuNanos() {
+        return daemon.cpuNanos();
     }
 
     double residentMegabytes() {
@@ -100,7 +100,7 @@ final class WeirProcess implements AutoCloseable {
     }
 
     /** Pins all threads of the process to one CPU. */
-    void pin(Core core) {
+    void pinToCore(Core core) {
         Run.command("taskset", "-acp", Integer.toString(core.number()), Long.toString(daemon.pid()));
     }
 
@@ -113,9 +113,9 @@ final class WeirProcess implements AutoCloseable {
         daemon.close();
         checkout.detach(namespace, pins);
         try {
-            Files.deleteIfExists(file);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            Files.deleteIfExists(configFile);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

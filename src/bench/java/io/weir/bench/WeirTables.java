@@ -16,8 +16,8 @@ import io.weir.dataplane.abi.VipFilter;
 import io.weir.dataplane.flows.FlowCommandCodec;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.OwnFlowTable;
-import io.weir.dataplane.flows.ShadowTable;
-import io.weir.dataplane.flows.ShadowTables;
+import io.weir.dataplane.flows.KernelReplicaTable;
+import io.weir.dataplane.flows.ReplicaTables;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.dataplane.maps.LoadedObjects;
 import io.weir.dataplane.maps.PortIndex;
@@ -58,66 +58,66 @@ final class WeirTables implements AutoCloseable {
      * The BPF map {@code members} lists the targets of each Maglev table. It has one entry for every 16 Maglev slots,
      * so a table that starts at slot n has its list at entry n / 16, rounded up.
      */
-    private static final int SLOTS_A_MEMBER = 16;
+    private static final int SLOTS_PER_MEMBER = 16;
 
     static final int TCP = 6;
     static final int UDP = 17;
     private static final int DAY_SECONDS = 86_400;
 
-    private final List<FlowCommands> shadowCommands = new ArrayList<>();
+    private final List<FlowCommands> replicaCommands = new ArrayList<>();
     private final BpfObjects objects;
     private final Sizes sizes;
     private final Arena arena = Arena.ofShared();
-    private final Wire wire;
+    private final Topology topology;
     private final int protocol;
-    private final List<FlowCommands> orders = new ArrayList<>();
+    private final List<FlowCommands> localCommands = new ArrayList<>();
 
     /** The interface indices and MAC addresses on both sides of the load balancer, and the kernel's HZ. */
-    record Wire(
-            int clientSide,
-            int serverSide,
+    record Topology(
+            int clientIfindex,
+            int serverIfindex,
             byte[] clientMac,
             byte[] serverMac,
             byte[] clientSideMac,
             byte[] serverSideMac,
             int hz) {}
 
-    WeirTables(int connections, Wire wire) {
-        this(connections, wire, TCP);
+    WeirTables(int connections, Topology topology) {
+        this(connections, topology, TCP);
     }
 
-    WeirTables(int connections, Wire wire, int protocol) {
-        this(new Sizes(connections), wire, protocol);
+    WeirTables(int connections, Topology topology, int protocol) {
+        this(new Sizes(connections), topology, protocol);
     }
 
     /** Creates tables with space for {@code connections} local flows, plus as many flows replicated from peers. */
-    static WeirTables withPeers(int connections, Wire wire) {
-        return new WeirTables(new Sizes(connections, false, connections), wire, TCP);
+    static WeirTables withPeers(int connections, Topology topology) {
+        return new WeirTables(new Sizes(connections, false, connections), topology, TCP);
     }
 
     /** Creates tables with traffic counters and flow events enabled, as with {@code :stats-enabled}. */
-    static WeirTables withStatistics(int connections, Wire wire) {
-        return new WeirTables(new Sizes(connections, true, 0), wire, TCP);
+    static WeirTables withStatistics(int connections, Topology topology) {
+        return new WeirTables(new Sizes(connections, true, 0), topology, TCP);
     }
 
-    private WeirTables(Sizes sizes, Wire wire, int protocol) {
+    private WeirTables(Sizes sizes, Topology topology, int protocol) {
         this.protocol = protocol;
         this.sizes = sizes;
-        this.objects = LoadedObjects.load(ObjectFiles.shipped(), sizes, Map.of());
-        this.wire = wire;
+        this.objects = LoadedObjects.load(ObjectFiles.bundled(), sizes, Map.of());
+        this.topology = topology;
         writeSettings();
         writeLinks();
         writePorts();
         writeTarget(0, Addresses.V4, 0);
         writeTarget(1, Addresses.V6, SLOTS);
-        touch();
+        prefaultFlowTable();
     }
 
     /**
      * Accesses every page of the flow table, as the expiry scan would in production. Otherwise, a hypervisor might
      * fault the pages in during the measurement.
      */
-    private void touch() {
+    private void prefaultFlowTable() {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             table.age(Addresses.V4);
         }
@@ -133,31 +133,31 @@ final class WeirTables implements AutoCloseable {
 
     /** Returns a view of this node's own flows. {@code proxies} maps each proxy's number to its name. */
     OwnFlows ownFlows(Map<Integer, String> proxies) {
-        FlowCommands own = new FlowCommands(objects);
-        orders.add(own);
-        return new OwnFlowTable(objects, new FlowCommandCodec(new Jiffies(wire.hz()), () -> proxies), own);
+        FlowCommands commands = new FlowCommands(objects);
+        localCommands.add(commands);
+        return new OwnFlowTable(objects, new FlowCommandCodec(new Jiffies(topology.hz()), () -> proxies), commands);
     }
 
     /** Returns a view of the flows replicated from peers. {@code proxies} maps each proxy's number to its name. */
-    ShadowTable shadows(Map<Integer, String> proxies) {
+    KernelReplicaTable replicas(Map<Integer, String> proxies) {
         FlowCommands commands = new FlowCommands(objects);
-        shadowCommands.add(commands);
-        return ShadowTables.of(objects, commands, wire.hz(), () -> proxies);
+        replicaCommands.add(commands);
+        return ReplicaTables.of(objects, commands, topology.hz(), () -> proxies);
     }
 
     /** Adds established flows whose last packet was at time {@code jiffies}. */
-    void installFlows(Addresses net, int count, long jiffies) {
-        installFlows(net, count, jiffies, Optional.empty());
+    void installFlows(Addresses addresses, int count, long jiffies) {
+        installFlows(addresses, count, jiffies, Optional.empty());
     }
 
     /** @param splice the sequence number offset and window scaling of SNI-routed flows; empty for plain flows */
-    void installFlows(Addresses net, int count, long jiffies, Optional<Flow.Splice> splice) {
+    void installFlows(Addresses addresses, int count, long jiffies, Optional<Flow.Splice> splice) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
             writeHop(table.clientHop());
-            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {
-                splice.ifPresent(given -> {
-                    FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, given.offset());
-                    FlowAbi.Flow.SCALES.set(flow, given.scales());
+            table.add(addresses, protocol, count, addresses.v4() ? 0 : 1, 0, jiffies, flow -> {
+                splice.ifPresent(spliceState -> {
+                    FlowAbi.Flow.ACKNOWLEDGMENT.set(flow, spliceState.offset());
+                    FlowAbi.Flow.SCALES.set(flow, spliceState.scales());
                     FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_SPLICED);
                 });
             });
@@ -165,8 +165,8 @@ final class WeirTables implements AutoCloseable {
     }
 
     /** Adds established full NAT flows, with the translated source addresses of {@link Addresses#translated}. */
-    void installTranslatedFlows(Addresses net, int count, long jiffies) {
-        installTranslatedFlows(net, net, count, jiffies);
+    void installTranslatedFlows(Addresses addresses, int count, long jiffies) {
+        installTranslatedFlows(addresses, addresses, count, jiffies);
     }
 
     /** Adds established full NAT flows. The clients and the target may differ in address family. */
@@ -199,9 +199,9 @@ final class WeirTables implements AutoCloseable {
     }
 
     /** Adds established flows that use layer-2 direct server return. */
-    void installDirectFlows(Addresses net, int count, long jiffies) {
+    void installDirectFlows(Addresses addresses, int count, long jiffies) {
         try (FlowTable table = new FlowTable(this::map, Optional.empty())) {
-            table.add(net, protocol, count, net.v4() ? 0 : 1, 0, jiffies, flow -> {
+            table.add(addresses, protocol, count, addresses.v4() ? 0 : 1, 0, jiffies, flow -> {
                 FlowAbi.Flow.MODE.set(flow, FlowAbi.MODE_DSR);
                 FlowAbi.Flow.SOURCE.set(flow, FlowAbi.SOURCE_VIP);
             });
@@ -210,20 +210,20 @@ final class WeirTables implements AutoCloseable {
 
     /** Returns the kernel memory that the BPF map of NAT source ports uses, in megabytes. */
     double portIndexMegabytes() throws IOException {
-        MemorySegment id = number(0);
-        if (!map(MapShape.PORT_INDEX).lookup(number(0), id)) {
+        MemorySegment id = intSegment(0);
+        if (!map(MapShape.PORT_INDEX).lookup(intSegment(0), id)) {
             return 0;
         }
         try (BpfMap index = MapIds.open(id.get(JAVA_INT, 0))) {
-            return KernelMemory.of(index);
+            return KernelMemory.megabytes(index);
         }
     }
 
     /** Fills in the interface, MAC addresses and MTU that a flow uses for packets to its client. */
     private void writeHop(MemorySegment hop) {
-        TargetAbi.Hop.INTERFACE.set(hop, wire.clientSide());
-        put(TargetAbi.Hop.DESTINATION_MAC.offset(), hop, wire.clientMac());
-        put(TargetAbi.Hop.SOURCE_MAC.offset(), hop, wire.clientSideMac());
+        TargetAbi.Hop.INTERFACE.set(hop, topology.clientIfindex());
+        put(TargetAbi.Hop.DESTINATION_MAC.offset(), hop, topology.clientMac());
+        put(TargetAbi.Hop.SOURCE_MAC.offset(), hop, topology.clientSideMac());
         TargetAbi.Hop.MTU.set(hop, 1500);
     }
 
@@ -231,7 +231,7 @@ final class WeirTables implements AutoCloseable {
      * Returns the packet count of each reason code that has occurred. A reason code says why a packet was forwarded,
      * passed or dropped.
      */
-    private Map<Reason, Long> reasons() {
+    private Map<Reason, Long> reasonCounts() {
         Map<Reason, Long> counts = new EnumMap<>(Reason.class);
         BpfMap verdicts = map(MapShape.VERDICTS);
         MemorySegment key = arena.allocate(JAVA_INT);
@@ -240,8 +240,8 @@ final class WeirTables implements AutoCloseable {
             key.set(JAVA_INT, 0, reason.ordinal());
             verdicts.lookup(key, value);
             long sum = 0;
-            for (long at = 0; at < value.byteSize(); at += verdicts.cpuStride()) {
-                sum += value.get(JAVA_LONG, at);
+            for (long offset = 0; offset < value.byteSize(); offset += verdicts.cpuStride()) {
+                sum += value.get(JAVA_LONG, offset);
             }
             if (sum > 0) {
                 counts.put(reason, sum);
@@ -255,7 +255,7 @@ final class WeirTables implements AutoCloseable {
      * method fails if any reason outside {@code allowed} was counted.
      */
     void requireOnly(Reason... allowed) {
-        Map<Reason, Long> reasons = reasons();
+        Map<Reason, Long> reasons = reasonCounts();
         Stream.of(allowed).forEach(reasons::remove);
         if (!reasons.isEmpty()) {
             throw new IllegalStateException("packets did not take the code path under measurement: " + reasons);
@@ -264,25 +264,25 @@ final class WeirTables implements AutoCloseable {
 
     private void writeSettings() {
         MemorySegment settings = NodeAbi.Settings.LAYOUT.allocate(arena);
-        NodeAbi.Settings.HZ.set(settings, wire.hz());
+        NodeAbi.Settings.HZ.set(settings, topology.hz());
         NodeAbi.Settings.FLAGS.set(settings, sizes.totals() ? NodeAbi.SETTINGS_TOTALS | NodeAbi.SETTINGS_EVENTS : 0);
-        NodeAbi.Settings.ESTABLISHED_TIMEOUT.set(settings, (long) DAY_SECONDS * wire.hz());
-        NodeAbi.Settings.UDP_TIMEOUT.set(settings, 60L * wire.hz());
-        NodeAbi.Settings.SYN_TIMEOUT.set(settings, 30L * wire.hz());
-        NodeAbi.Settings.CLOSING_TIMEOUT.set(settings, 10L * wire.hz());
+        NodeAbi.Settings.ESTABLISHED_TIMEOUT.set(settings, (long) DAY_SECONDS * topology.hz());
+        NodeAbi.Settings.UDP_TIMEOUT.set(settings, 60L * topology.hz());
+        NodeAbi.Settings.SYN_TIMEOUT.set(settings, 30L * topology.hz());
+        NodeAbi.Settings.CLOSING_TIMEOUT.set(settings, 10L * topology.hz());
         NodeAbi.Settings.BUCKETS.set(settings, sizes.buckets());
         NodeAbi.Settings.TABLE_KEY.set(settings, 0x5eed5eed5eed5eedL);
         NodeAbi.Settings.HIGH_WATERMARK.set(settings, sizes.highWatermark());
         NodeAbi.Settings.MAX_FLOWS.set(settings, sizes.maxConnections());
         VipFilter filter = VipFilter.of(Stream.of(Addresses.V4, Addresses.V6)
-                .map(net -> Optional.of(IpAddress.ofBytes(net.vip())))
+                .map(addresses -> Optional.of(IpAddress.ofBytes(addresses.vip())))
                 .toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
             NodeAbi.Settings.NO_VIPS.set(settings, word, filter.word(word));
         }
-        writeLocalMac(settings, wire.clientSide(), wire.clientSideMac());
-        writeLocalMac(settings, wire.serverSide(), wire.serverSideMac());
-        map(MapShape.SETTINGS).update(number(0), settings);
+        writeLocalMac(settings, topology.clientIfindex(), topology.clientSideMac());
+        writeLocalMac(settings, topology.serverIfindex(), topology.serverSideMac());
+        map(MapShape.SETTINGS).update(intSegment(0), settings);
     }
 
     private void writeLocalMac(MemorySegment settings, int interfaceIndex, byte[] mac) {
@@ -292,14 +292,14 @@ final class WeirTables implements AutoCloseable {
                 .getLong(0);
         long macKey = Abi.localMacKey(interfaceIndex, bits);
         NodeAbi.Settings.LOCAL_MACS.set(settings, Abi.localMacSlot(interfaceIndex), macKey);
-        map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, macKey), number(1));
+        map(MapShape.LOCAL_MACS).update(arena.allocateFrom(ValueLayout.JAVA_LONG, macKey), intSegment(1));
     }
 
     private void writeLinks() {
         MemorySegment link = NodeAbi.Link.LAYOUT.allocate(arena);
         NodeAbi.Link.FLAGS.set(link, NodeAbi.LINK_REDIRECT);
-        map(MapShape.LINKS).update(number(wire.clientSide()), link);
-        map(MapShape.LINKS).update(number(wire.serverSide()), link);
+        map(MapShape.LINKS).update(intSegment(topology.clientIfindex()), link);
+        map(MapShape.LINKS).update(intSegment(topology.serverIfindex()), link);
     }
 
     private void writePorts() {
@@ -310,64 +310,64 @@ final class WeirTables implements AutoCloseable {
     }
 
     private static void writePort(MappedArray ports, int port, long bits) {
-        int word = port / Abi.PORTS_IN_WORD;
-        ports.writeLong(word, 0, ports.readLong(word, 0) | bits << Abi.PORT_BITS * (port % Abi.PORTS_IN_WORD));
+        int word = port / Abi.PORTS_PER_WORD;
+        ports.writeLong(word, 0, ports.readLong(word, 0) | bits << Abi.PORT_BITS * (port % Abi.PORTS_PER_WORD));
     }
 
-    void writeEndpoint(int index, Addresses net, int port) {
+    void writeEndpoint(int index, Addresses addresses, int port) {
         MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
-        put(TargetAbi.Target.ADDRESS.offset(), target, net.target());
+        put(TargetAbi.Target.ADDRESS.offset(), target, addresses.target());
         TargetAbi.Target.PORT.set(target, port);
-        TargetAbi.Target.FAMILY.set(target, net.family());
-        map(MapShape.TARGETS).update(number(index), target);
+        TargetAbi.Target.FAMILY.set(target, addresses.family());
+        map(MapShape.TARGETS).update(intSegment(index), target);
         MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
-        put(TargetAbi.TargetKey.ADDRESS.offset(), key, net.target());
+        put(TargetAbi.TargetKey.ADDRESS.offset(), key, addresses.target());
         TargetAbi.TargetKey.PORT.set(key, port);
-        TargetAbi.TargetKey.FAMILY.set(key, net.family());
-        map(MapShape.TARGET_INDICES).update(key, number(index));
+        TargetAbi.TargetKey.FAMILY.set(key, addresses.family());
+        map(MapShape.TARGET_INDICES).update(key, intSegment(index));
     }
 
-    private void writeTarget(int index, Addresses net, int offset) {
-        writeEndpoint(index, net, Addresses.TARGET_PORT);
+    private void writeTarget(int index, Addresses addresses, int offset) {
+        writeEndpoint(index, addresses, Addresses.TARGET_PORT);
         try (MappedArray slots = map(MapShape.SLOTS).map();
                 MappedArray groups = map(MapShape.GROUPS).map()) {
             for (int slot = 0; slot < SLOTS; slot++) {
                 slots.writeShorts(offset + slot, (short) index);
             }
-            groups.writeLong(net.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
+            groups.writeLong(addresses.v4() ? 0 : 1, 0, (long) SLOTS << 32 | offset);
         }
         // Write a list with one target, as three values: the number of active targets (1), the number of draining
         // targets (0), and the target's index.
         try (MappedArray members = map(MapShape.MEMBERS).map()) {
-            members.writeShorts(Math.ceilDiv(offset, SLOTS_A_MEMBER), (short) 1, (short) 0, (short) index);
+            members.writeShorts(Math.ceilDiv(offset, SLOTS_PER_MEMBER), (short) 1, (short) 0, (short) index);
         }
         MemorySegment service = ServiceAbi.Service.LAYOUT.allocate(arena);
         ServiceAbi.Service.FLAGS.set(service, Flag.HAS_VIP.bit());
-        writeService(net, TCP, service);
-        writeService(net, UDP, service);
+        writeService(addresses, TCP, service);
+        writeService(addresses, UDP, service);
     }
 
-    void writeService(Addresses net, int protocol, MemorySegment service) {
+    void writeService(Addresses addresses, int protocol, MemorySegment service) {
         MemorySegment key = ServiceAbi.ServiceKey.LAYOUT.allocate(arena);
-        put(ServiceAbi.ServiceKey.ADDRESS.offset(), key, net.vip());
+        put(ServiceAbi.ServiceKey.ADDRESS.offset(), key, addresses.vip());
         ServiceAbi.ServiceKey.PORT.set(key, Addresses.VIP_PORT);
         ServiceAbi.ServiceKey.PROTOCOL.set(key, protocol);
-        ServiceAbi.ServiceKey.FAMILY.set(key, net.family());
+        ServiceAbi.ServiceKey.FAMILY.set(key, addresses.family());
         map(MapShape.SERVICES).update(key, service);
     }
 
-    private MemorySegment number(int value) {
+    private MemorySegment intSegment(int value) {
         return arena.allocateFrom(JAVA_INT, value);
     }
 
-    private static void put(int at, MemorySegment struct, byte[] bytes) {
-        MemorySegment.copy(bytes, 0, struct, ValueLayout.JAVA_BYTE, at, bytes.length);
+    private static void put(int offset, MemorySegment struct, byte[] bytes) {
+        MemorySegment.copy(bytes, 0, struct, ValueLayout.JAVA_BYTE, offset, bytes.length);
     }
 
     @Override
     public void close() {
-        shadowCommands.forEach(FlowCommands::close);
-        orders.forEach(FlowCommands::close);
+        replicaCommands.forEach(FlowCommands::close);
+        localCommands.forEach(FlowCommands::close);
         objects.close();
         arena.close();
     }

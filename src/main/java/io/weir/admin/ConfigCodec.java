@@ -20,11 +20,11 @@ public final class ConfigCodec {
 
     private ConfigCodec() {}
 
-    public static HttpError refusal(ConfigException refused) {
+    public static HttpError toHttpError(ConfigException refused) {
         String file = refused.fileName();
         return HttpError.invalid(MappedList.of(refused.errors(), error -> {
             ConfigError withoutPath = new ConfigError("", error.line(), error.message());
-            return new Detail(error.path(), file.isEmpty() ? inJsonWords(error.message()) : withoutPath.render(file));
+            return new Detail(error.path(), file.isEmpty() ? toJsonSyntax(error.message()) : withoutPath.render(file));
         }));
     }
 
@@ -32,16 +32,16 @@ public final class ConfigCodec {
      * Rewrites configuration error messages from EDN to JSON syntax, for callers that sent JSON. {@code write :tcp}
      * becomes {@code write "tcp"}, and {@code {:ip "10.0.0.1"}} becomes {@code {"ip": "10.0.0.1"}}.
      */
-    static String inJsonWords(String message) {
-        String maps = MAP.matcher(message).replaceAll(map -> Matcher.quoteReplacement(object(map.group(1))));
+    static String toJsonSyntax(String message) {
+        String maps = MAP.matcher(message).replaceAll(map -> Matcher.quoteReplacement(jsonObject(map.group(1))));
         return KEYWORD.matcher(maps)
-                .replaceAll(found ->
-                        Matcher.quoteReplacement(found.group(1) == null ? found.group() : '"' + found.group(1) + '"'))
+                .replaceAll(match ->
+                        Matcher.quoteReplacement(match.group(1) == null ? match.group() : '"' + match.group(1) + '"'))
                 .replace("a vector", "a list")
                 .replace("a map", "an object");
     }
 
-    private static String object(String pairs) {
+    private static String jsonObject(String pairs) {
         List<String> forms =
                 FORM.matcher(pairs).results().map(form -> form.group()).toList();
         List<String> fields = new ArrayList<>();

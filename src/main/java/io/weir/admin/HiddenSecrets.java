@@ -25,47 +25,47 @@ public final class HiddenSecrets {
     }
 
     public static Map<String, Object> hide(Desired desired) {
-        Map<String, Object> shown = new LinkedHashMap<>(ConfigTree.of(desired));
+        Map<String, Object> tree = new LinkedHashMap<>(ConfigTree.of(desired));
         for (String path : Secrets.PATHS) {
             List<String> keys = List.of(path.split("\\."));
-            shown.computeIfPresent(
-                    keys.getFirst(), (_, below) -> change(below, keys.subList(1, keys.size()), Map::remove));
+            tree.computeIfPresent(
+                    keys.getFirst(), (_, child) -> editAt(child, keys.subList(1, keys.size()), Map::remove));
         }
-        return shown;
+        return tree;
     }
 
     /** Copies missing secrets from the running configuration. A caller removes a secret by setting it to null. */
-    public static Object keep(Object tree, Desired running) {
-        Map<String, Object> known = ConfigTree.of(running);
-        return complete(tree, path -> find(known, List.of(path.split("\\."))));
+    public static Object restore(Object tree, Desired running) {
+        Map<String, Object> current = ConfigTree.of(running);
+        return fillIn(tree, path -> find(current, List.of(path.split("\\."))));
     }
 
     /** Fills in the secrets that a configuration tree lacks. {@code secret} looks up a secret by its key path. */
-    public static Object complete(Object tree, Function<String, Optional<Object>> secret) {
-        Object whole = tree;
+    public static Object fillIn(Object tree, Function<String, Optional<Object>> secret) {
+        Object result = tree;
         for (String path : Secrets.PATHS) {
             Optional<Object> value = secret.apply(path);
             if (value.isPresent()) {
-                whole = change(whole, List.of(path.split("\\.")), (section, key) -> {
+                result = editAt(result, List.of(path.split("\\.")), (section, key) -> {
                     if (!key.equals(KEY) || !section.containsKey(KEY_FILE)) {
                         section.putIfAbsent(key, value.get());
                     }
                 });
             }
         }
-        return whole;
+        return result;
     }
 
     /** Copies the tree, and applies an edit to the entry at the given path. */
-    private static Object change(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> change) {
+    private static Object editAt(Object tree, List<String> path, BiConsumer<Map<Object, Object>, String> edit) {
         if (!(tree instanceof Map<?, ?> section)) {
             return tree;
         }
         Map<Object, Object> copy = new LinkedHashMap<>(section);
         if (path.size() == 1) {
-            change.accept(copy, path.getFirst());
+            edit.accept(copy, path.getFirst());
         } else {
-            copy.computeIfPresent(path.getFirst(), (_, below) -> change(below, path.subList(1, path.size()), change));
+            copy.computeIfPresent(path.getFirst(), (_, child) -> editAt(child, path.subList(1, path.size()), edit));
         }
         return copy;
     }

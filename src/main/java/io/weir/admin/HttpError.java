@@ -87,7 +87,7 @@ public final class HttpError extends RuntimeException {
     public static HttpError of(Exception failed, Supplier<Snapshot> status) {
         return switch (failed) {
             case HttpError refusal -> refusal;
-            case ConfigException invalid -> ConfigCodec.refusal(invalid);
+            case ConfigException invalid -> ConfigCodec.toHttpError(invalid);
             case CompletionException wrapped
             when wrapped.getCause() instanceof RuntimeException cause -> of(cause, status);
             case RefusedException refused -> {
@@ -114,11 +114,11 @@ public final class HttpError extends RuntimeException {
             return "";
         }
         List<ProxyStatus> proxies = status.get().proxies();
-        List<String> known = MappedList.of(proxies, one -> one.proxy().name());
+        List<String> known = MappedList.of(proxies, entry -> entry.proxy().name());
         if (refused.target().isPresent()) {
             known = proxies.stream()
-                    .filter(one ->
-                            refused.proxy().map(one.proxy().name()::equals).orElse(true))
+                    .filter(entry ->
+                            refused.proxy().map(entry.proxy().name()::equals).orElse(true))
                     .flatMap(ProxyStatus::endpoints)
                     .map(Endpoint::toString)
                     .distinct()

@@ -42,9 +42,9 @@ import java.util.stream.Stream;
  * @param reload reloads the configuration file; empty if the node has no such file
  * @param vips the node's role in each VRRP instance
  * @param peerRoles the VRRP roles that a peer reports
- * @param obstacles host settings that block traffic, one line each; slow to compute
+ * @param hostProblems host settings that block traffic, one line each; slow to compute
  * @param sources the source addresses that targets see
- * @param firstChecks a status message if the node is still waiting for its first health checks
+ * @param pendingChecks a status message if the node is still waiting for its first health checks
  */
 public record ManagedNode(
         Operations operations,
@@ -64,11 +64,11 @@ public record ManagedNode(
         Function<NodeId, List<String>> peerRoles,
         Supplier<BgpStatus> bgp,
         Standby standby,
-        Supplier<List<String>> obstacles,
+        Supplier<List<String>> hostProblems,
         Supplier<List<SourceUse>> sources,
-        Supplier<List<Outage.Ongoing>> outages,
-        Supplier<Optional<String>> firstChecks,
-        Predicate<IpAddress> isOwn,
+        Supplier<List<Outage.Ongoing>> problems,
+        Supplier<Optional<String>> pendingChecks,
+        Predicate<IpAddress> isLocalAddress,
         RefusedCalls refused,
         String version) {
 
@@ -122,12 +122,12 @@ public record ManagedNode(
     /** Replaces the whole running configuration. A call that throws {@link HttpError} leaves it unchanged. */
     public interface Reload {
 
-        ReloadView file(boolean dryRun);
+        ReloadView fromFile(boolean dryRun);
 
         /**
          * Applies a configuration that a caller sent as JSON. The configuration stays in force until the next reload.
          */
-        ReloadView sent(Object tree, boolean dryRun);
+        ReloadView fromJson(Object tree, boolean dryRun);
     }
 
     public interface Configurations {
@@ -136,10 +136,10 @@ public record ManagedNode(
         Optional<? extends Revisions> revisions();
 
         /** Returns each peer's configuration differences. The Optional is empty if the peer sent no configuration. */
-        Map<String, Optional<List<Change>>> toPeers();
+        Map<String, Optional<List<Change>>> diffToPeers();
 
         /** The differences from the node's configuration file; empty if the node has no file, or uses revisions. */
-        Optional<List<Change>> toFile();
+        Optional<List<Change>> diffToFile();
 
         /** Creates an invitation for one new node to join the cluster. Returns the options for {@code weir setup}. */
         String invite();

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class RefusedCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(RefusedCalls.class);
-    private static final Duration PAUSE = Duration.ofSeconds(5);
+    private static final Duration LOG_INTERVAL = Duration.ofSeconds(5);
 
     public enum Reason {
         /** The request has no API key. This is not logged, because browsers always try without a key first. */
@@ -45,9 +45,9 @@ public final class RefusedCalls {
         }
     }
 
-    private record Tally(AtomicLong count, LogPause pause) {}
+    private record Counter(AtomicLong count, LogPause limiter) {}
 
-    private final Map<Reason, Tally> tallies = new EnumMap<>(Reason.class);
+    private final Map<Reason, Counter> counters = new EnumMap<>(Reason.class);
     private final Consumer<String> log;
 
     public RefusedCalls() {
@@ -57,16 +57,16 @@ public final class RefusedCalls {
     RefusedCalls(LongSupplier nanos, Consumer<String> log) {
         this.log = log;
         for (Reason reason : Reason.values()) {
-            tallies.put(reason, new Tally(new AtomicLong(), new LogPause(PAUSE, nanos)));
+            counters.put(reason, new Counter(new AtomicLong(), new LogPause(LOG_INTERVAL, nanos)));
         }
     }
 
     public HttpError refuse(Reason reason, IpAddress caller, String message) {
-        Tally tally = Objects.requireNonNull(tallies.get(reason));
-        tally.count.incrementAndGet();
+        Counter counter = Objects.requireNonNull(counters.get(reason));
+        counter.count.incrementAndGet();
         if (!reason.logText.isEmpty()) {
-            tally.pause.write(
-                    more -> log.accept("admin API: refused a request of " + caller + " " + reason.logText + more));
+            counter.limiter.write(
+                    suffix -> log.accept("admin API: refused a request of " + caller + " " + reason.logText + suffix));
         }
         HttpError error = new HttpError(reason.status, reason.code, message);
         return switch (reason.status) {
@@ -78,7 +78,7 @@ public final class RefusedCalls {
 
     public Map<String, Long> counts() {
         Map<String, Long> byLabel = new TreeMap<>();
-        tallies.forEach((reason, tally) -> byLabel.put(reason.name().toLowerCase(Locale.ROOT), tally.count.get()));
+        counters.forEach((reason, counter) -> byLabel.put(reason.name().toLowerCase(Locale.ROOT), counter.count.get()));
         return byLabel;
     }
 }

@@ -49,19 +49,19 @@ public interface Cluster {
 
     /** Whether the node responds to its peers. Always true for this node. */
     default boolean isAlive(NodeId node) {
-        return is(node, ClusterNode.State.ALIVE);
+        return hasState(node, ClusterNode.State.ALIVE);
     }
 
     /** Whether the node has stopped answering, but has not been declared dead yet. */
     default boolean isSuspected(NodeId node) {
-        return is(node, ClusterNode.State.SUSPECTED);
+        return hasState(node, ClusterNode.State.SUSPECTED);
     }
 
     default boolean isDead(NodeId node) {
-        return is(node, ClusterNode.State.DEAD);
+        return hasState(node, ClusterNode.State.DEAD);
     }
 
-    private boolean is(NodeId node, ClusterNode.State state) {
+    private boolean hasState(NodeId node, ClusterNode.State state) {
         return status().find(node).map(ClusterNode::state).filter(state::equals).isPresent();
     }
 

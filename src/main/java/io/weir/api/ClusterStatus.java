@@ -87,14 +87,14 @@ public record ClusterStatus(
         withoutForwardSecrecy = Collections.unmodifiableSet(new TreeSet<>(withoutForwardSecrecy));
     }
 
-    public Optional<ClusterNode> find(NodeId wanted) {
-        return nodes.stream().filter(known -> known.node().equals(wanted)).findFirst();
+    public Optional<ClusterNode> find(NodeId id) {
+        return nodes.stream().filter(member -> member.node().equals(id)).findFirst();
     }
 
     /** The number of members, including this node. */
     public int size() {
         return Math.toIntExact(
-                nodes.stream().filter(known -> known.state().isPresent()).count());
+                nodes.stream().filter(member -> member.state().isPresent()).count());
     }
 
     /** Whether this node has received all target states and connections of the given live peer. */
@@ -105,8 +105,8 @@ public record ClusterStatus(
     /** Whether this node has received all target states and connections of all peers. */
     public boolean isInSync() {
         return nodes.stream()
-                .filter(known ->
-                        !node.equals(Optional.of(known.node())) && known.state().isPresent())
-                .allMatch(known -> isInSync(known.node()));
+                .filter(member ->
+                        !node.equals(Optional.of(member.node())) && member.state().isPresent())
+                .allMatch(member -> isInSync(member.node()));
     }
 }

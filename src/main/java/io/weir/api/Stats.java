@@ -57,17 +57,17 @@ public interface Stats {
             Map<Integer, Endpoint> targets = snapshot.targetsStillIn(snapshots.get());
             Map<Endpoint, Traffic> byTarget = new HashMap<>();
             targets.forEach((index, endpoint) -> {
-                Traffic of = traffic.get(index);
-                if (of != null) {
-                    byTarget.merge(endpoint, of, Traffic::plus);
+                Traffic value = traffic.get(index);
+                if (value != null) {
+                    byTarget.merge(endpoint, value, Traffic::plus);
                 }
             });
             Map<ProxyTarget, Long> opened = new HashMap<>();
-            connections.forEach((place, of) -> {
-                String proxy = snapshot.proxyNames().get(place.proxy());
-                Endpoint endpoint = targets.get(place.target());
+            connections.forEach((key, value) -> {
+                String proxy = snapshot.proxyNames().get(key.proxy());
+                Endpoint endpoint = targets.get(key.target());
                 if (proxy != null && endpoint != null) {
-                    opened.merge(new ProxyTarget(proxy, endpoint), of.opened(), Long::sum);
+                    opened.merge(new ProxyTarget(proxy, endpoint), value.opened(), Long::sum);
                 }
             });
             return new TargetTraffic(byTarget, opened);

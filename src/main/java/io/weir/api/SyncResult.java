@@ -27,16 +27,16 @@ public record SyncResult(Set<NodeId> agreed, Set<NodeId> behind, Set<NodeId> gon
     /**
      * Classifies each peer as synchronized, not yet synchronized, or no longer alive.
      *
-     * @param asked the peers that were alive at the start
-     * @param living the peers that are alive now
+     * @param initial the peers that were alive at the start
+     * @param alive the peers that are alive now
      * @param isBehind whether a live peer is not synchronized yet
      */
-    public static SyncResult of(Set<NodeId> asked, Set<NodeId> living, Predicate<NodeId> isBehind) {
+    public static SyncResult of(Set<NodeId> initial, Set<NodeId> alive, Predicate<NodeId> isBehind) {
         Set<NodeId> agreed = new TreeSet<>();
         Set<NodeId> behind = new TreeSet<>();
         Set<NodeId> gone = new TreeSet<>();
-        for (NodeId peer : asked) {
-            if (living.contains(peer)) {
+        for (NodeId peer : initial) {
+            if (alive.contains(peer)) {
                 (isBehind.test(peer) ? behind : agreed).add(peer);
             } else {
                 gone.add(peer);

@@ -25,7 +25,7 @@ public final class CliJson {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
     /** Creates the mapper only on first use, because creating it is slow and text output does not need it. */
-    private static final class Writing {
+    private static final class MapperHolder {
         static final ObjectMapper MAPPER = ViewJson.mapper(new JsonFactory())
                 .enable(SerializationFeature.INDENT_OUTPUT)
                 .build();
@@ -33,7 +33,7 @@ public final class CliJson {
 
     /** Converts the JSON value that starts at the parser's current token, and stops at the value's last token. */
     @FunctionalInterface
-    public interface Parsing<T> {
+    public interface Decoder<T> {
         T parse(JsonParser parser) throws IOException;
     }
 
@@ -41,18 +41,18 @@ public final class CliJson {
 
     public static String write(Object view) {
         try {
-            return Writing.MAPPER.writeValueAsString(view);
+            return MapperHolder.MAPPER.writeValueAsString(view);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException("cannot write as JSON: " + view, e);
         }
     }
 
     public static String line(Object view) {
-        return Writing.MAPPER.valueToTree(view).toString();
+        return MapperHolder.MAPPER.valueToTree(view).toString();
     }
 
     public static Map<?, ?> map(JsonNode object) {
-        return Writing.MAPPER.convertValue(object, Map.class);
+        return MapperHolder.MAPPER.convertValue(object, Map.class);
     }
 
     public static JsonNode read(byte[] text) throws IOException {
@@ -64,13 +64,13 @@ public final class CliJson {
     }
 
     /** Parses a JSON object or array without waiting for the end of the stream. Closes the stream. */
-    public static <T> T read(InputStream text, Parsing<T> parsing) throws IOException {
+    public static <T> T read(InputStream text, Decoder<T> decoder) throws IOException {
         try (JsonParser parser = PARSERS.createParser(text)) {
             JsonToken first = parser.nextToken();
             if (first == null || !first.isStructStart()) {
                 throw new JsonParseException(parser, "expected an object or an array");
             }
-            return parsing.parse(parser);
+            return decoder.parse(parser);
         }
     }
 

@@ -54,7 +54,7 @@ public final class CommandFailure extends RuntimeException {
         return new CommandFailure(ExitCode.UNREACHABLE, problem);
     }
 
-    public static <T> T parsing(String option, Supplier<T> parser) {
+    public static <T> T parseOption(String option, Supplier<T> parser) {
         try {
             return parser.get();
         } catch (IllegalArgumentException invalid) {

@@ -20,28 +20,28 @@ import org.jspecify.annotations.Nullable;
 public interface CommandServices {
 
     /** Starts to preload what a node needs. The work runs in the background while the configuration is parsed. */
-    void expectStart();
+    void preload();
 
     default Optional<String> environment(String name) {
         return Optional.ofNullable(System.getenv(name));
     }
 
     /** A blank variable counts as unset, because scripts often pass empty values. */
-    default Optional<String> nonBlank(String variable) {
+    default Optional<String> nonBlankEnv(String variable) {
         return environment(variable).filter(value -> !value.isBlank());
     }
 
     default Optional<Path> pathOr(@Nullable Path option, String variable) {
-        return option == null ? nonBlank(variable).map(Path::of) : Optional.of(option);
+        return option == null ? nonBlankEnv(variable).map(Path::of) : Optional.of(option);
     }
 
     /** Returns empty if there is no terminal. EOF counts as a blank answer. */
-    default Optional<String> ask(String question) {
+    default Optional<String> prompt(String question) {
         return terminal().map(console -> Objects.requireNonNullElse(console.readLine("%s", question), ""));
     }
 
-    /** Like {@link #ask}, but also returns empty at EOF, so that callers do not repeat a question forever. */
-    default Optional<String> askUnlessEnded(String question) {
+    /** Like {@link #prompt}, but also returns empty at EOF, so that callers do not repeat a question forever. */
+    default Optional<String> promptUnlessEof(String question) {
         return terminal().map(console -> console.readLine("%s", question));
     }
 
@@ -73,7 +73,7 @@ public interface CommandServices {
     }
 
     /** Returns the configuration to run: the stored revision if {@code :revisions} is on, otherwise {@code own}. */
-    Desired served(Desired own, Path file);
+    Desired effectiveConfig(Desired own, Path file);
 
     /** Sends an invitation token to a node. Returns the cluster's keyring, a NUL, and a configuration file. */
     String join(String node, String token);
@@ -82,7 +82,7 @@ public interface CommandServices {
     Optional<NodeLocation> locateDespiteErrors(Path file);
 
     /** Lists what would keep the systemd service from starting. Empty if the service does not use {@code file}. */
-    List<String> stopsService(Path file, Desired desired);
+    List<String> startupErrors(Path file, Desired desired);
 
     /**
      * Lists the changes in a configuration file that the running node would refuse to reload.
@@ -90,7 +90,7 @@ public interface CommandServices {
      * @param isReplacement true if {@code file} is going to replace the node's file. If false, only a node that already
      *     uses {@code file} is checked
      */
-    List<String> refusedByReload(Path file, boolean isReplacement);
+    List<String> reloadErrors(Path file, boolean isReplacement);
 
     /** Returns one line for each requirement of the configuration that this host does not meet. */
     List<String> missingOnHost(Desired desired);
@@ -110,7 +110,7 @@ public interface CommandServices {
     Network network();
 
     /** Writes a configuration file, and keeps a backup copy of the old one beside it. */
-    void writeShared(Path file, String text);
+    void writeConfig(Path file, String text);
 
     void writeRecord(Path file, String text);
 
@@ -120,5 +120,5 @@ public interface CommandServices {
     /** Writes a file that only root and the service may read. */
     void writeSecret(Path file, String text);
 
-    List<Finding> examine(Path config);
+    List<Finding> diagnose(Path config);
 }

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /**
  * A configuration file that was parsed without errors, and the messages about it. Each message is one line.
  *
- * @param refusals the reasons why {@code weir run} would still refuse the file; empty if it would run
+ * @param errors the reasons why {@code weir run} would still refuse the file; empty if it would run
  * @param warnings settings that have no effect, or whose effect is probably unintended
  * @param notes remarks that require no change
  * @param unusableFiles a function that returns an error for each invalid key file or certificate file. It skips files
@@ -16,29 +16,29 @@ import java.util.stream.Stream;
  */
 public record Configuration(
         Desired desired,
-        List<String> refusals,
+        List<String> errors,
         List<String> warnings,
         List<String> notes,
         Supplier<List<String>> unusableFiles) {
 
     public Configuration {
-        refusals = List.copyOf(refusals);
+        errors = List.copyOf(errors);
         warnings = List.copyOf(warnings);
         notes = List.copyOf(notes);
     }
 
-    public Configuration with(Desired served, List<String> moreWarnings, List<String> moreNotes) {
+    public Configuration with(Desired effective, List<String> moreWarnings, List<String> moreNotes) {
         return new Configuration(
-                served,
-                refusals,
+                effective,
+                errors,
                 Stream.concat(warnings.stream(), moreWarnings.stream()).toList(),
                 Stream.concat(notes.stream(), moreNotes.stream()).toList(),
                 unusableFiles);
     }
 
     /** Returns a copy with the given capacity error. If there is already an error, returns this object. */
-    public Configuration withShortage(String error) {
-        return refusals.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
+    public Configuration withCapacityError(String error) {
+        return errors.isEmpty() ? new Configuration(desired, List.of(error), warnings, notes, unusableFiles) : this;
     }
 
     public void requireUsableFiles() {

@@ -97,19 +97,19 @@ public final class ConnectionParser {
                 values[count++] = value;
             }
         }
-        ConnectionView earlier = rows.get(index);
+        ConnectionView base = rows.get(index);
         return new ConnectionView(
-                earlier.protocol(),
+                base.protocol(),
                 values[0] instanceof String client ? client : "",
-                earlier.vip(),
-                earlier.proxy(),
-                earlier.target(),
+                base.vip(),
+                base.proxy(),
+                base.target(),
                 text(values[3]),
-                earlier.state(),
+                base.state(),
                 values[1] instanceof Long age ? age : 0,
                 values[2] instanceof Long idle ? idle : 0,
-                earlier.helloRead(),
-                earlier.sniRoute(),
+                base.helloRead(),
+                base.sniRoute(),
                 number(values[4]),
                 number(values[5]),
                 number(values[6]),

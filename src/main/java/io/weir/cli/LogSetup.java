@@ -25,7 +25,7 @@ public final class LogSetup extends ContextAwareBase implements Configurator {
     private static final String EXCEPTIONS = "weir.log.exceptions";
 
     /** Must be called before the first logger is created. */
-    public static void beVerbose() {
+    public static void enableVerbose() {
         System.setProperty(LEVEL, "DEBUG");
         System.setProperty(EXCEPTIONS, "true");
     }

@@ -14,7 +14,7 @@ public interface PinnedNode {
     /** Signals the node to reload its configuration file, waits for the result, and returns the changes. */
     List<Change> reload();
 
-    List<Change> difference(Desired wanted);
+    List<Change> diff(Desired desired);
 
     /** Removes the data path, and lists the removed items. Needs {@code force} if this host holds VIPs. */
     List<String> detach(boolean force);

@@ -147,7 +147,7 @@ public final class ViewReader {
         return view.cast(recordReader(view).parse(parser));
     }
 
-    public static <T extends Record> CliJson.Parsing<List<T>> listOf(Class<T> view, Predicate<T> wanted) {
+    public static <T extends Record> CliJson.Decoder<List<T>> listOf(Class<T> view, Predicate<T> filter) {
         return parser -> {
             if (!parser.isExpectedStartArrayToken()) {
                 throw new JsonParseException(parser, "expected an array");
@@ -155,7 +155,7 @@ public final class ViewReader {
             List<T> found = new ArrayList<>();
             while (parser.nextToken() != JsonToken.END_ARRAY) {
                 T element = parse(parser, view);
-                if (wanted.test(element)) {
+                if (filter.test(element)) {
                     found.add(element);
                 }
             }
@@ -168,9 +168,9 @@ public final class ViewReader {
     }
 
     /** Filters a JSON array. The elements stay raw JSON, so that {@code --json} also prints unknown fields. */
-    public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> wanted) {
+    public static <T extends Record> JsonNode filter(JsonNode array, Class<T> view, Predicate<T> filter) {
         ArrayNode found = JsonNodeFactory.instance.arrayNode();
-        array.valueStream().filter(object -> wanted.test(read(object, view))).forEach(found::add);
+        array.valueStream().filter(object -> filter.test(read(object, view))).forEach(found::add);
         return found;
     }
 
@@ -206,12 +206,12 @@ public final class ViewReader {
         if (type instanceof ParameterizedType generic) {
             return containerReader(generic);
         }
-        Class<?> plain = type instanceof Class<?> known ? known : JsonNode.class;
-        if (plain.isRecord()) {
-            return new NestedReader(plain);
+        Class<?> rawType = type instanceof Class<?> known ? known : JsonNode.class;
+        if (rawType.isRecord()) {
+            return new NestedReader(rawType);
         }
-        if (plain.isEnum()) {
-            Map<String, Object> constants = Arrays.stream(plain.getEnumConstants())
+        if (rawType.isEnum()) {
+            Map<String, Object> constants = Arrays.stream(rawType.getEnumConstants())
                     .collect(Collectors.toMap(constant -> ViewJson.kebab((Enum<?>) constant), constant -> constant));
             return json -> {
                 Object constant = constants.get(json.asText());
@@ -220,7 +220,7 @@ public final class ViewReader {
                         : constants.get(json.asText().toLowerCase(Locale.ROOT).replace('_', '-'));
             };
         }
-        return switch (plain.getName()) {
+        return switch (rawType.getName()) {
             case "java.lang.String" -> json -> json.asText("");
             case "boolean", "java.lang.Boolean" -> JsonNode::asBoolean;
             case "int", "java.lang.Integer" -> JsonNode::asInt;

@@ -34,28 +34,28 @@ public final class AdvertisedAddress {
      *
      * @throws IllegalStateException if the host has no suitable address
      */
-    public static Cluster bound(Cluster settings) {
+    public static Cluster resolveAuto(Cluster settings) {
         if (!settings.findsBindAddress()) {
             return settings;
         }
         List<InetSocketAddress> seeds = resolve(settings.seeds()).toList();
-        Optional<IpAddress> own = seeds.stream()
+        Optional<IpAddress> local = seeds.stream()
                 .map(InetSocketAddress::getAddress)
-                .filter(AdvertisedAddress::isOwn)
+                .filter(AdvertisedAddress::isLocal)
                 .findFirst()
                 .map(IpAddress::of)
                 .or(() -> sourceTowards(seeds.stream()));
-        if (own.isEmpty()) {
+        if (local.isEmpty()) {
             throw new IllegalStateException(
                     ":bind-address is :auto, but this host has neither one of the :seeds nor a route to one: bring its interface up, or write the address");
         }
-        return settings.withBindAddress(own);
+        return settings.withBindAddress(local);
     }
 
-    private static boolean isOwn(InetAddress address) {
+    private static boolean isLocal(InetAddress address) {
         try {
             return NetworkInterface.getByInetAddress(address) != null;
-        } catch (IOException unknown) {
+        } catch (IOException e) {
             return false;
         }
     }
@@ -74,9 +74,9 @@ public final class AdvertisedAddress {
      * Returns this host's source address for a destination. Connecting a UDP socket reveals it without sending a
      * packet.
      */
-    private static Optional<IpAddress> source(InetSocketAddress to) {
+    private static Optional<IpAddress> source(InetSocketAddress destination) {
         try (DatagramSocket socket = new DatagramSocket()) {
-            socket.connect(to);
+            socket.connect(destination);
             return Optional.of(IpAddress.of(socket.getLocalAddress())).filter(address -> !address.isUnspecified());
         } catch (IOException | RuntimeException noRoute) {
             return Optional.empty();

@@ -14,28 +14,28 @@ import java.util.function.Predicate;
  */
 final class Aliases {
 
-    static final long VALID_NANOS = TimeUnit.MINUTES.toNanos(1);
+    static final long TTL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    private static final int REMEMBERED = 256;
+    private static final int MAX_ALIASES = 256;
 
     private final SequencedMap<PeerAddress, Alias> aliases = new LinkedHashMap<>();
 
     private final PeerAddress self;
     private final Predicate<PeerAddress> isMember;
 
-    private record Alias(PeerAddress advertised, long since) {}
+    private record Alias(PeerAddress advertised, long learnedAt) {}
 
     Aliases(PeerAddress self, Predicate<PeerAddress> isMember) {
         this.self = self;
         this.isMember = isMember;
     }
 
-    synchronized void answered(PeerAddress dialed, PeerAddress advertised, long now) {
+    synchronized void learn(PeerAddress dialed, PeerAddress advertised, long now) {
         aliases.remove(dialed);
         if (!advertised.equals(dialed)) {
             aliases.put(dialed, new Alias(advertised, now));
         }
-        if (aliases.size() > REMEMBERED) {
+        if (aliases.size() > MAX_ALIASES) {
             aliases.pollFirstEntry();
         }
     }
@@ -45,7 +45,7 @@ final class Aliases {
         synchronized (this) {
             alias = aliases.get(dialed);
         }
-        return alias != null && now - alias.since() < VALID_NANOS && isKnown(alias.advertised())
+        return alias != null && now - alias.learnedAt() < TTL_NANOS && isKnown(alias.advertised())
                 ? alias.advertised()
                 : dialed;
     }
@@ -55,7 +55,7 @@ final class Aliases {
         return Optional.ofNullable(aliases.get(dialed)).map(Alias::advertised).orElse(dialed);
     }
 
-    boolean leadsToMember(PeerAddress dialed, long now) {
+    boolean resolvesToMember(PeerAddress dialed, long now) {
         return isKnown(resolve(dialed, now));
     }
 

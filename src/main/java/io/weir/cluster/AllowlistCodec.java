@@ -2,7 +2,7 @@ package io.weir.cluster;
 
 import io.scalecube.cluster.transport.api.Message;
 import io.scalecube.cluster.transport.api.MessageCodec;
-import io.weir.cluster.MessageAllowlist.Sighting;
+import io.weir.cluster.MessageAllowlist.StatusReport;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,17 +13,17 @@ import java.util.function.Consumer;
 /** Serializes and deserializes scalecube's messages, allowing only the classes on the {@link MessageAllowlist}. */
 final class AllowlistCodec implements MessageCodec {
 
-    private final Consumer<Sighting> sightings;
+    private final Consumer<StatusReport> onStatus;
 
-    /** @param sightings receives each membership status (such as alive or suspect) that this node sends to peers */
-    AllowlistCodec(Consumer<Sighting> sightings) {
-        this.sightings = sightings;
+    /** @param onStatus receives each membership status (such as alive or suspect) that this node sends to peers */
+    AllowlistCodec(Consumer<StatusReport> onStatus) {
+        this.onStatus = onStatus;
     }
 
     /** @throws IllegalArgumentException if the message contains a class that is not on the allowlist */
-    byte[] bytes(Message message) {
+    byte[] encode(Message message) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (AllowlistOutput out = new AllowlistOutput(bytes, sightings)) {
+        try (AllowlistOutput out = new AllowlistOutput(bytes, onStatus)) {
             out.writeObject(message);
         } catch (IOException impossible) {
             throw new UncheckedIOException(impossible);
@@ -32,7 +32,7 @@ final class AllowlistCodec implements MessageCodec {
     }
 
     /** @throws IllegalArgumentException if the bytes are not exactly one complete message */
-    Message message(byte[] bytes) {
+    Message decode(byte[] bytes) {
         try (AllowlistInput in = new AllowlistInput(bytes)) {
             if (in.readObject() instanceof Message message && in.available() == 0) {
                 return message;
@@ -45,11 +45,11 @@ final class AllowlistCodec implements MessageCodec {
 
     @Override
     public Message deserialize(InputStream stream) throws IOException {
-        return message(stream.readAllBytes());
+        return decode(stream.readAllBytes());
     }
 
     @Override
     public void serialize(Message message, OutputStream stream) throws IOException {
-        stream.write(bytes(message));
+        stream.write(encode(message));
     }
 }

@@ -20,7 +20,7 @@ final class AllowlistInput implements ObjectInput {
     private static final class Context {
         private final Class<?> type;
         private final int depth;
-        private int objects;
+        private int objectsRead;
 
         Context(Class<?> type, int depth) {
             this.type = type;
@@ -34,22 +34,22 @@ final class AllowlistInput implements ObjectInput {
 
     @Override
     public @Nullable Object readObject() throws IOException {
-        boolean mayBeNull = MessageAllowlist.mayBeNull(context.type, context.objects++);
-        int form = in.readByte();
-        if (form == AllowlistOutput.NULL && !mayBeNull) {
+        boolean mayBeNull = MessageAllowlist.mayBeNull(context.type, context.objectsRead++);
+        int tag = in.readByte();
+        if (tag == AllowlistOutput.NULL && !mayBeNull) {
             throw new IllegalArgumentException("a required field of a message is null");
         }
-        return switch (form) {
+        return switch (tag) {
             case AllowlistOutput.NULL -> null;
             case AllowlistOutput.TEXT -> in.readUTF();
-            case AllowlistOutput.BYTES -> in.readNBytes(count(in.readInt()));
+            case AllowlistOutput.BYTES -> in.readNBytes(checkCount(in.readInt()));
             case AllowlistOutput.CONSTANT -> MessageAllowlist.constant(in.readByte(), in.readByte());
-            case AllowlistOutput.EXTERNALIZABLE -> readKnown();
-            default -> throw new IllegalArgumentException("unknown object encoding: " + form);
+            case AllowlistOutput.EXTERNALIZABLE -> readExternalizable();
+            default -> throw new IllegalArgumentException("unknown object encoding: " + tag);
         };
     }
 
-    private Object readKnown() throws IOException {
+    private Object readExternalizable() throws IOException {
         Externalizable object = MessageAllowlist.create(in.readByte());
         Context outer = context;
         context = new Context(object.getClass(), outer.depth + 1);
@@ -71,10 +71,10 @@ final class AllowlistInput implements ObjectInput {
     @Override
     public int readInt() throws IOException {
         int number = in.readInt();
-        return MessageAllowlist.intsAreCounts(context.type) ? count(number) : number;
+        return MessageAllowlist.intsAreCounts(context.type) ? checkCount(number) : number;
     }
 
-    private int count(int number) throws IOException {
+    private int checkCount(int number) throws IOException {
         if (number < 0 || number > in.available()) {
             throw new IllegalArgumentException("a count exceeds the remaining bytes: " + number);
         }

@@ -1,6 +1,6 @@
 package io.weir.cluster;
 
-import io.weir.cluster.MessageAllowlist.Sighting;
+import io.weir.cluster.MessageAllowlist.StatusReport;
 import java.io.DataOutputStream;
 import java.io.Externalizable;
 import java.io.IOException;
@@ -18,11 +18,11 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
     static final int CONSTANT = 3;
     static final int EXTERNALIZABLE = 4;
 
-    private final Consumer<Sighting> sightings;
+    private final Consumer<StatusReport> onStatus;
 
-    AllowlistOutput(OutputStream out, Consumer<Sighting> sightings) {
+    AllowlistOutput(OutputStream out, Consumer<StatusReport> onStatus) {
         super(out);
-        this.sightings = sightings;
+        this.onStatus = onStatus;
     }
 
     @Override
@@ -40,13 +40,13 @@ final class AllowlistOutput extends DataOutputStream implements ObjectOutput {
             }
             case Enum<?> constant -> {
                 writeByte(CONSTANT);
-                writeByte(MessageAllowlist.number(constant));
+                writeByte(MessageAllowlist.classId(constant));
                 writeByte(constant.ordinal());
             }
             default -> {
-                MessageAllowlist.sighting(value).ifPresent(sightings);
+                MessageAllowlist.statusReport(value).ifPresent(onStatus);
                 writeByte(EXTERNALIZABLE);
-                writeByte(MessageAllowlist.number(value));
+                writeByte(MessageAllowlist.classId(value));
                 ((Externalizable) value).writeExternal(this);
             }
         }

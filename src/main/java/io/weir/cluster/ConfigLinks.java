@@ -21,11 +21,11 @@ public final class ConfigLinks {
         this.membership = membership;
     }
 
-    void met(Identity peer) {
-        supportsConfig.put(peer.node(), peer.takesConfigLinks());
+    void onHandshake(Identity peer) {
+        supportsConfig.put(peer.node(), peer.acceptsConfigLinks());
     }
 
-    void frame(NodeId peer, byte[] frame) {
+    void receive(NodeId peer, byte[] frame) {
         ConfigFrame.read(frame).ifPresent(content -> receiver.accept(peer, content));
     }
 
@@ -43,7 +43,7 @@ public final class ConfigLinks {
     public boolean send(NodeId peer, ConfigFrame content) {
         byte[] frame = content.bytes();
         return supportsConfig.getOrDefault(peer, false)
-                && frame.length <= LinkKind.CONFIG.frameBytes()
+                && frame.length <= LinkKind.CONFIG.maxFrameBytes()
                 && membership.send(peer, LinkKind.CONFIG, frame);
     }
 }

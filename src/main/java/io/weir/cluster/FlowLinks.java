@@ -22,32 +22,32 @@ import java.util.Set;
 final class FlowLinks implements AutoCloseable {
 
     private final Links links;
-    private final Map<NodeId, Route> routes = new HashMap<>();
+    private final Map<NodeId, PeerState> peers = new HashMap<>();
     private volatile Optional<Replication> replication = Optional.empty();
     private volatile Optional<PersistenceExchange> persistence = Optional.empty();
 
     /** The link to one peer process. {@code isUp} is the link state last reported to {@link Replication}. */
-    private final class Route implements OutgoingLink.Listener {
+    private final class PeerState implements OutgoingLink.Listener {
         private final NodeId node;
         private final PeerAddress address;
         private Optional<OutgoingLink> link = Optional.empty();
-        private boolean up;
+        private boolean isUp;
 
-        Route(NodeId node, PeerAddress address) {
+        PeerState(NodeId node, PeerAddress address) {
             this.node = node;
             this.address = address;
         }
 
         void dial() {
-            link = Optional.of(links.keep(DialTarget.node(node, address), LinkKind.FLOWS, this));
+            link = Optional.of(links.openPersistent(DialTarget.node(node, address), LinkKind.FLOWS, this));
         }
 
         @Override
         public void up(Identity peer) {
             synchronized (FlowLinks.this) {
-                boolean isCurrent = equals(routes.get(node));
+                boolean isCurrent = equals(peers.get(node));
                 if (isCurrent && peer.node().equals(node)) {
-                    up = true;
+                    isUp = true;
                     Link adapter = new Link(node, this, newestKindOf(peer), peer.has(Capability.CLOSE_FLAGS));
                     replication.ifPresent(listener -> listener.up(adapter));
                     if (peer.has(Capability.PERSISTENCE)) {
@@ -60,8 +60,8 @@ final class FlowLinks implements AutoCloseable {
         @Override
         public void down() {
             synchronized (FlowLinks.this) {
-                if (up) {
-                    up = false;
+                if (isUp) {
+                    isUp = false;
                     replication.ifPresent(listener -> listener.down(node));
                     persistence.ifPresent(exchange -> exchange.down(node));
                 }
@@ -75,19 +75,19 @@ final class FlowLinks implements AutoCloseable {
 
     synchronized void replicate(Replication listener) {
         replication = Optional.of(listener);
-        routes.values().forEach(Route::dial);
+        peers.values().forEach(PeerState::dial);
     }
 
     void share(PersistenceExchange exchange) {
         persistence = Optional.of(exchange);
     }
 
-    synchronized void joined(NodeId node, PeerAddress address) {
-        end(node);
-        Route route = new Route(node, address);
-        routes.put(node, route);
+    synchronized void onJoin(NodeId node, PeerAddress address) {
+        disconnect(node);
+        PeerState state = new PeerState(node, address);
+        peers.put(node, state);
         if (replication.isPresent()) {
-            route.dial();
+            state.dial();
         }
     }
 
@@ -101,24 +101,24 @@ final class FlowLinks implements AutoCloseable {
         return peer.has(Capability.SPLICING) ? FlowKind.SPLICED : FlowKind.PLAIN;
     }
 
-    synchronized void left(NodeId node) {
-        end(node);
+    synchronized void onLeave(NodeId node) {
+        disconnect(node);
         replication.ifPresent(listener -> listener.left(node));
     }
 
-    synchronized void dead(NodeId node, Set<NodeId> survivors) {
-        end(node);
+    synchronized void onDead(NodeId node, Set<NodeId> survivors) {
+        disconnect(node);
         replication.ifPresent(listener -> listener.dead(node, survivors));
     }
 
-    private void end(NodeId node) {
-        Optional.ofNullable(routes.remove(node)).ifPresent(route -> {
-            route.down();
-            route.link.ifPresent(links::release);
+    private void disconnect(NodeId node) {
+        Optional.ofNullable(peers.remove(node)).ifPresent(state -> {
+            state.down();
+            state.link.ifPresent(links::release);
         });
     }
 
-    void frame(NodeId peer, byte[] frame) {
+    void receive(NodeId peer, byte[] frame) {
         if (PersistenceFrames.isPersistenceFrame(frame)) {
             persistence.ifPresent(exchange -> exchange.receive(frame));
         } else {
@@ -127,15 +127,15 @@ final class FlowLinks implements AutoCloseable {
     }
 
     /** Adapts a connection to the {@link PeerLink} interface. Frames are refused while the connection is down. */
-    private record Link(NodeId peer, Route route, FlowKind holds, boolean readsCloseFlags) implements PeerLink {
+    private record Link(NodeId peer, PeerState state, FlowKind newestKind, boolean readsCloseFlags) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {
-            return route.up && route.link.map(link -> link.offer(frame)).orElse(false);
+            return state.isUp && state.link.map(link -> link.offer(frame)).orElse(false);
         }
     }
 
     @Override
     public synchronized void close() {
-        Set.copyOf(routes.keySet()).forEach(this::end);
+        Set.copyOf(peers.keySet()).forEach(this::disconnect);
     }
 }

@@ -32,7 +32,7 @@ import reactor.core.publisher.Sinks;
 final class LinkTransport implements Transport {
 
     /** A dummy seed address. With no seed or peer, the scalecube library would stop its periodic membership sync. */
-    static final String MISSING = "missing:1";
+    static final String DUMMY_SEED = "missing:1";
 
     /** The limit for queued messages, far above normal load. Excess messages are dropped like lost packets. */
     private static final int QUEUE_CAPACITY = 16_384;
@@ -43,8 +43,8 @@ final class LinkTransport implements Transport {
     private final Links links;
     private final AllowlistCodec codec;
     private final UnaryOperator<PeerAddress> resolver;
-    private final Supplier<Collection<PeerAddress>> missing;
-    private final Sinks.Many<Message> arrived = Sinks.many().multicast().directBestEffort();
+    private final Supplier<Collection<PeerAddress>> missingPeers;
+    private final Sinks.Many<Message> inbound = Sinks.many().multicast().directBestEffort();
 
     /** The pending requests by correlation id. The value is a list, because indirect pings share one id. */
     private final Map<String, List<MonoSink<Message>>> pending = new ConcurrentHashMap<>();
@@ -53,19 +53,19 @@ final class LinkTransport implements Transport {
 
     /**
      * @param resolver finds a peer's advertised address, given another address that reaches it, such as a VIP
-     * @param missing supplies a few unreachable peers, which this transport then tries to contact
+     * @param missingPeers supplies a few unreachable peers, which this transport then tries to contact
      */
     LinkTransport(
             PeerAddress address,
             Links links,
             AllowlistCodec codec,
             UnaryOperator<PeerAddress> resolver,
-            Supplier<Collection<PeerAddress>> missing) {
+            Supplier<Collection<PeerAddress>> missingPeers) {
         this.address = address.toString();
         this.links = links;
         this.codec = codec;
         this.resolver = resolver;
-        this.missing = missing;
+        this.missingPeers = missingPeers;
     }
 
     @Override
@@ -82,8 +82,8 @@ final class LinkTransport implements Transport {
     public Mono<Void> stop() {
         return Mono.fromRunnable(() -> {
             stopped = true;
-            synchronized (arrived) {
-                arrived.emitComplete(Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
+            synchronized (inbound) {
+                inbound.emitComplete(Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
             }
         });
     }
@@ -96,11 +96,11 @@ final class LinkTransport implements Transport {
     @Override
     public Mono<Void> send(String to, Message message) {
         return Mono.fromRunnable(() -> {
-            byte[] bytes = codec.bytes(message);
+            byte[] bytes = codec.encode(message);
             if (MembershipProtocolImpl.SYNC.equals(message.qualifier()) && message.correlationId() == null) {
-                missing.get().forEach(peer -> links.send(DialTarget.at(peer), LinkKind.CONTROL, bytes));
+                missingPeers.get().forEach(peer -> links.send(DialTarget.at(peer), LinkKind.CONTROL, bytes));
             }
-            if (!to.equals(MISSING)) {
+            if (!to.equals(DUMMY_SEED)) {
                 send(parse(to), bytes);
             }
         });
@@ -125,22 +125,22 @@ final class LinkTransport implements Transport {
 
     @Override
     public Mono<Message> requestResponse(String to, Message request) {
-        if (to.equals(MISSING)) {
+        if (to.equals(DUMMY_SEED)) {
             return Mono.empty();
         }
         String id = String.valueOf(request.correlationId());
         return Mono.create(sink -> {
             pending.computeIfAbsent(id, _ -> new CopyOnWriteArrayList<>()).add(sink);
-            sink.onDispose(() -> forget(id, sink));
+            sink.onDispose(() -> removePending(id, sink));
             try {
-                send(parse(to), codec.bytes(request));
-            } catch (RuntimeException refused) {
-                sink.error(refused);
+                send(parse(to), codec.encode(request));
+            } catch (RuntimeException e) {
+                sink.error(e);
             }
         });
     }
 
-    private void forget(String id, MonoSink<Message> sink) {
+    private void removePending(String id, MonoSink<Message> sink) {
         pending.computeIfPresent(id, (_, sinks) -> {
             sinks.remove(sink);
             return sinks.isEmpty() ? null : sinks;
@@ -149,18 +149,18 @@ final class LinkTransport implements Transport {
 
     @Override
     public Flux<Message> listen() {
-        return arrived.asFlux().onBackpressureBuffer(QUEUE_CAPACITY, BufferOverflowStrategy.DROP_LATEST);
+        return inbound.asFlux().onBackpressureBuffer(QUEUE_CAPACITY, BufferOverflowStrategy.DROP_LATEST);
     }
 
     /** @throws IllegalArgumentException if the peer's message is malformed */
     void receive(byte[] bytes) {
-        Message message = codec.message(bytes);
+        Message message = codec.decode(bytes);
         Optional.ofNullable(message.correlationId())
                 .map(pending::remove)
                 .ifPresent(sinks -> sinks.forEach(sink -> sink.success(message)));
-        synchronized (arrived) {
+        synchronized (inbound) {
             if (!stopped) {
-                arrived.emitNext(message, Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
+                inbound.emitNext(message, Sinks.EmitFailureHandler.busyLooping(EMIT_TIMEOUT));
             }
         }
     }

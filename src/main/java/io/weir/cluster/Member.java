@@ -8,11 +8,11 @@ import java.util.UUID;
 /**
  * A node of the cluster, as seen by this node.
  *
- * @param boot a random id that changes whenever the node's process restarts
+ * @param bootId a random id that changes whenever the node's process restarts
  * @param address the address where peers reach the node
- * @param since the time since the node entered its current state
+ * @param timeInState the time since the node entered its current state
  */
-public record Member(NodeId node, UUID boot, PeerAddress address, State state, Duration since) {
+public record Member(NodeId node, UUID bootId, PeerAddress address, State state, Duration timeInState) {
 
     public enum State {
         ALIVE,

@@ -39,8 +39,8 @@ public final class Membership implements AutoCloseable {
     private static final int MAX_GOSSIP_BYTES = 32 << 10;
 
     private final NodeId self;
-    private final UUID boot = UUID.randomUUID();
-    private final long started = System.nanoTime();
+    private final UUID bootId = UUID.randomUUID();
+    private final long startNanos = System.nanoTime();
     private final PeerAddress address;
     private final Roster roster;
     private final PeerSearch search;
@@ -54,8 +54,8 @@ public final class Membership implements AutoCloseable {
     private final NodeNames names = new NodeNames();
     private final MembershipChanges changes;
     private final LinkTransport transport;
-    private volatile Supplier<Identity.Standing> standing = () -> Identity.Standing.UNKNOWN;
-    private volatile BiConsumer<NodeId, byte[]> facts = (_, _) -> {};
+    private volatile Supplier<Identity.Readiness> readiness = () -> Identity.Readiness.UNKNOWN;
+    private volatile BiConsumer<NodeId, byte[]> factReceiver = (_, _) -> {};
 
     /**
      * Opens the port that peers connect to. The node joins the cluster only when {@link #start} is called.
@@ -69,18 +69,18 @@ public final class Membership implements AutoCloseable {
         this.hostName = hostName;
         this.roster = new Roster(self);
         this.address = new PeerAddress(AdvertisedAddress.of(settings).toString(), settings.bindPort());
-        names.met(identity());
-        List<PeerAddress> seeds = others(settings.seeds());
+        names.remember(identity());
+        List<PeerAddress> seeds = peerSeeds(settings.seeds());
         this.aliases = new Aliases(address, roster::isPresent);
         this.search = new PeerSearch(seeds, address, aliases, settings.gossip().pushPull());
         this.links = listen(settings, keyring);
         this.flows = new FlowLinks(links);
         this.changes = new MembershipChanges(roster, this, links, flows);
-        AllowlistCodec codec = new AllowlistCodec(changes::seen);
-        UnaryOperator<PeerAddress> resolver = there -> aliases.resolve(there, System.nanoTime());
+        AllowlistCodec codec = new AllowlistCodec(changes::onStatus);
+        UnaryOperator<PeerAddress> resolver = dialed -> aliases.resolve(dialed, System.nanoTime());
         this.transport = new LinkTransport(address, links, codec, resolver, this::maintainAndFindMissingPeers);
         this.swim = new Swim(
-                Swim.config(self, boot, seeds, settings.gossip(), settings.detection(), transport, codec),
+                Swim.config(self, bootId, seeds, settings.gossip(), settings.detection(), transport, codec),
                 settings.gossip(),
                 changes);
     }
@@ -88,10 +88,10 @@ public final class Membership implements AutoCloseable {
     /** Throws IllegalStateException unless this host's name resolves and it has an address to advertise to peers. */
     public static void requireHost(Cluster settings) {
         Swim.requireHostName();
-        AdvertisedAddress.of(AdvertisedAddress.bound(settings));
+        AdvertisedAddress.of(AdvertisedAddress.resolveAuto(settings));
     }
 
-    private List<PeerAddress> others(List<Seed> seeds) {
+    private List<PeerAddress> peerSeeds(List<Seed> seeds) {
         return seeds.stream()
                 .map(PeerAddress::of)
                 .filter(seed -> !seed.equals(address))
@@ -113,12 +113,12 @@ public final class Membership implements AutoCloseable {
 
     private Identity identity() {
         return new Identity(
-                self, boot, address, Duration.ofNanos(System.nanoTime() - started), hostName, standing.get());
+                self, bootId, address, Duration.ofNanos(System.nanoTime() - startNanos), hostName, readiness.get());
     }
 
     /** The readiness is reported to peers. The supplier must not block. */
-    public void reportStanding(Supplier<Identity.Standing> present) {
-        standing = present;
+    public void setReadinessSupplier(Supplier<Identity.Readiness> supplier) {
+        readiness = supplier;
     }
 
     /** Starts searching for peers in the background. */
@@ -127,8 +127,8 @@ public final class Membership implements AutoCloseable {
         Thread.ofVirtual().name("weir-cluster-start").start(() -> {
             try {
                 swim.start();
-            } catch (RuntimeException failed) {
-                LOG.error("cluster: cannot start the search for peers", failed);
+            } catch (RuntimeException e) {
+                LOG.error("cluster: cannot start the search for peers", e);
             }
         });
     }
@@ -137,14 +137,14 @@ public final class Membership implements AutoCloseable {
         return self;
     }
 
-    public UUID boot() {
-        return boot;
+    public UUID bootId() {
+        return bootId;
     }
 
     /** Includes this node, and the nodes that recently died or left. */
     public List<Member> members() {
-        List<Member> members = new ArrayList<>(roster.view(System.nanoTime()));
-        members.add(new Member(self, boot, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - started)));
+        List<Member> members = new ArrayList<>(roster.snapshot(System.nanoTime()));
+        members.add(new Member(self, bootId, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - startNanos)));
         members.sort(Comparator.comparing(Member::node));
         return List.copyOf(members);
     }
@@ -153,15 +153,15 @@ public final class Membership implements AutoCloseable {
         return names.of(node, members().stream().map(Member::node).toList());
     }
 
-    public Set<NodeId> present() {
-        Set<NodeId> present = peers();
-        present.add(self);
-        return present;
+    public Set<NodeId> liveNodes() {
+        Set<NodeId> live = peers();
+        live.add(self);
+        return live;
     }
 
     /** Returns the peers that are cluster members now, as a new mutable set. */
     public Set<NodeId> peers() {
-        return roster.view(System.nanoTime()).stream()
+        return roster.snapshot(System.nanoTime()).stream()
                 .filter(member -> member.state().isPresent())
                 .map(Member::node)
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -191,7 +191,7 @@ public final class Membership implements AutoCloseable {
 
     /** The consumer must throw IllegalArgumentException for a malformed frame. */
     public void onFacts(BiConsumer<NodeId, byte[]> consumer) {
-        facts = consumer;
+        factReceiver = consumer;
     }
 
     public void replicateFlows(Replication replication) {
@@ -205,15 +205,15 @@ public final class Membership implements AutoCloseable {
 
     /** Replaces the seed nodes. The scalecube library may keep contacting a removed seed until this node restarts. */
     public void seeds(List<Seed> seeds) {
-        search.seeds(others(seeds));
+        search.seeds(peerSeeds(seeds));
     }
 
     public boolean forget(NodeId node) {
-        Optional<PeerAddress> gone = roster.forget(node);
+        Optional<PeerAddress> removed = roster.forget(node);
         // Stop expecting a peer at the removed node's address, unless another member now uses that address.
-        gone.filter(own -> !roster.isPresent(own)).ifPresent(search::forget);
-        gone.ifPresent(own -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), own));
-        return gone.isPresent();
+        removed.filter(peer -> !roster.isPresent(peer)).ifPresent(search::forget);
+        removed.ifPresent(peer -> LOG.info("cluster: {} at {} is forgotten", nameOf(node), peer));
+        return removed.isPresent();
     }
 
     public Links links() {
@@ -231,13 +231,13 @@ public final class Membership implements AutoCloseable {
     /** Called every second, when scalecube sends its member table. */
     private List<PeerAddress> maintainAndFindMissingPeers() {
         changes.expire();
-        changes.warnOfOldPeers();
+        changes.warnAboutOldPeers();
         return search.next(!peers().isEmpty(), links);
     }
 
     /** Explains why no seed node answers. Empty until this node has been alone for {@code :push-pull-interval-ms}. */
-    public Optional<String> alone() {
-        return search.alone(links);
+    public Optional<String> isolationReason() {
+        return search.isolationWarning(links);
     }
 
     /**
@@ -245,10 +245,10 @@ public final class Membership implements AutoCloseable {
      * fails, or after {@link PeerSearch#JOIN_TIMEOUT}.
      */
     public List<PeerAddress> joining() {
-        return olderNamesake().isPresent() ? List.of() : search.joining(links::isUnavailable, System.nanoTime());
+        return olderDuplicate().isPresent() ? List.of() : search.joining(links::isUnavailable, System.nanoTime());
     }
 
-    private void withdraw() {
+    private void leave() {
         swim.close();
         flows.close();
     }
@@ -257,8 +257,8 @@ public final class Membership implements AutoCloseable {
      * Returns the address of an older node with this node's name. After such a clash, this node must restart to join
      * the cluster.
      */
-    public Optional<PeerAddress> olderNamesake() {
-        return clash.older();
+    public Optional<PeerAddress> olderDuplicate() {
+        return clash.olderNode();
     }
 
     @Override
@@ -280,12 +280,12 @@ public final class Membership implements AutoCloseable {
         }
 
         @Override
-        public void frame(LinkKind kind, Identity peer, byte[] frame) {
+        public void onFrame(LinkKind kind, Identity peer, byte[] frame) {
             switch (kind) {
                 case CONTROL -> transport.receive(frame);
-                case FACTS -> facts.accept(peer.node(), frame);
-                case FLOWS -> flows.frame(peer.node(), frame);
-                case CONFIG -> configs.frame(peer.node(), frame);
+                case FACTS -> factReceiver.accept(peer.node(), frame);
+                case FLOWS -> flows.receive(peer.node(), frame);
+                case CONFIG -> configs.receive(peer.node(), frame);
             }
         }
 
@@ -294,30 +294,30 @@ public final class Membership implements AutoCloseable {
          */
         @Override
         public boolean accepts(LinkKind kind, Identity peer) {
-            return kind == LinkKind.CONTROL || !roster.isTaken(peer.node(), peer.boot(), peer.address());
+            return kind == LinkKind.CONTROL || !roster.isTaken(peer.node(), peer.bootId(), peer.address());
         }
 
         @Override
-        public Answer answered(PeerAddress dialed, Identity answering) {
-            if (!answering.node().equals(self)) {
-                names.met(answering);
+        public DialResult checkDialed(PeerAddress dialed, Identity peer) {
+            if (!peer.node().equals(self)) {
+                names.remember(peer);
             }
-            aliases.answered(dialed, answering.address(), System.nanoTime());
-            return roster.judge(dialed, answering.node(), answering.address());
+            aliases.learn(dialed, peer.address(), System.nanoTime());
+            return roster.checkDialed(dialed, peer.node(), peer.address());
         }
 
         @Override
         public boolean admit(Identity peer) {
             if (peer.node().equals(self)) {
                 if (clash.mustLeave(identity(), peer)) {
-                    Thread.ofVirtual().name("weir-cluster-out").start(Membership.this::withdraw);
+                    Thread.ofVirtual().name("weir-cluster-out").start(Membership.this::leave);
                 }
                 return false;
             }
-            names.met(peer);
-            configs.met(peer);
-            search.met(peer.address());
-            roster.met(peer.node(), peer.boot(), peer.address());
+            names.remember(peer);
+            configs.onHandshake(peer);
+            search.remember(peer.address());
+            roster.onHandshake(peer.node(), peer.bootId(), peer.address());
             return true;
         }
     }

@@ -3,7 +3,7 @@ package io.weir.cluster;
 
 import io.scalecube.cluster.ClusterMessageHandler;
 import io.scalecube.cluster.transport.api.Message;
-import io.weir.cluster.MessageAllowlist.Sighting;
+import io.weir.cluster.MessageAllowlist.StatusReport;
 import io.weir.cluster.link.Links;
 import io.weir.model.Feed;
 import io.weir.model.NodeId;
@@ -42,14 +42,14 @@ final class MembershipChanges implements ClusterMessageHandler {
     public void onMembershipEvent(io.scalecube.cluster.membership.MembershipEvent event) {
         io.scalecube.cluster.Member member = event.member();
         try {
-            UUID boot = UUID.fromString(member.id());
+            UUID bootId = UUID.fromString(member.id());
             switch (event.type()) {
                 case ADDED -> {
                     NodeId node = new NodeId(String.valueOf(member.alias()));
-                    change(now -> roster.added(node, boot, LinkTransport.parse(member.address()), now));
+                    update(now -> roster.added(node, bootId, LinkTransport.parse(member.address()), now));
                 }
-                case LEAVING -> change(now -> roster.leaves(boot, now));
-                case REMOVED -> change(now -> roster.removed(boot, now));
+                case LEAVING -> update(now -> roster.leaving(bootId, now));
+                case REMOVED -> update(now -> roster.removed(bootId, now));
                 case UPDATED -> {} // the only metadata is the node's name, which never changes
             }
         } catch (IllegalArgumentException malformed) {
@@ -65,26 +65,26 @@ final class MembershipChanges implements ClusterMessageHandler {
     }
 
     void expire() {
-        change(roster::expire);
+        update(roster::expire);
     }
 
-    void seen(Sighting sighting) {
-        change(now -> roster.seen(sighting, now));
+    void onStatus(StatusReport report) {
+        update(now -> roster.onStatus(report, now));
     }
 
-    private void change(LongFunction<List<MembershipEvent>> change) {
+    private void update(LongFunction<List<MembershipEvent>> change) {
         synchronized (roster) {
-            change.apply(System.nanoTime()).forEach(this::follow);
+            change.apply(System.nanoTime()).forEach(this::handle);
         }
     }
 
-    private void follow(MembershipEvent event) {
+    private void handle(MembershipEvent event) {
         switch (event.change()) {
-            case JOIN, RESTART -> flows.joined(event.node(), event.address());
-            case LEAVE -> flows.left(event.node());
+            case JOIN, RESTART -> flows.onJoin(event.node(), event.address());
+            case LEAVE -> flows.onLeave(event.node());
             case DEAD -> {
-                flows.dead(event.node(), membership.present());
-                links.forget(event.boot(), event.address()); // a crashed peer cannot close its links
+                flows.onDead(event.node(), membership.liveNodes());
+                links.forget(event.bootId(), event.address()); // a crashed peer cannot close its links
             }
             case SUSPECT, RECOVER, NAME_TAKEN -> {} // keep the links open, because the peer may still be alive
         }
@@ -111,7 +111,7 @@ final class MembershipChanges implements ClusterMessageHandler {
         }
     }
 
-    void warnOfOldPeers() {
+    void warnAboutOldPeers() {
         for (NodeId peer : links.withoutForwardSecrecy()) {
             if (warned.add(peer)) {
                 LOG.warn(

@@ -7,7 +7,7 @@ import io.weir.model.NodeId;
 import java.util.UUID;
 
 /** A peer has joined, left or changed its state. The boot id changes when the peer restarts. */
-public record MembershipEvent(MemberChange change, NodeId node, UUID boot, PeerAddress address) {
+public record MembershipEvent(MemberChange change, NodeId node, UUID bootId, PeerAddress address) {
 
     public MemberNotice notice() {
         return switch (change) {

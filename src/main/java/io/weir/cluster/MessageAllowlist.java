@@ -25,7 +25,7 @@ final class MessageAllowlist {
     static final String GOSSIP = "weir/gossip";
 
     private static final String PACKAGE = "io.scalecube.cluster.";
-    private static final Class<?> GOSSIPED = scalecubeClass("gossip.Gossip");
+    private static final Class<?> GOSSIP_CLASS = scalecubeClass("gossip.Gossip");
     private static final Class<?> PING_DATA = scalecubeClass("fdetector.PingData");
     private static final Class<?> RECORD = scalecubeClass("membership.MembershipRecord");
 
@@ -36,7 +36,7 @@ final class MessageAllowlist {
             PING_DATA,
             scalecubeClass("membership.SyncData"),
             RECORD,
-            GOSSIPED,
+            GOSSIP_CLASS,
             scalecubeClass("gossip.GossipRequest"),
             scalecubeClass("metadata.GetMetadataRequest"),
             scalecubeClass("metadata.GetMetadataResponse"));
@@ -66,7 +66,7 @@ final class MessageAllowlist {
             .toList();
 
     /** A member's status, as found in a message. A higher incarnation number means a newer status. */
-    record Sighting(Member member, MemberStatus status, int incarnation) {}
+    record StatusReport(Member member, MemberStatus status, int incarnation) {}
 
     private MessageAllowlist() {}
 
@@ -98,39 +98,39 @@ final class MessageAllowlist {
         return method;
     }
 
-    static Optional<Sighting> sighting(Object value) {
+    static Optional<StatusReport> statusReport(Object value) {
         if (value.getClass() != RECORD) {
             return Optional.empty();
         }
         return Optional.of(reflect(
                 RECORD,
-                () -> new Sighting((Member) MEMBER.invoke(value), (MemberStatus) STATUS.invoke(value), (int)
+                () -> new StatusReport((Member) MEMBER.invoke(value), (MemberStatus) STATUS.invoke(value), (int)
                         INCARNATION.invoke(value))));
     }
 
-    static int number(Object value) {
-        int number = (value instanceof Enum ? ENUMS : EXTERNALIZABLE).indexOf(value.getClass());
-        if (number < 0) {
+    static int classId(Object value) {
+        int classId = (value instanceof Enum ? ENUMS : EXTERNALIZABLE).indexOf(value.getClass());
+        if (classId < 0) {
             throw new IllegalArgumentException(value.getClass() + " is not on the allowlist");
         }
-        return number;
+        return classId;
     }
 
-    static Externalizable create(int number) {
-        if (number < 0 || number >= CONSTRUCTORS.size()) {
-            throw new IllegalArgumentException("no class has the number " + number);
+    static Externalizable create(int classId) {
+        if (classId < 0 || classId >= CONSTRUCTORS.size()) {
+            throw new IllegalArgumentException("no class has the number " + classId);
         }
-        return reflect(EXTERNALIZABLE.get(number), () ->
-                (Externalizable) CONSTRUCTORS.get(number).newInstance());
+        return reflect(EXTERNALIZABLE.get(classId), () ->
+                (Externalizable) CONSTRUCTORS.get(classId).newInstance());
     }
 
-    static Object constant(int number, int ordinal) {
-        if (number < 0 || number >= ENUMS.size()) {
-            throw new IllegalArgumentException("no enum has the number " + number);
+    static Object constant(int classId, int ordinal) {
+        if (classId < 0 || classId >= ENUMS.size()) {
+            throw new IllegalArgumentException("no enum has the number " + classId);
         }
-        Object[] constants = ENUMS.get(number).getEnumConstants();
+        Object[] constants = ENUMS.get(classId).getEnumConstants();
         if (constants == null || ordinal < 0 || ordinal >= constants.length) {
-            throw new IllegalArgumentException(ENUMS.get(number) + " has no constant " + ordinal);
+            throw new IllegalArgumentException(ENUMS.get(classId) + " has no constant " + ordinal);
         }
         return constants[ordinal];
     }
@@ -149,7 +149,7 @@ final class MessageAllowlist {
         String name = String.valueOf(message.qualifier());
         Class<?> content = CONTENT_BY_QUALIFIER.get(name);
         Object data = message.data();
-        boolean isGossiped = enclosing == GOSSIPED;
+        boolean isGossiped = enclosing == GOSSIP_CLASS;
         if (content == null || data == null || data.getClass() != content || isGossiped != IN_GOSSIP.contains(name)) {
             throw new IllegalArgumentException("a message " + name + " has the wrong content or is in the wrong place");
         }

@@ -18,27 +18,27 @@ final class NameClash {
      * Two nodes count as started simultaneously if their uptimes differ by at most this much. The margin allows for
      * network delay.
      */
-    private static final Duration SIMULTANEOUS = Duration.ofSeconds(5);
+    private static final Duration UPTIME_MARGIN = Duration.ofSeconds(5);
 
     /** Rate-limits the warning about a duplicate node name, because the other node reconnects every second. */
     private final LogPause warnings = new LogPause(Duration.ofMinutes(1), System::nanoTime);
 
-    private volatile Optional<PeerAddress> older = Optional.empty();
+    private volatile Optional<PeerAddress> olderNode = Optional.empty();
 
     /** Whether this node must leave. Of two nodes with the same name, the newer leaves. Returns true only once. */
     synchronized boolean mustLeave(Identity self, Identity other) {
-        Duration lead = other.age().minus(self.age());
-        boolean isOtherOlder = lead.abs().compareTo(SIMULTANEOUS) > 0
-                ? lead.isPositive()
-                : self.boot().compareTo(other.boot()) > 0;
+        Duration uptimeDiff = other.uptime().minus(self.uptime());
+        boolean isOtherOlder = uptimeDiff.abs().compareTo(UPTIME_MARGIN) > 0
+                ? uptimeDiff.isPositive()
+                : self.bootId().compareTo(other.bootId()) > 0;
         if (!isOtherOlder) {
-            warnings.write(more -> LOG.warn(
+            warnings.write(suppressed -> LOG.warn(
                     "cluster: the node at {} has the same name, {}, as this node, which started first: it cannot join{}",
                     other.address(),
                     other.node(),
-                    more));
-        } else if (older.isEmpty()) {
-            older = Optional.of(other.address());
+                    suppressed));
+        } else if (olderNode.isEmpty()) {
+            olderNode = Optional.of(other.address());
             LOG.error(
                     "cluster: the node at {} has the same name, {}, as this node and started first: this node leaves the cluster. Give it"
                             + " another :node-id, or with \"auto\" remove its node id file, and restart it",
@@ -49,7 +49,7 @@ final class NameClash {
         return false;
     }
 
-    Optional<PeerAddress> older() {
-        return older;
+    Optional<PeerAddress> olderNode() {
+        return olderNode;
     }
 }

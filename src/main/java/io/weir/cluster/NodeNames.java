@@ -16,7 +16,7 @@ public final class NodeNames {
 
     private static final int MAX_HOST_NAMES = 1024;
 
-    private final SequencedMap<NodeId, String> hosts = new LinkedHashMap<>();
+    private final SequencedMap<NodeId, String> hostNames = new LinkedHashMap<>();
 
     /** Reads /proc, because InetAddress.getLocalHost() would query DNS. */
     public static Optional<String> ofThisHost() {
@@ -25,22 +25,22 @@ public final class NodeNames {
                 .map(String::strip);
     }
 
-    synchronized void met(Identity node) {
-        hosts.remove(node.node());
-        node.hostName().ifPresent(name -> hosts.put(node.node(), name));
-        if (hosts.size() > MAX_HOST_NAMES) {
-            hosts.pollFirstEntry();
+    synchronized void remember(Identity node) {
+        hostNames.remove(node.node());
+        node.hostName().ifPresent(name -> hostNames.put(node.node(), name));
+        if (hostNames.size() > MAX_HOST_NAMES) {
+            hostNames.pollFirstEntry();
         }
     }
 
-    synchronized String of(NodeId node, Collection<NodeId> listed) {
-        String name = hosts.get(node);
+    synchronized String of(NodeId node, Collection<NodeId> members) {
+        String name = hostNames.get(node);
         if (name == null) {
             return node.name();
         }
-        boolean isShared = listed.stream()
+        boolean isAmbiguous = members.stream()
                 .anyMatch(
-                        other -> !other.equals(node) && name.equalsIgnoreCase(hosts.getOrDefault(other, other.name())));
-        return isShared ? name + " (" + node + ")" : name;
+                        other -> !other.equals(node) && name.equalsIgnoreCase(hostNames.getOrDefault(other, other.name())));
+        return isAmbiguous ? name + " (" + node + ")" : name;
     }
 }

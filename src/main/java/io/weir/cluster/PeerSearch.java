@@ -36,10 +36,10 @@ final class PeerSearch {
     /** Prevents a flood of connection attempts if a hundred peers are dead. */
     private static final int MAX_DIALED_AT_ONCE = 2;
 
-    private static final int REMEMBERED = 256;
+    private static final int MAX_KNOWN_PEERS = 256;
 
     private final Map<PeerAddress, Long> joiningSince = new ConcurrentHashMap<>();
-    private final SequencedSet<PeerAddress> met = new LinkedHashSet<>();
+    private final SequencedSet<PeerAddress> knownPeers = new LinkedHashSet<>();
     private final Set<PeerAddress> forgottenSeeds = new HashSet<>();
     private final PeerAddress self;
     private final Aliases aliases;
@@ -54,9 +54,9 @@ final class PeerSearch {
         this.isolation = new IsolationAlarm(alarmDelay, System.nanoTime());
     }
 
-    synchronized void seeds(List<PeerAddress> other) {
-        seeds = new LinkedHashSet<>(other);
-        met.removeAll(seeds);
+    synchronized void seeds(List<PeerAddress> newSeeds) {
+        seeds = new LinkedHashSet<>(newSeeds);
+        knownPeers.removeAll(seeds);
         forgottenSeeds.retainAll(seeds);
     }
 
@@ -67,14 +67,14 @@ final class PeerSearch {
     }
 
     private synchronized List<PeerAddress> expected() {
-        return Stream.concat(seeds().stream(), met.stream()).toList();
+        return Stream.concat(seeds().stream(), knownPeers.stream()).toList();
     }
 
-    synchronized void met(PeerAddress peer) {
+    synchronized void remember(PeerAddress peer) {
         if (!peer.equals(self) && !seeds.contains(peer)) {
-            met.addLast(peer);
-            if (met.size() > REMEMBERED) {
-                met.removeFirst();
+            knownPeers.addLast(peer);
+            if (knownPeers.size() > MAX_KNOWN_PEERS) {
+                knownPeers.removeFirst();
             }
         }
         forgottenSeeds.removeIf(seed -> aliases.lastOwner(seed).equals(peer));
@@ -83,24 +83,24 @@ final class PeerSearch {
     /** Stops waiting for a missing peer. Seed addresses are still dialed, because a new node may appear there. */
     synchronized void forget(PeerAddress peer) {
         Predicate<PeerAddress> isOfPeer = address -> aliases.lastOwner(address).equals(peer);
-        met.removeIf(isOfPeer);
+        knownPeers.removeIf(isOfPeer);
         seeds.stream().filter(isOfPeer).forEach(forgottenSeeds::add);
     }
 
     List<PeerAddress> next(boolean hasPeers, Links links) {
         boolean hasChanged = isolation.update(!hasPeers && !seeds().isEmpty(), System.nanoTime());
         if (hasChanged && isolation.isRaised()) {
-            alone(links).ifPresent(message -> LOG.warn("cluster: {}", message));
+            isolationWarning(links).ifPresent(message -> LOG.warn("cluster: {}", message));
         } else if (hasChanged && hasPeers) {
             LOG.info("cluster: this node is not alone any more");
         }
         joining(links::isUnavailable, System.nanoTime()); // called for its side effect: it updates the join timers
-        return nextMissing(address -> aliases.leadsToMember(address, System.nanoTime()));
+        return nextMissing(address -> aliases.resolvesToMember(address, System.nanoTime()));
     }
 
     synchronized List<PeerAddress> nextMissing(Predicate<PeerAddress> isPresent) {
         List<PeerAddress> missing = new ArrayList<>(seeds);
-        missing.addAll(met);
+        missing.addAll(knownPeers);
         missing.removeIf(address -> address.equals(self) || isPresent.test(address));
         List<PeerAddress> next = new ArrayList<>();
         for (int i = 0; i < Math.min(MAX_DIALED_AT_ONCE, missing.size()); i++) {
@@ -114,7 +114,7 @@ final class PeerSearch {
                 .filter(isUnavailable.negate())
                 .map(aliases::lastOwner)
                 .distinct()
-                .filter(address -> !aliases.leadsToMember(address, now))
+                .filter(address -> !aliases.resolvesToMember(address, now))
                 .toList();
         joiningSince.keySet().retainAll(candidates);
         return candidates.stream()
@@ -122,7 +122,7 @@ final class PeerSearch {
                 .toList();
     }
 
-    Optional<String> alone(Links links) {
+    Optional<String> isolationWarning(Links links) {
         String failures = seeds().stream()
                 .map(seed -> seed + " (" + links.failure(seed).orElse("no answer") + ")")
                 .collect(Collectors.joining(", "));
@@ -135,23 +135,23 @@ final class PeerSearch {
     static final class IsolationAlarm {
 
         private final long delayNanos;
-        private long since;
+        private long aloneSince;
         private boolean alone = true;
         private volatile boolean raised;
 
         IsolationAlarm(Duration delay, long nowNanos) {
             this.delayNanos = delay.toNanos();
-            this.since = nowNanos;
+            this.aloneSince = nowNanos;
         }
 
         /** Raises the alarm if this node has been alone too long, or clears it. Returns true on a change. */
         synchronized boolean update(boolean isAlone, long now) {
             if (isAlone && !alone) {
-                since = now;
+                aloneSince = now;
             }
             alone = isAlone;
             boolean wasRaised = raised;
-            raised = alone && now - since >= delayNanos;
+            raised = alone && now - aloneSince >= delayNanos;
             return raised != wasRaised;
         }
 

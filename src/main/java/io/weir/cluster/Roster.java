@@ -1,7 +1,7 @@
 package io.weir.cluster;
 
 import io.weir.cluster.Member.State;
-import io.weir.cluster.link.LinkHandler.Answer;
+import io.weir.cluster.link.LinkHandler.DialResult;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.model.NodeId;
@@ -43,31 +43,31 @@ final class Roster {
     static final long REJOIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final NodeId self;
-    private final Map<NodeId, Instance> holders = new TreeMap<>();
+    private final Map<NodeId, Instance> members = new TreeMap<>();
     private final Map<UUID, Instance> waiting = new LinkedHashMap<>();
 
     private static final class Instance {
         private final NodeId node;
-        private final UUID boot;
+        private final UUID bootId;
         private final PeerAddress address;
         private State state = State.ALIVE;
         private int incarnation;
         private long since;
         private boolean hasSuccessor;
-        private Optional<Long> removed = Optional.empty();
+        private Optional<Long> removedAt = Optional.empty();
 
-        Instance(NodeId node, UUID boot, PeerAddress address, long now) {
+        Instance(NodeId node, UUID bootId, PeerAddress address, long now) {
             this.node = node;
-            this.boot = boot;
+            this.bootId = bootId;
             this.address = address;
             this.since = now;
         }
 
         MembershipEvent event(MemberChange change) {
-            return new MembershipEvent(change, node, boot, address);
+            return new MembershipEvent(change, node, bootId, address);
         }
 
-        void become(State next, long now) {
+        void setState(State next, long now) {
             state = next;
             since = now;
         }
@@ -77,69 +77,69 @@ final class Roster {
         this.self = self;
     }
 
-    List<MembershipEvent> added(NodeId node, UUID boot, PeerAddress address, long now) {
+    List<MembershipEvent> added(NodeId node, UUID bootId, PeerAddress address, long now) {
         if (node.equals(self)) {
             return List.of(); // ignore this node's own name; the handshake detects duplicate names
         }
-        Instance next = new Instance(node, boot, address, now);
-        Instance holder = holders.get(node);
-        if (holder == null || !holder.state.isPresent()) {
-            holders.put(node, next);
+        Instance next = new Instance(node, bootId, address, now);
+        Instance current = members.get(node);
+        if (current == null || !current.state.isPresent()) {
+            members.put(node, next);
             return List.of(next.event(MemberChange.JOIN));
         }
-        if (holder.boot.equals(boot)) {
+        if (current.bootId.equals(bootId)) {
             return List.of();
         }
-        if (holder.address.equals(address)) {
-            holders.put(node, next);
+        if (current.address.equals(address)) {
+            members.put(node, next);
             return List.of(next.event(MemberChange.RESTART));
         }
-        waiting.put(boot, next);
+        waiting.put(bootId, next);
         return List.of(next.event(MemberChange.NAME_TAKEN));
     }
 
-    List<MembershipEvent> leaves(UUID boot, long now) {
-        waiting.remove(boot);
-        return depart(boot, State.LEFT, now);
+    List<MembershipEvent> leaving(UUID bootId, long now) {
+        waiting.remove(bootId);
+        return depart(bootId, State.LEFT, now);
     }
 
-    List<MembershipEvent> removed(UUID boot, long now) {
-        waiting.remove(boot);
-        Instance peer = present(boot);
+    List<MembershipEvent> removed(UUID bootId, long now) {
+        waiting.remove(bootId);
+        Instance peer = findLive(bootId);
         if (peer != null && peer.hasSuccessor) {
-            peer.removed = Optional.of(now);
+            peer.removedAt = Optional.of(now);
             return List.of();
         }
-        return depart(boot, State.DEAD, now);
+        return depart(bootId, State.DEAD, now);
     }
 
-    synchronized void met(NodeId node, UUID boot, PeerAddress address) {
-        Optional.ofNullable(holders.get(node))
+    synchronized void onHandshake(NodeId node, UUID bootId, PeerAddress address) {
+        Optional.ofNullable(members.get(node))
                 .filter(peer -> peer.address.equals(address))
-                .ifPresent(peer -> peer.hasSuccessor = !peer.boot.equals(boot));
+                .ifPresent(peer -> peer.hasSuccessor = !peer.bootId.equals(bootId));
     }
 
     /** Declares a node dead if it has restarted but its new process has not joined in time. Call this periodically. */
     List<MembershipEvent> expire(long now) {
         List<MembershipEvent> events = new ArrayList<>();
-        for (Instance peer : List.copyOf(holders.values())) {
-            if (peer.state.isPresent() && now - peer.removed.orElse(now) > REJOIN_TIMEOUT_NANOS) {
-                events.addAll(depart(peer.boot, State.DEAD, now));
+        for (Instance peer : List.copyOf(members.values())) {
+            if (peer.state.isPresent() && now - peer.removedAt.orElse(now) > REJOIN_TIMEOUT_NANOS) {
+                events.addAll(depart(peer.bootId, State.DEAD, now));
             }
         }
         return events;
     }
 
-    private List<MembershipEvent> depart(UUID boot, State end, long now) {
+    private List<MembershipEvent> depart(UUID bootId, State endState, long now) {
         List<MembershipEvent> events = new ArrayList<>();
-        Instance peer = present(boot);
+        Instance peer = findLive(bootId);
         if (peer != null) {
-            peer.become(end, now);
-            events.add(peer.event(end == State.LEFT ? MemberChange.LEAVE : MemberChange.DEAD));
+            peer.setState(endState, now);
+            events.add(peer.event(endState == State.LEFT ? MemberChange.LEAVE : MemberChange.DEAD));
             for (Instance next : waiting.values()) {
                 if (next.node.equals(peer.node)) {
-                    waiting.remove(next.boot);
-                    events.addAll(added(next.node, next.boot, next.address, now));
+                    waiting.remove(next.bootId);
+                    events.addAll(added(next.node, next.bootId, next.address, now));
                     break;
                 }
             }
@@ -149,29 +149,29 @@ final class Roster {
     }
 
     synchronized Optional<PeerAddress> forget(NodeId node) {
-        Optional<Instance> gone = Optional.ofNullable(holders.get(node)).filter(peer -> !peer.state.isPresent());
-        gone.ifPresent(_ -> holders.remove(node));
-        return gone.map(peer -> peer.address);
+        Optional<Instance> departed = Optional.ofNullable(members.get(node)).filter(peer -> !peer.state.isPresent());
+        departed.ifPresent(_ -> members.remove(node));
+        return departed.map(peer -> peer.address);
     }
 
     private void forgetOldest() {
-        List<Instance> gone = holders.values().stream()
+        List<Instance> departed = members.values().stream()
                 .filter(peer -> !peer.state.isPresent())
                 .sorted(Comparator.comparingLong(peer -> peer.since))
                 .toList();
-        gone.stream().limit(Math.max(0, gone.size() - MAX_GONE_MEMBERS)).forEach(peer -> holders.remove(peer.node));
+        departed.stream().limit(Math.max(0, departed.size() - MAX_GONE_MEMBERS)).forEach(peer -> members.remove(peer.node));
     }
 
-    List<MembershipEvent> seen(MessageAllowlist.Sighting sighting, long now) {
-        UUID boot;
+    List<MembershipEvent> onStatus(MessageAllowlist.StatusReport report, long now) {
+        UUID bootId;
         try {
-            boot = UUID.fromString(sighting.member().id());
+            bootId = UUID.fromString(report.member().id());
         } catch (IllegalArgumentException notABootId) {
             return List.of();
         }
-        return switch (sighting.status()) {
-            case SUSPECT -> suspect(boot, sighting.incarnation(), now);
-            case ALIVE -> alive(boot, sighting.incarnation(), now);
+        return switch (report.status()) {
+            case SUSPECT -> suspect(bootId, report.incarnation(), now);
+            case ALIVE -> alive(bootId, report.incarnation(), now);
             default -> List.of();
         };
     }
@@ -179,65 +179,65 @@ final class Roster {
     /**
      * Marks a peer as suspect, unless the peer has already refuted the report with a higher SWIM incarnation number.
      */
-    List<MembershipEvent> suspect(UUID boot, int incarnation, long now) {
-        Instance peer = present(boot);
+    List<MembershipEvent> suspect(UUID bootId, int incarnation, long now) {
+        Instance peer = findLive(bootId);
         if (peer == null || peer.state != State.ALIVE || incarnation < peer.incarnation) {
             return List.of();
         }
         peer.incarnation = incarnation;
-        peer.become(State.SUSPECT, now);
+        peer.setState(State.SUSPECT, now);
         return List.of(peer.event(MemberChange.SUSPECT));
     }
 
-    List<MembershipEvent> alive(UUID boot, int incarnation, long now) {
-        Instance peer = present(boot);
+    List<MembershipEvent> alive(UUID bootId, int incarnation, long now) {
+        Instance peer = findLive(bootId);
         if (peer != null && incarnation > peer.incarnation) {
             peer.incarnation = incarnation;
             if (peer.state == State.SUSPECT) {
-                peer.become(State.ALIVE, now);
+                peer.setState(State.ALIVE, now);
                 return List.of(peer.event(MemberChange.RECOVER));
             }
         }
         return List.of();
     }
 
-    private @Nullable Instance present(UUID boot) {
-        return holders.values().stream()
-                .filter(peer -> peer.boot.equals(boot) && peer.state.isPresent())
+    private @Nullable Instance findLive(UUID bootId) {
+        return members.values().stream()
+                .filter(peer -> peer.bootId.equals(bootId) && peer.state.isPresent())
                 .findFirst()
                 .orElse(null);
     }
 
     synchronized Optional<PeerAddress> address(NodeId node) {
-        Instance peer = holders.get(node);
+        Instance peer = members.get(node);
         return peer != null && peer.state.isPresent() ? Optional.of(peer.address) : Optional.empty();
     }
 
-    synchronized boolean isTaken(NodeId node, UUID boot, PeerAddress address) {
-        Instance peer = holders.get(node);
-        return peer != null && peer.state.isPresent() && !peer.boot.equals(boot) && !peer.address.equals(address);
+    synchronized boolean isTaken(NodeId node, UUID bootId, PeerAddress address) {
+        Instance peer = members.get(node);
+        return peer != null && peer.state.isPresent() && !peer.bootId.equals(bootId) && !peer.address.equals(address);
     }
 
-    synchronized Answer judge(PeerAddress dialed, NodeId node, PeerAddress advertised) {
+    synchronized DialResult checkDialed(PeerAddress dialed, NodeId node, PeerAddress advertised) {
         Optional<PeerAddress> known = address(node);
         if (advertised.equals(dialed) || known.equals(Optional.of(dialed))) {
-            return Answer.WANTED;
+            return DialResult.WANTED;
         }
         if (isPresent(dialed)) {
-            return Answer.WRONG_NODE;
+            return DialResult.WRONG_NODE;
         }
-        return known.equals(Optional.of(advertised)) ? Answer.MEMBER_ELSEWHERE : Answer.WANTED;
+        return known.equals(Optional.of(advertised)) ? DialResult.MEMBER_ELSEWHERE : DialResult.WANTED;
     }
 
     synchronized boolean isPresent(PeerAddress address) {
-        return holders.values().stream().anyMatch(peer -> peer.state.isPresent() && peer.address.equals(address))
+        return members.values().stream().anyMatch(peer -> peer.state.isPresent() && peer.address.equals(address))
                 || waiting.values().stream().anyMatch(peer -> peer.address.equals(address));
     }
 
-    synchronized List<Member> view(long now) {
-        return holders.values().stream()
+    synchronized List<Member> snapshot(long now) {
+        return members.values().stream()
                 .map(peer ->
-                        new Member(peer.node, peer.boot, peer.address, peer.state, Duration.ofNanos(now - peer.since)))
+                        new Member(peer.node, peer.bootId, peer.address, peer.state, Duration.ofNanos(now - peer.since)))
                 .toList();
     }
 }

@@ -47,8 +47,8 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedFacts.class);
     private static final Duration TICK = Duration.ofMillis(200);
-    private static final int EVENTS_WAITING = 1024;
-    private static final int GOSSIP_WAITING = 8192;
+    private static final int EVENT_QUEUE_SIZE = 1024;
+    private static final int GOSSIP_QUEUE_SIZE = 8192;
 
     private final FactExchange exchange;
     private final Scheduler scheduler = new Scheduler();
@@ -94,10 +94,10 @@ public final class SharedFacts implements Outbox, AutoCloseable {
 
     public List<Outage> disagreements() {
         return locked(exchange::disagreements).stream()
-                .map(found -> new Outage(
+                .map(conflict -> new Outage(
                         Outage.Kind.HEALTH_DISPUTED,
-                        found.here().target().toString(),
-                        found.text(nameOf(found.peer()))))
+                        conflict.local().target().toString(),
+                        conflict.text(nameOf(conflict.peer()))))
                 .toList();
     }
 
@@ -112,23 +112,23 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         membership = Optional.of(peers);
         runLocked(() -> exchange.start(readClock()));
         configure(node.snapshot());
-        Subscription<MembershipEvent> events = peers.subscribe(EVENTS_WAITING);
-        Subscription<byte[]> gossip = peers.subscribeToGossip(GOSSIP_WAITING);
+        Subscription<MembershipEvent> events = peers.subscribe(EVENT_QUEUE_SIZE);
+        Subscription<byte[]> gossip = peers.subscribeToGossip(GOSSIP_QUEUE_SIZE);
         lostGossip = gossip::lost;
-        scheduler.consume("gossip", gossip, frame -> runLocked(() -> exchange.gossiped(frame, readClock())));
+        scheduler.consume("gossip", gossip, frame -> runLocked(() -> exchange.onGossip(frame, readClock())));
         peers.onFacts((peer, frame) -> {
-            if (!locked(() -> exchange.received(peer, frame, readClock()))) {
+            if (!locked(() -> exchange.onFrame(peer, frame, readClock()))) {
                 throw new IllegalArgumentException(
                         "a frame of " + Plural.of(frame.length, "byte") + " from " + nameOf(peer) + " is malformed");
             }
         });
-        peers.peers().forEach(peer -> runLocked(() -> exchange.up(peer, readClock())));
+        peers.peers().forEach(peer -> runLocked(() -> exchange.peerUp(peer, readClock())));
         scheduler.loop("facts", () -> awaitAndTick(events, peers, node));
     }
 
     private void awaitAndTick(Subscription<MembershipEvent> events, Membership peers, Engine node)
             throws InterruptedException {
-        events.next(TICK).ifPresent(event -> runLocked(() -> follow(event)));
+        events.next(TICK).ifPresent(event -> runLocked(() -> onMembershipEvent(event)));
         if (events.lost() > lostEvents) {
             lostEvents = events.lost();
             reconcile(peers);
@@ -137,11 +137,11 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         runLocked(() -> exchange.tick(readClock()));
     }
 
-    private void follow(MembershipEvent event) {
+    private void onMembershipEvent(MembershipEvent event) {
         switch (event.change()) {
-            case JOIN, RESTART -> exchange.up(event.node(), readClock());
-            case LEAVE -> exchange.left(event.node(), readClock());
-            case DEAD -> exchange.died(event.node(), readClock());
+            case JOIN, RESTART -> exchange.peerUp(event.node(), readClock());
+            case LEAVE -> exchange.peerLeft(event.node(), readClock());
+            case DEAD -> exchange.peerDied(event.node(), readClock());
             case SUSPECT, RECOVER, NAME_TAKEN -> {} // a suspected node may be alive, so its reports stay valid
         }
     }
@@ -151,54 +151,54 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         Set<NodeId> present = peers.peers();
         runLocked(() -> {
             Set<NodeId> known = exchange.peers();
-            known.stream().filter(peer -> !present.contains(peer)).forEach(peer -> exchange.died(peer, readClock()));
-            present.stream().filter(peer -> !known.contains(peer)).forEach(peer -> exchange.up(peer, readClock()));
+            known.stream().filter(peer -> !present.contains(peer)).forEach(peer -> exchange.peerDied(peer, readClock()));
+            present.stream().filter(peer -> !known.contains(peer)).forEach(peer -> exchange.peerUp(peer, readClock()));
         });
     }
 
     private void configure(Snapshot snapshot) {
         snapshot.settings()
                 .map(settings -> settings.control().drains().checkInterval())
-                .ifPresent(interval -> runLocked(() -> exchange.drains().drainCountInterval(interval)));
+                .ifPresent(interval -> runLocked(() -> exchange.drains().setCountInterval(interval)));
         if (snapshot.settings().isEmpty() || snapshot.hasProxiesOf(configuredProxies)) {
             return;
         }
         configuredProxies = snapshot.proxies();
         Set<ProxyTarget> targets =
                 configuredProxies.stream().flatMap(ProxyStatus::proxyTargets).collect(Collectors.toSet());
-        runLocked(() -> exchange.configured(targets, readClock()));
+        runLocked(() -> exchange.setTargets(targets, readClock()));
     }
 
     /** Logs exceptions, so that they do not end the caller's loop. */
-    private void runLocked(Runnable step) {
+    private void runLocked(Runnable action) {
         try {
             synchronized (exchange) {
-                step.run();
+                action.run();
             }
-        } catch (RuntimeException broken) {
-            LOG.error("internal error in the exchange of facts; continuing", broken);
+        } catch (RuntimeException e) {
+            LOG.error("internal error in the exchange of facts; continuing", e);
         }
     }
 
-    private <T> T locked(Supplier<T> step) {
+    private <T> T locked(Supplier<T> action) {
         synchronized (exchange) {
-            return step.get();
+            return action.get();
         }
     }
 
     @Override
-    public void decided(List<Decision> decisions) {
-        runLocked(() -> exchange.decided(decisions, readClock()));
+    public void sendDecisions(List<Decision> decisions) {
+        runLocked(() -> exchange.onDecisions(decisions, readClock()));
     }
 
     @Override
-    public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {
-        runLocked(() -> exchange.forced(overrides, readClock()));
+    public void sendOverrides(Map<ProxyTarget, Optional<Boolean>> overrides) {
+        runLocked(() -> exchange.onOverrides(overrides, readClock()));
     }
 
     @Override
-    public void counted(Map<ProxyTarget, Long> remaining) {
-        runLocked(() -> exchange.drains().counted(remaining));
+    public void sendDrainCounts(Map<ProxyTarget, Long> remaining) {
+        runLocked(() -> exchange.drains().publishCounts(remaining));
     }
 
     public boolean broadcast(Decision decision) {
@@ -206,16 +206,16 @@ public final class SharedFacts implements Outbox, AutoCloseable {
     }
 
     /** Sets the test for whether a departed peer has flows that no node has taken over. Drains wait for such flows. */
-    public void unclaimedFlows(Predicate<NodeId> held) {
-        runLocked(() -> exchange.drains().unclaimedFlows(held));
+    public void setUnclaimedFlowsTest(Predicate<NodeId> predicate) {
+        runLocked(() -> exchange.drains().setUnclaimedFlowsTest(predicate));
     }
 
-    public void checks(Map<ProxyTarget, HealthCheck> all) {
-        runLocked(() -> exchange.checks(all, readClock()));
+    public void setChecks(Map<ProxyTarget, HealthCheck> byTarget) {
+        runLocked(() -> exchange.setChecks(byTarget, readClock()));
     }
 
-    public void share(Sync sync) {
-        runLocked(() -> exchange.share(sync, conditions, readClock()));
+    public void setSharing(Sync sync) {
+        runLocked(() -> exchange.setSharing(sync, conditions, readClock()));
     }
 
     /** Starts to synchronize with all peers in the background. {@link #unsynchronizedPeers} shows the progress. */

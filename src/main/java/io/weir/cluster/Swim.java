@@ -63,7 +63,7 @@ final class Swim implements AutoCloseable {
 
     static ClusterConfig config(
             NodeId node,
-            UUID boot,
+            UUID bootId,
             Collection<PeerAddress> seeds,
             Gossip gossip,
             Detection detection,
@@ -71,9 +71,9 @@ final class Swim implements AutoCloseable {
             AllowlistCodec codec) {
         List<String> seedAddresses = new ArrayList<>();
         seeds.forEach(seed -> seedAddresses.add(seed.toString()));
-        seedAddresses.add(LinkTransport.MISSING);
+        seedAddresses.add(LinkTransport.DUMMY_SEED);
         return ClusterConfig.defaultConfig()
-                .memberId(boot.toString())
+                .memberId(bootId.toString())
                 .memberAlias(node.name())
                 .metadata(node.name())
                 .metadataCodec(new NameCodec())
@@ -116,7 +116,7 @@ final class Swim implements AutoCloseable {
         }
         Message message =
                 Message.withData(content).qualifier(MessageAllowlist.GOSSIP).build();
-        cluster.spreadGossip(message).subscribe(_ -> {}, failed -> LOG.debug("cluster: cannot send gossip", failed));
+        cluster.spreadGossip(message).subscribe(_ -> {}, e -> LOG.debug("cluster: cannot send gossip", e));
     }
 
     /** Tells the peers that this node is leaving the cluster, and shuts scalecube down. */
@@ -126,8 +126,8 @@ final class Swim implements AutoCloseable {
         cluster.shutdown();
         try {
             cluster.onShutdown().block(leaveTimeout);
-        } catch (IllegalStateException notInTime) {
-            LOG.debug("cluster: the leave message may not have reached all peers", notInTime);
+        } catch (IllegalStateException timeout) {
+            LOG.debug("cluster: the leave message may not have reached all peers", timeout);
         }
     }
 

@@ -29,28 +29,28 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Changes {
 
-    private static final Map<String, Restart> RESTART_BY_PATH = restarts("settings", SettingsKeys.STRUCTURE);
+    private static final Map<String, Restart> RESTART_BY_PATH = restartRules("settings", SettingsKeys.STRUCTURE);
 
     private final boolean hasAdmin;
     private final boolean hasCluster;
 
-    private final List<Change> found = new ArrayList<>();
+    private final List<Change> result = new ArrayList<>();
 
     private Changes(boolean hasAdmin, boolean hasCluster) {
         this.hasAdmin = hasAdmin;
         this.hasCluster = hasCluster;
     }
 
-    private static Map<String, Restart> restarts(String path, Structure<?> structure) {
-        Map<String, Restart> found = new HashMap<>();
+    private static Map<String, Restart> restartRules(String path, Structure<?> structure) {
+        Map<String, Restart> result = new HashMap<>();
         for (Key<?, ?> key : structure.keys()) {
-            String place = path + "." + key.name();
-            found.put(place, key.restart());
-            if (key.kind() instanceof Structure<?> below) {
-                found.putAll(restarts(place, below));
+            String keyPath = path + "." + key.name();
+            result.put(keyPath, key.restart());
+            if (key.kind() instanceof Structure<?> nested) {
+                result.putAll(restartRules(keyPath, nested));
             }
         }
-        return found;
+        return result;
     }
 
     /** Returns the differences between two configurations, in the order of the keys in {@code after}. */
@@ -65,7 +65,7 @@ public final class Changes {
                 "settings",
                 SettingsKeys.STRUCTURE.write(before.settings()),
                 SettingsKeys.STRUCTURE.write(after.settings()));
-        return List.copyOf(changes.found);
+        return List.copyOf(changes.result);
     }
 
     public static List<Change> between(Settings before, Settings after) {
@@ -76,7 +76,7 @@ public final class Changes {
     static List<Change> betweenParts(Map<String, Object> before, Map<String, Object> after) {
         Changes changes = new Changes(false, false);
         allKeys(after, before).forEach(path -> changes.compare(path, before.get(path), after.get(path)));
-        return List.copyOf(changes.found);
+        return List.copyOf(changes.result);
     }
 
     private static Map<String, Proxy> byName(Desired desired) {
@@ -100,12 +100,12 @@ public final class Changes {
     }
 
     private void compare(String path, @Nullable Object before, @Nullable Object after) {
-        if (before instanceof List<?> earlier
-                && after instanceof List<?> later
+        if (before instanceof List<?> oldList
+                && after instanceof List<?> newList
                 && !path.endsWith(".steps")
-                && areMaps(earlier)
-                && areMaps(later)) {
-            compareItems(path, earlier, later);
+                && areMaps(oldList)
+                && areMaps(newList)) {
+            compareItems(path, oldList, newList);
         } else if (before instanceof Map<?, ?> old && after instanceof Map<?, ?> current) {
             for (String key : allKeys(current, old)) {
                 compare(path + "." + key, old.get(key), current.get(key));
@@ -117,13 +117,13 @@ public final class Changes {
         } else if (!Objects.equals(before, after)) {
             boolean needsRestart =
                     RESTART_BY_PATH.getOrDefault(path, Restart.NO).isNeeded(before, after) && isInEffect(path);
-            found.add(new Change(path, text(path, before), text(path, after), needsRestart));
+            result.add(new Change(path, text(path, before), text(path, after), needsRestart));
         }
     }
 
     private void compareItems(String path, List<?> before, List<?> after) {
-        Map<String, Object> old = named(before, after);
-        Map<String, Object> current = named(after, before);
+        Map<String, Object> old = indexByName(before, after);
+        Map<String, Object> current = indexByName(after, before);
         for (String name : allKeys(current, old)) {
             compare(path + "[" + name + "]", old.get(name), current.get(name));
         }
@@ -145,15 +145,15 @@ public final class Changes {
      * Indexes the routes or targets in {@code maps} by name, for a comparison with the list {@code other}. To save
      * work, skips each item that has the same position in both lists and is unchanged.
      */
-    private static Map<String, Object> named(List<?> maps, List<?> other) {
-        Map<String, Object> named = new LinkedHashMap<>();
+    private static Map<String, Object> indexByName(List<?> maps, List<?> other) {
+        Map<String, Object> items = new LinkedHashMap<>();
         for (int i = 0; i < maps.size(); i++) {
             if (!MappedList.haveSameItem(maps, other, i)) {
                 Map<?, ?> item = (Map<?, ?>) maps.get(i);
-                named.putIfAbsent(name(item), item);
+                items.putIfAbsent(name(item), item);
             }
         }
-        return named;
+        return items;
     }
 
     static String name(Map<?, ?> item) {
@@ -167,14 +167,14 @@ public final class Changes {
                 return new TargetSource(kind, location).text();
             }
         }
-        String place = String.valueOf(item.containsKey("ip") ? item.get("ip") : item.get("host"));
-        return (place.contains(":") ? "[" + place + "]" : place) + ":"
+        String host = String.valueOf(item.containsKey("ip") ? item.get("ip") : item.get("host"));
+        return (host.contains(":") ? "[" + host + "]" : host) + ":"
                 + (item.containsKey("port") ? item.get("port") : "any");
     }
 
     private static Optional<String> text(String path, @Nullable Object value) {
         return Optional.ofNullable(value)
-                .map(written -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(maskArguments(path, written)));
+                .map(raw -> Secrets.PATHS.contains(path) ? "***" : ConfigText.line(maskArguments(path, raw)));
     }
 
     /** Masks the arguments of external commands, because changes are logged and shown to read-only API clients. */

@@ -11,7 +11,7 @@ import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.lint.Contradictions;
-import io.weir.config.lint.Exposures;
+import io.weir.config.lint.SecurityWarnings;
 import io.weir.config.lint.IneffectiveSettings;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
@@ -47,7 +47,7 @@ public final class ConfigFile {
     /** The maximum file size. A file with 10,000 proxies, each with ten targets, is about half as large. */
     public static final int MAX_BYTES = 8 << 20;
 
-    private static final String ALLOWED = "a configuration is a map {:proxies [{…}] :settings {…}}";
+    private static final String ROOT_HINT = "a configuration is a map {:proxies [{…}] :settings {…}}";
     static final String PROXIES_HINT = "write a vector of proxies";
 
     private final String name;
@@ -74,7 +74,7 @@ public final class ConfigFile {
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
-        return PrefixFiles.unread(() -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
+        return PrefixFiles.withoutReading(() -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
                 .desired();
     }
 
@@ -112,9 +112,9 @@ public final class ConfigFile {
             throw failure(file, 0, "there is no such file");
         } catch (AccessDeniedException denied) {
             throw failure(file, 0, "may not be read by this user");
-        } catch (IOException broken) {
+        } catch (IOException e) {
             throw failure(
-                    file, 0, Files.isDirectory(file) ? "is a directory" : "cannot be read: " + broken.getMessage());
+                    file, 0, Files.isDirectory(file) ? "is a directory" : "cannot be read: " + e.getMessage());
         }
     }
 
@@ -154,7 +154,7 @@ public final class ConfigFile {
     static ConfigFile read(Edn document, String fileName) {
         Lines lines = new Lines(document);
         ConfigFindings findings = new ConfigFindings(lines);
-        Optional<Keys<Desired>> root = Keys.open(new Value(document, "", findings), ALLOWED, Optional.empty());
+        Optional<Keys<Desired>> root = Keys.open(new Value(document, "", findings), ROOT_HINT, Optional.empty());
         Optional<Desired> desired = root.map(keys -> decode(keys, lines, findings));
         ConfigException.throwIfAny(fileName, findings.errors());
         return new ConfigFile(fileName, desired.orElseThrow(), lines, Optional.empty());
@@ -168,7 +168,7 @@ public final class ConfigFile {
         }
         List<Value> items =
                 keys.read("proxies", value -> value.items(PROXIES_HINT)).orElse(List.of());
-        Kind<Proxy> reader = ProxyKeys.under(settings);
+        Kind<Proxy> reader = ProxyKeys.parser(settings);
         SortedMap<Integer, Proxy> proxies = new TreeMap<>();
         for (int i = 0; i < items.size(); i++) {
             int index = i;
@@ -179,7 +179,7 @@ public final class ConfigFile {
                 .mapToLong(proxy -> proxy.listen().listeners())
                 .sum();
         if (listeners > ListenKeys.MAX_LISTENERS) {
-            keys.refuse("proxies", ListenKeys.tooMany(listeners));
+            keys.refuse("proxies", ListenKeys.limitError(listeners));
         } else {
             Contradictions.find(proxies, settings, lines, findings);
         }
@@ -203,8 +203,8 @@ public final class ConfigFile {
 
     /** Warnings about ineffective, suspicious or insecure settings, one line each. */
     public List<String> warnings() {
-        List<ConfigFinding> warnings = new ArrayList<>(IneffectiveSettings.in(desired, hosts(), lines));
-        warnings.addAll(Exposures.in(desired, path, FileAccess::of, lines));
+        List<ConfigFinding> warnings = new ArrayList<>(IneffectiveSettings.find(desired, hosts(), lines));
+        warnings.addAll(SecurityWarnings.find(desired, path, FileAccess::of, lines));
         warnings.addAll(unusableTargetFiles());
         return warnings.stream().map(warning -> warning.render(name)).toList();
     }
@@ -226,7 +226,7 @@ public final class ConfigFile {
             }
         });
         if (desired.settings().revisions()) {
-            problems.putAll(SharedText.foreignTargetFiles(
+            problems.putAll(SharedText.forbiddenFiles(
                     this, path.map(file -> file.toAbsolutePath().normalize().getParent())));
         }
         return problems.entrySet().stream()
@@ -248,7 +248,7 @@ public final class ConfigFile {
     /** Informational notes that need no action, one line each. */
     public List<String> notes() {
         List<String> notes = new ArrayList<>();
-        Exposures.note(desired).ifPresent(notes::add);
+        SecurityWarnings.note(desired).ifPresent(notes::add);
         if (desired.settings().revisions() && !desired.proxies().isEmpty()) {
             notes.add(
                     "with :revisions true, this file's proxies and common settings are only the first revision: 'weir apply' and 'weir edit' change them");
@@ -267,7 +267,7 @@ public final class ConfigFile {
                 continue;
             }
             String path = "proxies[" + i + "]";
-            lines.forEachGroup(path, proxy, (place, group) -> addHosts(place, group, hosts));
+            lines.forEachGroup(path, proxy, (key, group) -> addHosts(key, group, hosts));
             for (int j = 0; j < proxy.sourceRoutes().size(); j++) {
                 if (proxy.sourceRoutes().get(j).source() instanceof SourceRoute.Source.Host host) {
                     hosts.put(path + ".source-routes[" + j + "].source", host.name());
@@ -294,9 +294,9 @@ public final class ConfigFile {
      * @throws ConfigException if a setting is unsafe, or exceeds the capacity of the data path or the heap
      */
     public Desired runnable() {
-        List<ConfigFinding> refusals = new ArrayList<>(RunConditions.violated(desired, lines));
-        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(message -> refusals.add(new ConfigFinding("", 0, message)));
-        ConfigException.throwIfAny(name, refusals);
+        List<ConfigFinding> errors = new ArrayList<>(RunConditions.violations(desired, lines));
+        HeapNeed.shortage(desired, 0, Heap.LIMIT).ifPresent(message -> errors.add(new ConfigFinding("", 0, message)));
+        ConfigException.throwIfAny(name, errors);
         return desired;
     }
 }

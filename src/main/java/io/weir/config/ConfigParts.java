@@ -39,15 +39,15 @@ public final class ConfigParts {
     }
 
     public static Proxy proxy(Object tree, Settings settings) {
-        return read(tree, ProxyKeys.under(settings));
+        return read(tree, ProxyKeys.parser(settings));
     }
 
     public static SourceRoute sourceRoute(Object tree, Settings settings, Proxy proxy) {
-        return read(tree, RouteKeys.ofSources(group(settings, proxy)));
+        return read(tree, RouteKeys.sourceRoute(group(settings, proxy)));
     }
 
     public static SniRoute sniRoute(Object tree, Settings settings, Proxy proxy) {
-        return read(tree, RouteKeys.ofNames(group(settings, proxy)));
+        return read(tree, RouteKeys.sniRoute(group(settings, proxy)));
     }
 
     public static Group group(Object tree, Settings settings, Proxy proxy) {
@@ -59,7 +59,7 @@ public final class ConfigParts {
     }
 
     public static HealthCheck healthCheck(Object tree, HealthCheck base) {
-        return read(tree, HealthCheckKeys.STRUCTURE.over(base));
+        return read(tree, HealthCheckKeys.STRUCTURE.withDefaults(base));
     }
 
     public static SourceRoute.Source source(String text) {
@@ -72,9 +72,9 @@ public final class ConfigParts {
 
     private static <T> T read(Object tree, Reader<T> reader) {
         ConfigFindings findings = new ConfigFindings(Lines.NONE);
-        Optional<T> read = reader.read(new Value(edn(tree), "", findings));
+        Optional<T> result = reader.read(new Value(edn(tree), "", findings));
         ConfigException.throwIfAny("", findings.errors());
-        return read.orElseThrow();
+        return result.orElseThrow();
     }
 
     static Edn edn(@Nullable Object tree) {
@@ -88,12 +88,12 @@ public final class ConfigParts {
             case List<?> list ->
                 new Edn.Vector(list.stream().map(ConfigParts::edn).toList(), Edn.NO_LINE);
             case String text -> new Edn.Text(text, Edn.NO_LINE);
-            case Integer number -> new Edn.Whole(number, Edn.NO_LINE);
-            case Long number -> new Edn.Whole(number, Edn.NO_LINE);
-            case Double number -> new Edn.Fraction(number, Edn.NO_LINE);
-            case Boolean flag -> new Edn.Flag(flag, Edn.NO_LINE);
+            case Integer number -> new Edn.Int(number, Edn.NO_LINE);
+            case Long number -> new Edn.Int(number, Edn.NO_LINE);
+            case Double number -> new Edn.Decimal(number, Edn.NO_LINE);
+            case Boolean flag -> new Edn.Bool(flag, Edn.NO_LINE);
             case Optional<?> optional when optional.isEmpty() -> new Edn.Nil(Edn.NO_LINE);
-            case Number number -> new Edn.Foreign("the number " + Excerpt.of(number.toString()), Edn.NO_LINE);
+            case Number number -> new Edn.Other("the number " + Excerpt.of(number.toString()), Edn.NO_LINE);
             default -> throw new IllegalArgumentException("no plain value: " + tree.getClass());
         };
     }

@@ -30,35 +30,35 @@ public final class ConfigText {
 
     /** Formats a {@link ConfigTree} value, indented for output that starts at the given column. */
     static String indented(Object value, int column) {
-        ConfigText written = new ConfigText();
-        written.print(value, column);
-        return written.text.toString();
+        ConfigText writer = new ConfigText();
+        writer.print(value, column);
+        return writer.text.toString();
     }
 
     static String line(Object value) {
-        ConfigText written = new ConfigText();
-        written.flat(value, Integer.MAX_VALUE);
-        return written.text.toString();
+        ConfigText writer = new ConfigText();
+        writer.printFlat(value, Integer.MAX_VALUE);
+        return writer.text.toString();
     }
 
     /** Prints a value on one line if it fits. Otherwise prints one entry per line, aligned after the bracket. */
     private void print(Object value, int column) {
         int start = text.length();
         int end = start + WIDTH - column;
-        flat(value, end);
+        printFlat(value, end);
         if (text.length() > end && (value instanceof Map<?, ?> || value instanceof List<?>)) {
             text.setLength(start);
             String lineBreak = "\n" + " ".repeat(column + 1);
-            items(value, lineBreak, Integer.MAX_VALUE, (item, indent) -> print(item, column + indent));
+            printItems(value, lineBreak, Integer.MAX_VALUE, (item, indent) -> print(item, column + indent));
         }
     }
 
     /** Prints a value on one line. Stops early once {@link #text} is longer than {@code end}. */
-    private void flat(Object value, int end) {
+    private void printFlat(Object value, int end) {
         switch (value) {
             case String string -> quote(string);
             case Integer number -> text.append(number.intValue());
-            case Map<?, ?> _, List<?> _ -> items(value, " ", end, (item, _) -> flat(item, end));
+            case Map<?, ?> _, List<?> _ -> printItems(value, " ", end, (item, _) -> printFlat(item, end));
             case Optional<?> optional ->
                 text.append(optional.map(ConfigText::line).orElse("nil"));
             case Keyword keyword -> text.append(':').append(keyword.name());
@@ -67,7 +67,7 @@ public final class ConfigText {
     }
 
     /** Prints a map or list. {@code printer} prints each value, and is told how many columns to indent it by. */
-    private void items(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
+    private void printItems(Object value, String separator, int end, ObjIntConsumer<Object> printer) {
         boolean isMap = value instanceof Map<?, ?>;
         text.append(isMap ? '{' : '[');
         Iterator<?> items = (value instanceof Map<?, ?> map ? map.entrySet() : (List<?>) value).iterator();
@@ -87,15 +87,15 @@ public final class ConfigText {
 
     private void quote(String string) {
         text.append('"');
-        int written = 0;
+        int copied = 0;
         for (int i = 0; i < string.length(); i++) {
             String escape = escape(string.charAt(i));
             if (escape != null) {
-                text.append(string, written, i).append(escape);
-                written = i + 1;
+                text.append(string, copied, i).append(escape);
+                copied = i + 1;
             }
         }
-        text.append(string.substring(written)).append('"');
+        text.append(string.substring(copied)).append('"');
     }
 
     private static @Nullable String escape(char character) {

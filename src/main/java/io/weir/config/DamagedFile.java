@@ -46,15 +46,15 @@ public final class DamagedFile {
         List<String> tokens =
                 withoutDiscarded(all.filter(token -> !token.startsWith(";")).toList());
         List<String> section = valueAfter(tokens, tokens.indexOf(":admin-api"));
-        boolean isOn = !section.isEmpty() && !entry(section, ":enabled").equals(":enabled false");
-        String admin = ":enabled " + isOn;
+        boolean isEnabled = !section.isEmpty() && !entry(section, ":enabled").equals(":enabled false");
+        String admin = ":enabled " + isEnabled;
         for (String key : ADMIN_KEYS) {
-            String more = admin + " " + entry(section, key);
-            admin = parse(":admin-api {" + more + "}").isPresent() ? more : admin;
+            String candidate = admin + " " + entry(section, key);
+            admin = parse(":admin-api {" + candidate + "}").isPresent() ? candidate : admin;
         }
-        String pins = ":pin-path " + String.join(" ", valueAfter(tokens, tokens.indexOf(":pin-path")));
+        String pinPath = ":pin-path " + String.join(" ", valueAfter(tokens, tokens.indexOf(":pin-path")));
         return new NodeLocation(
-                parse(pins).orElse(Settings.DEFAULT).pinPath(),
+                parse(pinPath).orElse(Settings.DEFAULT).pinPath(),
                 parse(":admin-api {" + admin + "}").orElseThrow().control().adminApi());
     }
 
@@ -70,43 +70,43 @@ public final class DamagedFile {
     private static List<String> withoutDiscarded(List<String> tokens) {
         List<String> kept = new ArrayList<>();
         int discards = 0;
-        for (int at = 0; at < tokens.size(); at++) {
-            if (tokens.get(at).equals("#_")) {
+        for (int i = 0; i < tokens.size(); i++) {
+            if (tokens.get(i).equals("#_")) {
                 discards++;
             } else if (discards > 0) {
                 discards--;
-                at = end(tokens, at) - 1;
+                i = skipValue(tokens, i) - 1;
             } else {
-                kept.add(tokens.get(at));
+                kept.add(tokens.get(i));
             }
         }
         return kept;
     }
 
     private static String entry(List<String> map, String key) {
-        for (int at = 1; at < map.size(); at = end(map, at)) {
-            if (map.get(at).equals(key)) {
-                return key + " " + String.join(" ", valueAfter(map, at));
+        for (int i = 1; i < map.size(); i = skipValue(map, i)) {
+            if (map.get(i).equals(key)) {
+                return key + " " + String.join(" ", valueAfter(map, i));
             }
         }
         return "";
     }
 
     private static List<String> valueAfter(List<String> tokens, int key) {
-        return key < 0 ? List.of() : tokens.subList(key + 1, end(tokens, key + 1));
+        return key < 0 ? List.of() : tokens.subList(key + 1, skipValue(tokens, key + 1));
     }
 
     /** Skips one EDN value, and returns the next token's index. Returns the list size if a bracket is unclosed. */
-    private static int end(List<String> tokens, int begin) {
+    private static int skipValue(List<String> tokens, int begin) {
         int depth = 0;
-        for (int at = begin; at < tokens.size(); at++) {
-            depth += switch (tokens.get(at)) {
+        for (int i = begin; i < tokens.size(); i++) {
+            depth += switch (tokens.get(i)) {
                 case "{", "[", "(" -> 1;
                 case "}", "]", ")" -> -1;
                 default -> 0;
             };
             if (depth <= 0) {
-                return at + 1;
+                return i + 1;
             }
         }
         return tokens.size();

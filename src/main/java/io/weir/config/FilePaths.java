@@ -29,21 +29,21 @@ public final class FilePaths {
      * Checks that an admin API request does not add or change any file path or command. As an exception, it may reset a
      * path to its default. Returns an error message for each offending setting.
      */
-    public static Map<String, String> moved(Desired running, Desired wanted) {
-        Map<String, Path> present = of(running.settings());
+    public static Map<String, String> forbiddenChanges(Desired running, Desired requested) {
+        Map<String, Path> current = of(running.settings());
         Map<String, String> errors = new LinkedHashMap<>();
-        of(wanted.settings()).forEach((key, file) -> {
-            if (!file.equals(present.get(key)) && !file.equals(DEFAULTS.get(key))) {
+        of(requested.settings()).forEach((key, file) -> {
+            if (!file.equals(current.get(key)) && !file.equals(DEFAULTS.get(key))) {
                 errors.put(key, "names " + file + ", and " + onlyInFile("another file of this host"));
             }
         });
-        Map<String, List<String>> commands = wanted.settings().commands();
+        Map<String, List<String>> commands = requested.settings().commands();
         if (!running.settings().commands().entrySet().containsAll(commands.entrySet())) {
             errors.put("settings.commands", onlyInFile("a program"));
         }
         // Refuse a change of :address-hook too. A caller could use the hook to run a configured command with unexpected
         // arguments.
-        Optional<String> hook = wanted.settings().addressHook();
+        Optional<String> hook = requested.settings().addressHook();
         if (hook.isPresent() && !hook.equals(running.settings().addressHook())) {
             errors.put("settings.address-hook", onlyInFile("the address hook"));
         }
@@ -55,11 +55,11 @@ public final class FilePaths {
     }
 
     /** Returns an error if an API request names a new target file. Only files already in use are allowed. */
-    public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> wanted, Settings settings) {
+    public static Optional<String> newTargetFile(List<Proxy> running, Stream<Target> requested, Settings settings) {
         String advice = settings.revisions()
                 ? ": add it with 'weir edit' or 'weir apply'"
                 : ": write it there and run 'weir reload'";
-        return TargetSource.files(wanted)
+        return TargetSource.files(requested)
                 .distinct()
                 .filter(file -> TargetSource.files(running.stream().flatMap(Proxy::targets))
                         .noneMatch(file::equals))
@@ -72,21 +72,21 @@ public final class FilePaths {
      * Returns all settings that are file paths. They are found by type, so future settings are included automatically.
      */
     static Map<String, Path> of(Settings settings) {
-        Map<String, Path> found = new LinkedHashMap<>();
-        collect("settings", SettingsKeys.STRUCTURE, settings, found);
-        return found;
+        Map<String, Path> paths = new LinkedHashMap<>();
+        collect("settings", SettingsKeys.STRUCTURE, settings, paths);
+        return paths;
     }
 
-    private static <R> void collect(String place, Structure<R> structure, R record, Map<String, Path> found) {
-        structure.keys().forEach(key -> collect(place + "." + key.name(), key, record, found));
+    private static <R> void collect(String keyPath, Structure<R> structure, R record, Map<String, Path> paths) {
+        structure.keys().forEach(key -> collect(keyPath + "." + key.name(), key, record, paths));
     }
 
-    private static <R, T> void collect(String place, Key<R, T> key, R record, Map<String, Path> found) {
-        key.value().apply(record).ifPresent(value -> {
+    private static <R, T> void collect(String keyPath, Key<R, T> key, R record, Map<String, Path> paths) {
+        key.getter().apply(record).ifPresent(value -> {
             if (value instanceof Path file) {
-                found.put(place, file);
-            } else if (key.kind() instanceof Structure<T> below) {
-                collect(place, below, value, found);
+                paths.put(keyPath, file);
+            } else if (key.kind() instanceof Structure<T> nested) {
+                collect(keyPath, nested, value, paths);
             }
         });
     }

@@ -46,9 +46,9 @@ public final class KeyTable {
      * A table row that describes one configuration key, in Markdown.
      *
      * @param key the key's full path, such as {@code :listen :port}
-     * @param missing the text for the "default" column, which gives the key's default and allowed range
+     * @param defaultText the text for the "default" column, which gives the key's default and allowed range
      */
-    public record Row(String key, String meaning, String missing) {}
+    public record Row(String key, String meaning, String defaultText) {}
 
     public static Map<String, List<Row>> all() {
         Map<String, List<Row>> all = new LinkedHashMap<>();
@@ -59,22 +59,22 @@ public final class KeyTable {
 
     private static Stream<Row> rows(String prefix, Structure<?> structure) {
         return structure.keys().stream()
-                .flatMap(key -> key.kind() instanceof Structure<?> below && !hasTable(below)
-                        ? rows(prefix + ":" + key.name() + " ", below)
-                        : Stream.of(new Row(prefix + ":" + key.name(), key.meaning(), missing(key))));
+                .flatMap(key -> key.kind() instanceof Structure<?> nested && !hasTable(nested)
+                        ? rows(prefix + ":" + key.name() + " ", nested)
+                        : Stream.of(new Row(prefix + ":" + key.name(), key.help(), defaultText(key))));
     }
 
     private static boolean hasTable(Structure<?> structure) {
         return TABLES.values().stream().anyMatch(table -> table.keys().equals(structure.keys()));
     }
 
-    private static <T> String missing(Key<?, T> key) {
+    private static <T> String defaultText(Key<?, T> key) {
         String fallback = key.fallback()
                 .map(value -> key.kind() instanceof Structure
                         ? "see its table"
                         : code(key.kind().write(value)))
                 .orElse("required");
-        String text = key.otherwise().isEmpty() ? fallback : key.otherwise();
+        String text = key.defaultDoc().isEmpty() ? fallback : key.defaultDoc();
         Map<String, Object> schema = key.kind().schema();
         String range = schema.get("enum") instanceof List<?> words ? alternatives(text, words) : range(schema);
         return range.isEmpty() ? text : text + "; " + range;
@@ -97,7 +97,7 @@ public final class KeyTable {
         if (schema.get("items") instanceof Map<?, ?> items) {
             return range(items);
         }
-        if (schema.get("anyOf") instanceof List<?> some && some.getFirst() instanceof Map<?, ?> value) {
+        if (schema.get("anyOf") instanceof List<?> choices && choices.getFirst() instanceof Map<?, ?> value) {
             return range(value);
         }
         if (schema.containsKey("exclusiveMinimum")) {

@@ -14,28 +14,28 @@ public final class RunConditions {
     private RunConditions() {}
 
     public static Desired require(Desired desired) {
-        ConfigException.throwIfAny("", violated(desired, Lines.NONE));
+        ConfigException.throwIfAny("", violations(desired, Lines.NONE));
         return desired;
     }
 
-    static List<ConfigFinding> violated(Desired desired, Lines lines) {
+    static List<ConfigFinding> violations(Desired desired, Lines lines) {
         ConfigFindings findings = new ConfigFindings(lines);
         requireKeyring(desired.settings().control().cluster(), findings);
-        roomForSniRoutes(desired, findings);
+        checkSniRouteLimit(desired, findings);
         return findings.errors();
     }
 
-    private static void roomForSniRoutes(Desired desired, ConfigFindings findings) {
-        int room = SniRoute.MAX_ROUTES;
-        for (int i = 0; i < desired.proxies().size() && room >= 0; i++) {
+    private static void checkSniRouteLimit(Desired desired, ConfigFindings findings) {
+        int remaining = SniRoute.MAX_ROUTES;
+        for (int i = 0; i < desired.proxies().size() && remaining >= 0; i++) {
             int routes = desired.proxies().get(i).sniRoutes().size();
-            if (routes > room) {
+            if (routes > remaining) {
                 findings.add(
-                        "proxies[" + i + "].sni-routes[" + room + "]",
+                        "proxies[" + i + "].sni-routes[" + remaining + "]",
                         "all proxies together can have " + SniRoute.MAX_ROUTES
                                 + " SNI routes; write fewer, such as one wildcard for many names");
             }
-            room -= routes;
+            remaining -= routes;
         }
     }
 
@@ -44,8 +44,8 @@ public final class RunConditions {
      * because some published example files break the rule and must still parse.
      */
     private static void requireKeyring(Cluster cluster, ConfigFindings findings) {
-        boolean open = cluster.keyringFile().isEmpty() && !cluster.insecure();
-        if (cluster.enabled() && open && !cluster.bindAddress().isLoopback()) {
+        boolean lacksKeyring = cluster.keyringFile().isEmpty() && !cluster.insecure();
+        if (cluster.enabled() && lacksKeyring && !cluster.bindAddress().isLoopback()) {
             findings.add(
                     "settings.cluster.bind-address",
                     cluster.bindAddress() + " is reachable by others; without a :keyring-file anyone can join: write"

@@ -28,13 +28,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Splits a configuration into a shared part and a local part. The shared part (the proxies and the {@link #COMMON}
+ * Splits a configuration into a shared part and a local part. The shared part (the proxies and the {@link #SHARED_KEYS}
  * settings) is replicated to all cluster nodes. Each version of the shared part is called a revision.
  */
 public final class SharedText {
 
     /** The settings that are replicated to all cluster nodes. All other settings are local to each node. */
-    private static final Set<String> COMMON = Set.of(
+    private static final Set<String> SHARED_KEYS = Set.of(
             "connection-timeout-sec",
             "udp-timeout-sec",
             "syn-timeout-sec",
@@ -54,26 +54,26 @@ public final class SharedText {
 
     private SharedText() {}
 
-    static boolean isCommon(String key) {
-        return COMMON.contains(key);
+    static boolean isShared(String key) {
+        return SHARED_KEYS.contains(key);
     }
 
     public static String of(String file) {
-        return without(file, false, key -> !isCommon(key));
+        return without(file, false, key -> !isShared(key));
     }
 
     public static String of(Desired desired) {
         return TextPatch.rewrite("", tree(desired));
     }
 
-    private static String without(String file, boolean proxies, Predicate<String> settings) {
+    private static String without(String file, boolean dropProxies, Predicate<String> settings) {
         TextPatch patch = new TextPatch(file);
         Span document = Span.of(file);
-        document.find(PROXIES).filter(_ -> proxies).ifPresent(key -> patch.cut(document, key));
+        document.find(PROXIES).filter(_ -> dropProxies).ifPresent(key -> patch.removeEntry(document, key));
         document.value(SETTINGS)
                 .ifPresent(map -> SettingsKeys.STRUCTURE.keys().stream()
                         .filter(key -> settings.test(key.name()))
-                        .forEach(key -> map.find(key.name()).ifPresent(place -> patch.cut(map, place))));
+                        .forEach(key -> map.find(key.name()).ifPresent(index -> patch.removeEntry(map, index))));
         return patch.result();
     }
 
@@ -83,13 +83,13 @@ public final class SharedText {
      * <p>The content of each :allow or :deny file is looked up first in {@code text}, which can embed files, then in
      * {@code known}, and finally on disk.
      *
-     * @param own this node's local settings, which {@code text} must not contradict
-     * @param lists the only directory from which files may be read, because {@code text} is untrusted
+     * @param local this node's local settings, which {@code text} must not contradict
+     * @param baseDir the only directory from which files may be read, because {@code text} is untrusted
      * @param known the files that are already loaded
      * @throws ConfigException if the text is invalid
      */
     public static ConfigFile read(
-            String text, String name, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
+            String text, String name, Settings local, Optional<Path> baseDir, Map<Path, Prefixes> known) {
         if (!(ConfigFile.document(text, name, Heap.MAX_VALUES) instanceof Edn.Table document)) {
             return ConfigFile.read(text, name);
         }
@@ -97,22 +97,22 @@ public final class SharedText {
         if (document.find(PROXIES).isEmpty()) {
             findings.add(PROXIES, document.line(), "is missing; " + ConfigFile.PROXIES_HINT);
         }
-        Map<Path, StoredList> stored = StoredList.in(text, name);
+        Map<Path, StoredList> stored = StoredList.extract(text, name);
         Set<String> supplied = Stream.concat(stored.keySet().stream(), known.keySet().stream())
                 .map(Path::toString)
                 .collect(Collectors.toSet());
         document.forEachTable(table -> {
             if (table.find("file").orElse(table) instanceof Edn.Text(String file, int line)
                     && !supplied.contains(file)
-                    && !mayName(file, lists)) {
-                findings.add("", line, onlyIn(lists));
+                    && !isAllowed(file, baseDir)) {
+                findings.add("", line, outsideError(baseDir));
             }
         });
         ConfigException.throwIfAny(name, findings.errors());
-        ConfigFile file = PrefixFiles.from(
-                path -> content(path, stored, known), () -> ConfigFile.read(withLocalSettings(document, own), name));
-        Map<String, String> errors = ownChanges(own, file.desired().settings());
-        errors.putAll(foreignTargetFiles(file, lists));
+        ConfigFile file = PrefixFiles.withSource(
+                path -> content(path, stored, known), () -> ConfigFile.read(withLocalSettings(document, local), name));
+        Map<String, String> errors = localChanges(local, file.desired().settings());
+        errors.putAll(forbiddenFiles(file, baseDir));
         if (!errors.isEmpty()) {
             throw file.wrong(errors);
         }
@@ -123,21 +123,21 @@ public final class SharedText {
      * Returns an error for each target file outside the allowed directory. A configuration received over
      * the network must not read arbitrary files.
      */
-    static Map<String, String> foreignTargetFiles(ConfigFile file, Optional<Path> lists) {
+    static Map<String, String> forbiddenFiles(ConfigFile file, Optional<Path> baseDir) {
         Map<String, String> errors = file.targetFiles();
-        errors.values().removeIf(location -> mayName(location, lists));
-        errors.replaceAll((_, _) -> onlyIn(lists));
+        errors.values().removeIf(location -> isAllowed(location, baseDir));
+        errors.replaceAll((_, _) -> outsideError(baseDir));
         return errors;
     }
 
-    private static boolean mayName(String file, Optional<Path> lists) {
-        String base = lists.map(directory -> directory + "/").orElse("");
-        return mayRead(file.startsWith("/") ? file : base + file, lists);
+    private static boolean isAllowed(String file, Optional<Path> baseDir) {
+        String base = baseDir.map(directory -> directory + "/").orElse("");
+        return mayRead(file.startsWith("/") ? file : base + file, baseDir);
     }
 
-    private static String onlyIn(Optional<Path> lists) {
+    private static String outsideError(Optional<Path> baseDir) {
         return "a revision can name only files in the directory of the node's own file"
-                + lists.map(directory -> ", " + directory).orElse("");
+                + baseDir.map(directory -> ", " + directory).orElse("");
     }
 
     private static Prefixes content(Path file, Map<Path, StoredList> stored, Map<Path, Prefixes> known) {
@@ -150,15 +150,15 @@ public final class SharedText {
     }
 
     /** Whether a configuration received over the network may read this file. It must be in the given directory. */
-    public static boolean mayRead(String file, Optional<Path> lists) {
+    public static boolean mayRead(String file, Optional<Path> baseDir) {
         return !file.contains("..")
-                && lists.filter(directory -> file.startsWith(directory + "/")).isPresent();
+                && baseDir.filter(directory -> file.startsWith(directory + "/")).isPresent();
     }
 
-    public static Map<String, String> ownChanges(Settings own, Settings wanted) {
+    public static Map<String, String> localChanges(Settings local, Settings requested) {
         Map<String, String> errors = new LinkedHashMap<>();
-        for (Change change : Changes.between(own, wanted)) {
-            if (!isCommon(change.path().split("\\.", 3)[1])) {
+        for (Change change : Changes.between(local, requested)) {
+            if (!isShared(change.path().split("\\.", 3)[1])) {
                 errors.put(
                         change.path(),
                         "is a per-node setting, not part of a revision: change it in the node's file and run 'weir reload', and leave it out here");
@@ -167,30 +167,30 @@ public final class SharedText {
         return errors;
     }
 
-    private static Edn withLocalSettings(Edn.Table document, Settings own) {
+    private static Edn withLocalSettings(Edn.Table document, Settings local) {
         Optional<Edn> given = document.find(SETTINGS).filter(value -> !(value instanceof Edn.Nil));
-        if (!(given.orElse(new Edn.Table(List.of(), 0)) instanceof Edn.Table written)) {
+        if (!(given.orElse(new Edn.Table(List.of(), 0)) instanceof Edn.Table table)) {
             return document;
         }
-        String ownText = ConfigText.line(
-                ShortTree.of(own, key -> !isCommon(key) && written.find(key).isEmpty()));
-        List<Edn.Entry> settings = new ArrayList<>(written.entries());
-        settings.addAll(((Edn.Table) EdnReader.read(ownText, Heap.MAX_VALUES)).entries());
+        String localText = ConfigText.line(
+                ShortTree.of(local, key -> !isShared(key) && table.find(key).isEmpty()));
+        List<Edn.Entry> settings = new ArrayList<>(table.entries());
+        settings.addAll(((Edn.Table) EdnReader.read(localText, Heap.MAX_VALUES)).entries());
         List<Edn.Entry> entries = new ArrayList<>(document.entries());
         document.find(SETTINGS).ifPresent(value -> entries.removeIf(entry -> entry.value() == value));
-        entries.add(new Edn.Entry(SETTINGS, new Edn.Table(settings, written.line())));
+        entries.add(new Edn.Entry(SETTINGS, new Edn.Table(settings, table.line())));
         return new Edn.Table(entries, document.line());
     }
 
-    public static boolean isSame(Desired one, Desired other) {
-        return TextPatch.written(tree(one)).equals(TextPatch.written(tree(other)));
+    public static boolean isSame(Desired a, Desired b) {
+        return TextPatch.compact(tree(a)).equals(TextPatch.compact(tree(b)));
     }
 
     /**
      * Edits a configuration text from {@code before} to {@code after}, keeping its layout. If the edited text does not
      * parse to {@code after}, generates a new text instead.
      */
-    public static String changed(String text, Desired before, Desired after, Function<String, Desired> reader) {
+    public static String patch(String text, Desired before, Desired after, Function<String, Desired> reader) {
         String patched = TextPatch.apply(text, tree(before), tree(after));
         try {
             if (isSame(reader.apply(patched), after)) {
@@ -205,7 +205,7 @@ public final class SharedText {
     private static Map<String, Object> tree(Desired desired) {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put(PROXIES, desired.proxies().stream().map(ShortTree::of).toList());
-        tree.put(SETTINGS, ShortTree.of(desired.settings(), SharedText::isCommon));
+        tree.put(SETTINGS, ShortTree.of(desired.settings(), SharedText::isShared));
         return tree;
     }
 
@@ -222,6 +222,6 @@ public final class SharedText {
         Stream<Cluster.Seed> seeds = Stream.concat(settings.control().cluster().seeds().stream(), Stream.of(self));
         cluster.put("seeds", seeds.distinct().map(Object::toString).toList());
         String text = TextPatch.apply(file, Map.of(SETTINGS, before), Map.of(SETTINGS, Map.of("cluster", cluster)));
-        return without(text, true, SharedText::isCommon);
+        return without(text, true, SharedText::isShared);
     }
 }

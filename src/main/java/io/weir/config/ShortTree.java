@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
 final class ShortTree {
 
     private static final int EQUAL_WEIGHT = TargetKeys.DEFAULT_WEIGHT;
-    private static final Map<String, Object> PROXY = ConfigTree.of(ConfigParts.proxy(
+    private static final Map<String, Object> PROXY_DEFAULTS = ConfigTree.of(ConfigParts.proxy(
             Map.of("name", "p", "listen", Map.of("port", 1), "default-target", "192.0.2.1:1"), Settings.DEFAULT));
-    private static final Object PROTOCOLS = map(PROXY.get("listen")).getOrDefault("protocols", "");
+    private static final Object PROTOCOLS = map(PROXY_DEFAULTS.get("listen")).getOrDefault("protocols", "");
     private static final Map<String, Object> SETTINGS = SettingsKeys.STRUCTURE.write(Settings.DEFAULT);
-    private static final Map<String, Object> WITHIN_PROXY =
+    private static final Map<String, Object> NESTED_DEFAULTS =
             Map.of("session-persistence", false, "dns-refresh-seconds", 30L, "protocols", PROTOCOLS);
 
     private ShortTree() {}
 
     static Map<String, Object> of(Proxy proxy) {
-        Map<String, Object> defaults = new HashMap<>(PROXY);
+        Map<String, Object> defaults = new HashMap<>(PROXY_DEFAULTS);
         defaults.keySet().removeAll(List.of("name", "listen", "default-target"));
-        return map(shortened(without(ConfigTree.of(proxy), defaults)));
+        return map(shorten(without(ConfigTree.of(proxy), defaults)));
     }
 
     static Map<String, Object> of(Settings settings, Predicate<String> keys) {
@@ -40,17 +40,17 @@ final class ShortTree {
         return tree;
     }
 
-    private static Object shortened(Object value) {
+    private static Object shorten(Object value) {
         if (value instanceof List<?> list) {
-            boolean isEqual =
+            boolean unweighted =
                     list.stream().allMatch(item -> Objects.equals(map(item).get("weight"), EQUAL_WEIGHT));
             return list.stream()
-                    .map(item -> shortened(isEqual ? without(map(item), Map.of("weight", EQUAL_WEIGHT)) : item))
+                    .map(item -> shorten(unweighted ? without(map(item), Map.of("weight", EQUAL_WEIGHT)) : item))
                     .toList();
         }
         if (value instanceof Map<?, ?>) {
-            Map<String, Object> tree = without(map(value), WITHIN_PROXY);
-            tree.replaceAll((key, below) -> key.equals("headers") ? below : shortened(below));
+            Map<String, Object> tree = without(map(value), NESTED_DEFAULTS);
+            tree.replaceAll((key, child) -> key.equals("headers") ? child : shorten(child));
             return tree;
         }
         return value;

@@ -44,9 +44,9 @@ import java.util.stream.Stream;
  */
 public record StoredList(Path file, String node, long readAt, long checksum, String data) {
 
-    private static final String START = ";; weir-list 1 ";
+    private static final String MARKER = ";; weir-list 1 ";
     private static final Pattern LINE = Pattern.compile("^\\h*+;; weir-list [0-9]+ .*\\R?", Pattern.MULTILINE);
-    private static final int IPV6 = 33;
+    private static final int V6_OFFSET = 33;
 
     /** Encodes a prefix list without a node name or timestamp, so that every node produces the same line. */
     public static StoredList of(Prefixes list) {
@@ -56,7 +56,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     public static StoredList of(Prefixes list, String node, long readAt) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         for (Cidr prefix : list.all()) {
-            out.write(prefix.prefixLength() + (prefix.address().family() == IpAddress.Family.V6 ? IPV6 : 0));
+            out.write(prefix.prefixLength() + (prefix.address().family() == IpAddress.Family.V6 ? V6_OFFSET : 0));
             out.write(prefix.address().bytes(), 0, Math.ceilDiv(prefix.prefixLength(), Byte.SIZE));
         }
         String data = Base64.getEncoder().encodeToString(out.toByteArray());
@@ -66,16 +66,16 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     /** Decodes the prefixes. Throws {@link IllegalArgumentException} if the data is corrupt. */
     public Prefixes prefixes() {
         try {
-            List<Cidr> all = new ArrayList<>();
+            List<Cidr> cidrs = new ArrayList<>();
             ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(data));
-            while (in.hasRemaining() && all.size() < Prefixes.MAX) {
+            while (in.hasRemaining() && cidrs.size() < Prefixes.MAX) {
                 int code = Byte.toUnsignedInt(in.get());
-                int length = code < IPV6 ? code : code - IPV6;
-                byte[] address = new byte[code < IPV6 ? 4 : 16];
+                int length = code < V6_OFFSET ? code : code - V6_OFFSET;
+                byte[] address = new byte[code < V6_OFFSET ? 4 : 16];
                 in.get(address, 0, Math.ceilDiv(length, Byte.SIZE));
-                all.add(new Cidr(IpAddress.ofBytes(address), length));
+                cidrs.add(new Cidr(IpAddress.ofBytes(address), length));
             }
-            Prefixes list = Prefixes.of(all, file);
+            Prefixes list = Prefixes.of(cidrs, file);
             if (list.checksum() != checksum) {
                 throw new IllegalArgumentException("wrong checksum");
             }
@@ -91,7 +91,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
      *
      * @throws ConfigException if an embedded list is malformed or was written by a newer version
      */
-    public static Map<Path, StoredList> in(String text, String name) {
+    public static Map<Path, StoredList> extract(String text, String name) {
         Map<Path, StoredList> lists = new TreeMap<>();
         try {
             LINE.matcher(text)
@@ -107,7 +107,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
 
     /** Returns the :allow and :deny files that a configuration refers to but does not embed. The text must be valid. */
     public static List<Path> missingIn(String text, String name) {
-        Map<Path, StoredList> embedded = in(text, name);
+        Map<Path, StoredList> embedded = extract(text, name);
         Set<Path> files = new LinkedHashSet<>();
         ConfigFile.document(strip(text), name, Heap.MAX_VALUES).forEachTable(table -> {
             for (Edn.Entry entry : table.entries()) {
@@ -123,8 +123,8 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
     }
 
     private static StoredList parse(String line) {
-        String[] words = line.substring(START.length()).stripTrailing().split(" ", 5);
-        if (!line.startsWith(START) || words.length < 4) {
+        String[] words = line.substring(MARKER.length()).stripTrailing().split(" ", 5);
+        if (!line.startsWith(MARKER) || words.length < 4) {
             throw new IllegalArgumentException("unknown format");
         }
         // The configuration parser looks up embedded lists by normalized path, so normalize this path too.
@@ -140,7 +140,7 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
         return LINE.matcher(text).replaceAll("");
     }
 
-    public static String attach(String text, Collection<StoredList> lists) {
+    public static String embed(String text, Collection<StoredList> lists) {
         String plain = strip(text);
         boolean needsNewline = !lists.isEmpty() && !plain.isEmpty() && !plain.endsWith("\n");
         Stream<StoredList> sorted = lists.stream().sorted(Comparator.comparing(StoredList::file));
@@ -149,9 +149,9 @@ public record StoredList(Path file, String node, long readAt, long checksum, Str
 
     private String line() {
         String path = URLEncoder.encode(file.toString(), StandardCharsets.UTF_8).replace("%2F", "/");
-        String reader = URLEncoder.encode(node, StandardCharsets.UTF_8);
+        String nodeName = URLEncoder.encode(node, StandardCharsets.UTF_8);
         String digits = HexFormat.of().toHexDigits(checksum);
-        return START + String.join(" ", path, reader, String.valueOf(readAt), digits, data) + "\n";
+        return MARKER + String.join(" ", path, nodeName, String.valueOf(readAt), digits, data) + "\n";
     }
 
     public static Map<Path, Prefixes> usedBy(Desired desired) {

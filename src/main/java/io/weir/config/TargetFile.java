@@ -38,12 +38,12 @@ import java.util.stream.Stream;
 public final class TargetFile {
 
     private static final int MAX_BYTES = 4 << 20;
-    private static final String SHAPE = "write [{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}]";
+    private static final String HINT = "write [{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}]";
 
     /** Matches the start of a JSON file. The "[" of an IPv6 target, as in {@code [2001:db8::1]:80}, does not match. */
     private static final Pattern JSON = Pattern.compile("\\s*+(\\{|\\[(?![0-9A-Fa-f:]))");
 
-    private static final Pattern NAMED = Pattern.compile("([^:]*[A-Za-z][^:]*):([1-9][0-9]{0,4})");
+    private static final Pattern HOST_PORT = Pattern.compile("([^:]*[A-Za-z][^:]*):([1-9][0-9]{0,4})");
 
     private final Path file;
     private final List<Target> targets = new ArrayList<>();
@@ -68,7 +68,7 @@ public final class TargetFile {
     }
 
     /** Returns the error message for a host name, SRV name or target file that resolves to no address. */
-    public static String unresolved(String host) {
+    public static String unresolvedError(String host) {
         return TargetSource.parse(host)
                 .map(source -> source.kind() == TargetSource.Kind.FILE
                         ? "no targets can be read from " + source.location()
@@ -115,11 +115,11 @@ public final class TargetFile {
     }
 
     private void readLines(String text, Set<Integer> knownPorts) throws InvalidFileException {
-        int number = 0;
+        int lineNo = 0;
         boolean endsWithPort = false;
         boolean hasEmptyList = false;
         for (String line : (Iterable<String>) text.lines()::iterator) {
-            number++;
+            lineNo++;
             int comment = line.indexOf('#');
             String entry = (comment < 0 ? line : line.substring(0, comment)).strip();
             endsWithPort = !entry.isEmpty() && comment < 0 && text.endsWith(entry);
@@ -127,9 +127,9 @@ public final class TargetFile {
                 hasEmptyList = true;
             } else if (!entry.isEmpty()) {
                 if (hasEmptyList) {
-                    throw invalid(number, "follows the empty list []: remove one of them");
+                    throw invalid(lineNo, "follows the empty list []: remove one of them");
                 }
-                add(entry, number);
+                add(entry, lineNo);
             }
         }
         if (hasEmptyList) {
@@ -140,7 +140,7 @@ public final class TargetFile {
                     file + " is empty: write one host:port on each line, or [] if there is no target");
         }
         if (endsWithPort && mayBeTruncated(knownPorts)) {
-            throw invalid(number, "has no newline, so its port may be cut short: add a newline at the end of the file");
+            throw invalid(lineNo, "has no newline, so its port may be cut short: add a newline at the end of the file");
         }
     }
 
@@ -160,14 +160,14 @@ public final class TargetFile {
     private void readJson(String text) throws InvalidFileException {
         try (JsonParser json = new JsonFactory().createParser(text)) {
             json.enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
-            require(json.nextToken() == JsonToken.START_ARRAY, json, "is not the start of a JSON list: " + SHAPE);
+            require(json.nextToken() == JsonToken.START_ARRAY, json, "is not the start of a JSON list: " + HINT);
             while (json.nextToken() != JsonToken.END_ARRAY) {
                 readGroup(json);
             }
             require(json.nextToken() == null, json, "follows the end of the list: remove it");
         } catch (IOException malformed) {
-            int line = malformed instanceof JsonProcessingException at && at.getLocation() != null
-                    ? at.getLocation().getLineNr()
+            int line = malformed instanceof JsonProcessingException error && error.getLocation() != null
+                    ? error.getLocation().getLineNr()
                     : 1;
             throw invalid(
                     line,
@@ -176,7 +176,7 @@ public final class TargetFile {
     }
 
     private void readGroup(JsonParser json) throws IOException, InvalidFileException {
-        require(json.currentToken() == JsonToken.START_OBJECT, json, "has a list item that is not an object: " + SHAPE);
+        require(json.currentToken() == JsonToken.START_OBJECT, json, "has a list item that is not an object: " + HINT);
         int first = targets.size();
         int weight = TargetKeys.DEFAULT_WEIGHT;
         boolean hasTargets = false;
@@ -192,10 +192,10 @@ public final class TargetFile {
                 weight = readWeight(json);
             } else {
                 boolean hasNullLabels = key.equals("labels") && value == JsonToken.VALUE_NULL;
-                require(hasNullLabels, json, "has an unknown key, or a value of the wrong type: " + SHAPE);
+                require(hasNullLabels, json, "has an unknown key, or a value of the wrong type: " + HINT);
             }
         }
-        require(hasTargets, json, "ends an object without \"targets\": " + SHAPE);
+        require(hasTargets, json, "ends an object without \"targets\": " + HINT);
         for (int i = first; i < targets.size(); i++) {
             targets.set(i, new Target(targets.get(i).destination(), weight, Optional.empty()));
         }
@@ -229,14 +229,14 @@ public final class TargetFile {
                     line, "has an invalid target: write 10.0.0.1:8080, [2001:db8::1]:8080 or db.example.com:5432");
         }
         if (destination instanceof Destination.Fixed(Endpoint endpoint)
-                && (!Kind.isOfOneHost(endpoint.address()) || endpoint.address().isLinkLocal())) {
+                && (!Kind.isUnicast(endpoint.address()) || endpoint.address().isLinkLocal())) {
             throw invalid(line, "has a link-local, multicast, broadcast or unspecified address: remove it");
         }
         targets.add(new Target(destination, TargetKeys.DEFAULT_WEIGHT, Optional.empty()));
     }
 
     private static Destination destination(String entry) {
-        Matcher named = NAMED.matcher(entry);
+        Matcher named = HOST_PORT.matcher(entry);
         if (entry.length() > Destination.MAX_HOST_LENGTH + ".:65535".length()) {
             throw new IllegalArgumentException("too long");
         }

@@ -46,7 +46,7 @@ final class TextPatch {
     /** Generates a new text from {@code tree}. All comments of the old text are moved to the top. */
     static String rewrite(String text, Map<String, Object> tree) {
         return Span.comments(text).stream().map(comment -> comment + "\n").collect(Collectors.joining())
-                + ConfigText.indented(written(tree), 0) + "\n";
+                + ConfigText.indented(compact(tree), 0) + "\n";
     }
 
     String result() {
@@ -66,8 +66,8 @@ final class TextPatch {
         }
         if (span.isMap() && after instanceof Map<?, ?> && !key.equals("headers")) {
             changeMap(span, ShortTree.map(before), ShortTree.map(after));
-        } else if (NAMED_LISTS.contains(key) && after instanceof List<?> later) {
-            changeList(span, before instanceof List<?> earlier ? earlier : List.of(), later);
+        } else if (NAMED_LISTS.contains(key) && after instanceof List<?> newList) {
+            changeList(span, before instanceof List<?> oldList ? oldList : List.of(), newList);
         } else {
             replace(span, after);
         }
@@ -76,16 +76,16 @@ final class TextPatch {
     private void changeMap(Span span, Map<String, Object> before, Map<String, Object> after) {
         List<Span> items = span.items();
         for (String key : Changes.allKeys(before, after)) {
-            Optional<Integer> place =
+            Optional<Integer> index =
                     span.find(key).or(() -> key.equals("targets") ? span.find("target") : Optional.empty());
             Object value = after.get(key);
-            if (place.isPresent() && value != null) {
-                change(items.get(place.get() + 1), key, before.get(key), value);
-            } else if (place.isPresent()) {
-                remove(items.get(place.get()), items.get(place.get() + 1).end());
+            if (index.isPresent() && value != null) {
+                change(items.get(index.get() + 1), key, before.get(key), value);
+            } else if (index.isPresent()) {
+                remove(items.get(index.get()), items.get(index.get() + 1).end());
             } else if (value != null && !value.equals(before.get(key))) {
-                String head = ":" + key + " ";
-                append(span, head + ConfigText.indented(written(value), span.column() + 1 + head.length()));
+                String prefix = ":" + key + " ";
+                append(span, prefix + ConfigText.indented(compact(value), span.column() + 1 + prefix.length()));
             }
         }
     }
@@ -95,25 +95,25 @@ final class TextPatch {
         // Write a :weight for new targets if the existing targets have one. A group cannot mix weighted and unweighted
         // targets.
         boolean hasWeights = items.stream().anyMatch(item -> item.find("weight").isPresent());
-        Map<String, Object> wanted = new LinkedHashMap<>();
-        after.forEach(item -> wanted.put(name(item), hasWeights ? weighted(item) : item));
+        Map<String, Object> byName = new LinkedHashMap<>();
+        after.forEach(item -> byName.put(name(item), hasWeights ? weighted(item) : item));
         List<String> old = before.stream().map(TextPatch::name).toList();
-        List<String> kept = old.stream().filter(wanted::containsKey).toList();
+        List<String> kept = old.stream().filter(byName::containsKey).toList();
         if (old.size() != items.size()
-                || !List.copyOf(wanted.keySet()).subList(0, kept.size()).equals(kept)
-                || !span.isVector() && (wanted.size() > 1 || kept.isEmpty())) {
+                || !List.copyOf(byName.keySet()).subList(0, kept.size()).equals(kept)
+                || !span.isVector() && (byName.size() > 1 || kept.isEmpty())) {
             replace(span, after);
             return;
         }
         for (int i = 0; i < items.size(); i++) {
-            Object item = wanted.remove(old.get(i));
+            Object item = byName.remove(old.get(i));
             if (item == null) {
                 remove(items.get(i), items.get(i).end());
             } else {
                 change(items.get(i), "", hasWeights ? weighted(before.get(i)) : before.get(i), item);
             }
         }
-        wanted.values().forEach(item -> append(span, ConfigText.indented(written(item), span.column() + 1)));
+        byName.values().forEach(item -> append(span, ConfigText.indented(compact(item), span.column() + 1)));
     }
 
     private static String name(Object item) {
@@ -128,7 +128,7 @@ final class TextPatch {
     }
 
     private void replace(Span span, Object value) {
-        String replacement = comments(span, span.end()) + ConfigText.indented(written(value), span.column());
+        String replacement = comments(span, span.end()) + ConfigText.indented(compact(value), span.column());
         edits.add(new Edit(span.start(), span.end(), replacement));
     }
 
@@ -149,7 +149,7 @@ final class TextPatch {
     }
 
     /** Removes a map entry and the comment lines above it. */
-    void cut(Span map, int key) {
+    void removeEntry(Span map, int key) {
         int previous = key == 0 ? map.start() + 1 : map.items().get(key - 1).end();
         String gap = text.substring(previous, map.items().get(key).start());
         String firstLine = gap.lines().findFirst().orElse("");
@@ -185,16 +185,16 @@ final class TextPatch {
      * Shortens a configuration tree for output. Writes a target as a string if it has only an address and a port, and
      * omits the checksums of prefix lists.
      */
-    static Object written(Object value) {
+    static Object compact(Object value) {
         if (value instanceof List<?> list) {
-            return list.stream().map(TextPatch::written).toList();
+            return list.stream().map(TextPatch::compact).toList();
         }
         Map<String, Object> tree = new LinkedHashMap<>(ShortTree.map(value));
         if (tree.keySet().equals(Set.of("ip", "port"))) {
             return Changes.name(tree);
         }
         tree.remove("checksum");
-        tree.replaceAll((key, below) -> key.equals("headers") ? below : written(below));
+        tree.replaceAll((key, child) -> key.equals("headers") ? child : compact(child));
         return value instanceof Map<?, ?> ? tree : value;
     }
 }

@@ -33,7 +33,7 @@ final class HostSetup {
     private boolean hasIpv6Target;
     private boolean hasLoopbackTarget;
     private boolean hasNatListener;
-    private boolean hasOtherListener;
+    private boolean hasNonNatListener;
 
     HostSetup(Settings settings, LoadedPrograms loaded, SettingsTable settingsTable, HostTables tables) {
         this.settings = settings;
@@ -45,10 +45,10 @@ final class HostSetup {
     }
 
     void attach(String name, Image.Hook hook) {
-        Attachments.requirePossible(name, hook);
+        Attachments.requireAttachable(name, hook);
         enableForwarding(name);
         attachments.attach(name, hook);
-        openLocalnet(name);
+        enableLocalnet(name);
         refresh();
     }
 
@@ -58,21 +58,21 @@ final class HostSetup {
      */
     void detach(String name) {
         stopRedirects(name);
-        sysctls.closeLocalnet(Optional.of(name));
-        stacked.closeLocalnet(name);
+        sysctls.restoreLocalnet(Optional.of(name));
+        stacked.restoreLocalnet(name);
         attachments.detach(name);
         refresh();
     }
 
     void stopRedirects(String name) {
         tables.stopRedirects(name);
-        settingsTable.raiseGeneration();
+        settingsTable.invalidateNextHops();
     }
 
     /** Rereads the NICs' features, which can change when XDP is attached. Also invalidates the cached next hops. */
     void refresh() {
-        tables.refresh(attachments.names(), attachments.withXdp());
-        settingsTable.raiseGeneration();
+        tables.refresh(attachments.names(), attachments.xdpInterfaces());
+        settingsTable.invalidateNextHops();
         prepareStacked();
     }
 
@@ -80,17 +80,17 @@ final class HostSetup {
      * Records a listener's forwarding mode. Returns true for the first plain NAT listener; the caller must then run
      * {@link #prepareAll} to enable IP forwarding.
      */
-    boolean note(Image.Service service) {
+    boolean register(Image.Service service) {
         boolean hadNatListener = hasNatListener;
         boolean isNat = !service.options().has(ServiceOptions.Flag.FULL_NAT)
                 && !service.options().has(ServiceOptions.Flag.DSR);
-        hasOtherListener |= !isNat;
+        hasNonNatListener |= !isNat;
         hasNatListener |= isNat;
         return isNat && !hadNatListener;
     }
 
     /** Returns true if the caller must run {@link #prepareAll}, because the target needs further sysctls. */
-    boolean note(Endpoint target) {
+    boolean register(Endpoint target) {
         boolean ipv6 = target.address().family() == IpAddress.Family.V6;
         boolean loopback = !ipv6 && target.address().isLoopback();
         boolean isNewKind = (ipv6 && !hasIpv6Target) || (loopback && !hasLoopbackTarget);
@@ -102,14 +102,14 @@ final class HostSetup {
     void prepareAll() {
         attachments.read().keySet().forEach(name -> {
             enableForwarding(name);
-            openLocalnet(name);
+            enableLocalnet(name);
         });
         prepareStacked();
     }
 
     /** Whether to enable kernel IP forwarding: true if any listener uses plain NAT, or if there are no listeners. */
-    private boolean forwards() {
-        return hasNatListener || !hasOtherListener;
+    private boolean needsForwarding() {
+        return hasNatListener || !hasNonNatListener;
     }
 
     private boolean needsLocalnet() {
@@ -117,15 +117,15 @@ final class HostSetup {
     }
 
     private void prepareStacked() {
-        stacked.prepare(attachments.names(), forwards(), hasIpv6Target, needsLocalnet());
+        stacked.prepare(attachments.names(), needsForwarding(), hasIpv6Target, needsLocalnet());
     }
 
     /** Call this before attaching the data path, so that the first packet can be forwarded. */
     private void enableForwarding(String name) {
-        if (forwards()) {
+        if (needsForwarding()) {
             sysctls.forwardIpv4(name);
         }
-        if (forwards() && hasIpv6Target) {
+        if (needsForwarding() && hasIpv6Target) {
             sysctls.forwardIpv6(name);
         }
         if (name.equals(Sysctls.LOOPBACK)) {
@@ -137,7 +137,7 @@ final class HostSetup {
      * Enables the sysctl route_localnet if needed. Attach the BPF programs first: once the sysctl is on, only they keep
      * other hosts from reaching this host's loopback addresses.
      */
-    private void openLocalnet(String name) {
+    private void enableLocalnet(String name) {
         if (needsLocalnet()) {
             sysctls.routeLocalnet(name);
         }

@@ -15,8 +15,8 @@ import io.weir.dataplane.flows.KernelFailures;
 import io.weir.dataplane.flows.KernelInspection;
 import io.weir.dataplane.flows.KernelPersistence;
 import io.weir.dataplane.flows.OwnFlowTable;
-import io.weir.dataplane.flows.ShadowTable;
-import io.weir.dataplane.flows.ShadowTargets;
+import io.weir.dataplane.flows.KernelReplicaTable;
+import io.weir.dataplane.flows.ReplicaTargetScan;
 import io.weir.dataplane.host.HostRecord;
 import io.weir.dataplane.host.KernelErrors;
 import io.weir.dataplane.maps.BpfObjects;
@@ -69,10 +69,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     private final FlowCommands commands;
     private final HostTables hostTables;
     private final HostSetup host;
-    private final LostFrames lost;
+    private final LostFrames lostFrames;
     private final PacketDelayLoop fragmentLoop;
     private final SniRouting sniRouting;
-    private final ShadowTargets shadowTargets;
+    private final ReplicaTargetScan replicaTargets;
     private final SourceNat sourceNat;
 
     private KernelDataplane(Settings settings, LoadedPrograms loaded) {
@@ -82,32 +82,32 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         BpfMap flows = objects.map(MapShape.FLOWS);
         this.tables = new ConfigTables(objects, () -> FlowTable.sourceNumbers(flows));
         this.counters = new Counters(objects);
-        tables.begin(filter -> {
+        tables.initialize(filter -> {
             if (counters.expiry().flows() > 0) {
                 FlowTable.addVips(flows, filter);
             }
         });
         this.commands = new FlowCommands(objects);
         this.halfOpen = new HalfOpenTargets(objects, loaded.jiffies(), commands::now, System::nanoTime);
-        tables.settings().writeReplicates(Sizes.of(settings).shadows() > 0);
-        if (Sizes.of(settings).shadows() == 0) {
-            ShadowTable.forgetAll(objects, commands, loaded.jiffies());
+        tables.settings().writeReplicates(Sizes.of(settings).maxReplicas() > 0);
+        if (Sizes.of(settings).maxReplicas() == 0) {
+            KernelReplicaTable.removeAllReplicas(objects, commands, loaded.jiffies());
         }
         this.hostTables = new HostTables(objects);
         this.host = new HostSetup(settings, loaded, tables.settings(), hostTables);
-        this.lost = new LostFrames(objects);
+        this.lostFrames = new LostFrames(objects);
         this.fragmentLoop = new PacketDelayLoop(PacketDelayLoop.Use.FRAGMENTS, record, objects);
         fragmentLoop.open();
         this.sniRouting = new SniRouting(objects, record);
-        this.shadowTargets = new ShadowTargets(objects, tables.targets());
+        this.replicaTargets = new ReplicaTargetScan(objects, tables.targets());
         this.sourceNat = new SourceNat(objects, tables, Sizes.of(settings), record);
         if (!settings.control().cluster().enabled()) {
             shareSourcePorts(0, 1);
         }
         if (tables.settings().hasRouteInterface()) {
             for (Image.Service adopted : tables.read(Map.of()).services().values()) {
-                host.note(adopted);
-                sourceNat.noteFamilies(adopted.options());
+                host.register(adopted);
+                sourceNat.updateCrossFamily(adopted.options());
             }
             sourceNat.startRouting();
         }
@@ -121,11 +121,11 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
      * Loads the BPF programs, and replaces any that are attached. Reuses the pinned maps if they exist. Otherwise
      * creates them, and may return before the BPF verifier has finished; see {@link #awaitPrograms}.
      *
-     * @param listening the names of the client-facing interfaces
+     * @param listenInterfaces the names of the client-facing interfaces
      * @throws DataplaneException if the kernel, the pin path or the compiled programs are unsuitable
      */
-    public static KernelDataplane open(Settings settings, ObjectFiles files, Set<String> listening) {
-        return open(settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), listening, _ -> {}));
+    public static KernelDataplane open(Settings settings, ObjectFiles files, Set<String> listenInterfaces) {
+        return open(settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), listenInterfaces, _ -> {}));
     }
 
     static KernelDataplane open(Settings settings, LoadedPrograms.Options options) {
@@ -134,9 +134,9 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
             try {
                 LOG.info("{}", loaded.summary());
                 return new KernelDataplane(settings, loaded);
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 loaded.close();
-                throw failed;
+                throw e;
             }
         });
     }
@@ -154,8 +154,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     public Image read() {
         return KernelErrors.translate(() -> {
             Image image = tables.read(loaded.attachments().read());
-            image.targets().values().forEach(host::note);
-            image.services().values().forEach(host::note);
+            image.targets().values().forEach(host::register);
+            image.services().values().forEach(host::register);
             return image;
         });
     }
@@ -168,18 +168,18 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
                 case Write.Detach detach -> host.detach(detach.interfaceName());
                 case Write.PutTarget put -> {
                     tables.apply(put);
-                    sourceNat.added(put.index(), put.endpoint());
-                    if (host.note(put.endpoint())) {
+                    sourceNat.addTarget(put.index(), put.endpoint());
+                    if (host.register(put.endpoint())) {
                         host.prepareAll();
                     }
                 }
                 case Write.RemoveTarget remove -> {
                     tables.apply(remove);
-                    sourceNat.removed(remove.index());
+                    sourceNat.removeTarget(remove.index());
                 }
                 case Write.PutService put -> {
                     sourceNat.prepareFor(put.service().options());
-                    if (host.note(put.service())) {
+                    if (host.register(put.service())) {
                         host.prepareAll();
                     }
                     tables.apply(put);
@@ -194,12 +194,12 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     @Override
-    public void tidy() {
-        KernelErrors.run(tables::tidy);
+    public void removeUnused() {
+        KernelErrors.run(tables::cleanUp);
     }
 
     @Override
-    public Optional<String> loadDelayedBinding() {
+    public Optional<String> loadSniPrograms() {
         return KernelErrors.translate(() -> {
             sniRouting.start();
             return sniRouting.refusal();
@@ -229,8 +229,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /** Adapts the NAT source ports to the current ip_local_port_range. Thread-safe. */
-    public void reviewSourcePorts() {
-        KernelErrors.run(sourceNat::reviewPorts);
+    public void refreshSourcePorts() {
+        KernelErrors.run(sourceNat::refreshPorts);
     }
 
     /**
@@ -248,7 +248,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     @Override
     public Map<String, Attachment> attachments() {
-        return loaded.attachments().reasons();
+        return loaded.attachments().statuses();
     }
 
     @Override
@@ -256,16 +256,16 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
         return KernelErrors.translate(() -> {
             // Neither counter covers all connections: active() omits long-idle ones, and open() omits closing ones. Use
             // the larger count.
-            long own = halfOpen.on(target)
+            long localFlows = halfOpen.count(target)
                     + Math.max(counters.active(target), counters.target(target).open());
             // Return at least 1 if a peer's flow uses the target, because this node may take over the flow.
-            return own <= 0 && shadowTargets.has(target) ? 1 : own;
+            return localFlows <= 0 && replicaTargets.isUsed(target) ? 1 : localFlows;
         });
     }
 
     @Override
     public long flowsOn(int proxy, int target) {
-        return KernelErrors.translate(() -> halfOpen.on(proxy, target) + counters.open(proxy, target));
+        return KernelErrors.translate(() -> halfOpen.count(proxy, target) + counters.open(proxy, target));
     }
 
     @Override
@@ -284,7 +284,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     @Override
-    public Map<Integer, Reading> tallies(Set<Integer> targets) {
+    public Map<Integer, Reading> readCounters(Set<Integer> targets) {
         return KernelErrors.translate(() -> counters.tallies(targets));
     }
 
@@ -313,8 +313,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     @Override
-    public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
-        KernelErrors.run(() -> flowTable().walk(wanted, visitor));
+    public void walk(Predicate<Cursor> filter, Consumer<TrackedFlow> visitor) {
+        KernelErrors.run(() -> flowTable().walk(filter, visitor));
     }
 
     private FlowTable flowTable() {
@@ -329,7 +329,7 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     @Override
     public void end(List<Flow> flows) {
-        KernelErrors.run(() -> commands.end(flows));
+        KernelErrors.run(() -> commands.delete(flows));
     }
 
     /** Opens the stream of flow events. Only one stream may be open at a time; close it before closing this object. */
@@ -348,10 +348,10 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
     }
 
     /** Opens the table of flows that peers have replicated to this node. It is usable until {@link #close}. */
-    public ShadowTable shadows(Supplier<Map<Integer, String>> proxyNames) {
+    public KernelReplicaTable replicas(Supplier<Map<Integer, String>> proxyNames) {
         FlowCommandCodec codec = new FlowCommandCodec(loaded.jiffies(), proxyNames);
         return KernelErrors.translate(
-                () -> new ShadowTable(objects, commands, codec, tables.sources(), sourceNat::createPortIndex));
+                () -> new KernelReplicaTable(objects, commands, codec, tables.sources(), sourceNat::createPortIndex));
     }
 
     public OwnFlows ownFlows(Supplier<Map<Integer, String>> proxyNames) {
@@ -360,8 +360,8 @@ public final class KernelDataplane implements Dataplane, ActiveFlows, TargetCoun
 
     @Override
     public void close() {
-        lost.close();
-        shadowTargets.close();
+        lostFrames.close();
+        replicaTargets.close();
         commands.close();
         tables.close();
         loaded.close();

@@ -40,7 +40,7 @@ public final class PinnedDataplane implements AutoCloseable {
             return Optional.empty();
         }
         return KernelErrors.translate(() -> {
-            Map<String, BpfMap> maps = pins.sets().openOwn().maps();
+            Map<String, BpfMap> maps = pins.sets().openCurrent().maps();
             if (maps.isEmpty() && !pins.sets().others().isEmpty()) {
                 throw new DataplaneException(
                         "the data path under " + pinPath + " belongs to another version: use that version, or let"
@@ -56,12 +56,12 @@ public final class PinnedDataplane implements AutoCloseable {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(record, TcHook.Kind.ofKernel());
         return KernelErrors.translate(
-                () -> tables.read(record.elsewhere().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
+                () -> tables.read(record.otherNamespaceHint().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
     }
 
     /** If the data path is attached in another network namespace, returns advice on entering that namespace. */
-    public Optional<String> elsewhere() {
-        return KernelErrors.translate(() -> new HostRecord(pins.root()).elsewhere());
+    public Optional<String> otherNamespaceHint() {
+        return KernelErrors.translate(() -> new HostRecord(pins.root()).otherNamespaceHint());
     }
 
     /** The counters can be read until this object is closed. */

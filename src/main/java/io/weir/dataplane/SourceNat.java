@@ -12,7 +12,7 @@ import io.weir.dataplane.maps.ConfigTables;
 import io.weir.dataplane.maps.PortIndex;
 import io.weir.engine.image.ServiceOptions;
 import io.weir.linux.KernelException;
-import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -39,7 +39,7 @@ final class SourceNat {
     private static final Logger LOG = LoggerFactory.getLogger(SourceNat.class);
 
     private static final int FIRST_PORT = 1024;
-    private static final int PORTS = 65_536 - FIRST_PORT;
+    private static final int PORT_COUNT = 65_536 - FIRST_PORT;
 
     /**
      * Source NAT needs this many ports outside ip_local_port_range. If there are fewer, Weir reserves the range {@link
@@ -59,9 +59,9 @@ final class SourceNat {
     private final Map<Integer, Endpoint> targets = new HashMap<>();
 
     /** Caches the local source address that is used to reach each target. The key is the target's index. */
-    private final Map<Integer, IpAddress> ownSources = new HashMap<>();
+    private final Map<Integer, IpAddress> localSources = new HashMap<>();
 
-    private boolean isStarted;
+    private boolean isRouting;
     private boolean hasPorts;
 
     /** Whether any listener translates between IPv4 and IPv6. If so, targets on this host need source NAT too. */
@@ -79,15 +79,15 @@ final class SourceNat {
      * If this listener translates between IPv4 and IPv6, enables source NAT for targets on this host. After a restart,
      * call this for all listeners before {@link #startRouting}, or those targets lose their NAT source addresses.
      */
-    synchronized void noteFamilies(ServiceOptions options) {
+    synchronized void updateCrossFamily(ServiceOptions options) {
         if (options.has(ServiceOptions.Flag.CROSS_FAMILY) && !crossesFamilies) {
             crossesFamilies = true;
-            route(targets);
+            writeRoutes(targets);
         }
     }
 
     synchronized void prepareFor(ServiceOptions options) {
-        noteFamilies(options);
+        updateCrossFamily(options);
         if (options.has(ServiceOptions.Flag.FULL_NAT) || options.has(ServiceOptions.Flag.HAIRPIN)) {
             start();
         } else if (options.has(ServiceOptions.Flag.DSR)) {
@@ -111,32 +111,32 @@ final class SourceNat {
     synchronized void createPortIndex() {
         try {
             PortIndex.create(objects, sizes);
-        } catch (KernelException failed) {
+        } catch (KernelException e) {
             LOG.warn(
                     "cannot create the index of source ports, so peers' full NAT connections are not replicated here: {}; free memory, or lower :max-connections",
-                    failed.getMessage());
+                    e.getMessage());
         }
     }
 
     /** Chooses each target's NAT source address, and makes BPF route lookups work without ip_forward. */
     synchronized void startRouting() {
-        if (!isStarted) {
+        if (!isRouting) {
             targets.putAll(tables.targets().read());
             refresh();
-            isStarted = true;
+            isRouting = true;
         }
     }
 
-    synchronized void added(int index, Endpoint target) {
-        if (isStarted) {
+    synchronized void addTarget(int index, Endpoint target) {
+        if (isRouting) {
             targets.put(index, target);
-            route(Map.of(index, target));
+            writeRoutes(Map.of(index, target));
         }
     }
 
-    synchronized void removed(int index) {
+    synchronized void removeTarget(int index) {
         targets.remove(index);
-        ownSources.remove(index);
+        localSources.remove(index);
     }
 
     /**
@@ -146,50 +146,50 @@ final class SourceNat {
      * <p>TCP flows are kept, because the address may come back. Linux treats its own TCP connections the same way.
      */
     synchronized void networkChanged(TrackedFlows flows) {
-        if (!isStarted) {
+        if (!isRouting) {
             return;
         }
-        Set<IpAddress> gone = new HashSet<>(ownSources.values());
+        Set<IpAddress> lostSources = new HashSet<>(localSources.values());
         refresh();
-        gone.removeAll(Set.copyOf(ownSources.values()));
-        if (!gone.isEmpty()) {
-            OwnAddresses.all().forEach(own -> gone.remove(IpAddress.ofBytes(own)));
-            deleteUdpFlowsFrom(gone, flows);
+        lostSources.removeAll(Set.copyOf(localSources.values()));
+        if (!lostSources.isEmpty()) {
+            InterfaceAddresses.all().forEach(own -> lostSources.remove(IpAddress.ofBytes(own)));
+            deleteUdpFlowsFrom(lostSources, flows);
         }
     }
 
     private static void deleteUdpFlowsFrom(Set<IpAddress> sources, TrackedFlows flows) {
-        List<Flow> stranded = new ArrayList<>();
+        List<Flow> deadFlows = new ArrayList<>();
         flows.walk(tracked -> {
             if (tracked.flow().protocol() == Protocol.UDP
                     && tracked.source().isPresent()
                     && sources.contains(tracked.source().get().peer().address())) {
-                stranded.add(tracked.flow());
+                deadFlows.add(tracked.flow());
             }
             return true;
         });
-        flows.end(stranded);
+        flows.end(deadFlows);
     }
 
     /** Call this periodically, because the kernel sends no event when ip_local_port_range changes. */
-    synchronized void reviewPorts() {
+    synchronized void refreshPorts() {
         if (hasPorts) {
             choosePorts();
         }
     }
 
     private void refresh() {
-        reviewPorts();
-        route(targets);
+        refreshPorts();
+        writeRoutes(targets);
         tables.settings().writeRouteInterface(DelayInterfaces.ROUTES.openForwarding(record));
     }
 
     /** Chooses the NAT source ports so that they cannot collide with the kernel's ephemeral ports. */
     private void choosePorts() {
-        PortRange local = Sysctls.localPorts();
-        int freePorts = PORTS - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
+        PortRange local = Sysctls.ephemeralPorts();
+        int freePorts = PORT_COUNT - (local.last() - Math.max(local.first(), FIRST_PORT) + 1);
         if (freePorts >= MIN_PORTS) {
-            tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORTS, freePorts);
+            tables.settings().writeSourcePorts(FIRST_PORT + (local.last() + 1 - FIRST_PORT) % PORT_COUNT, freePorts);
             sysctls.releasePorts();
         } else {
             sysctls.reservePorts(RESERVED);
@@ -197,12 +197,12 @@ final class SourceNat {
         }
     }
 
-    private void route(Map<Integer, Endpoint> indexedTargets) {
+    private void writeRoutes(Map<Integer, Endpoint> indexedTargets) {
         try (RoutesToTargets routes = new RoutesToTargets()) {
             indexedTargets.forEach((index, target) -> {
                 Optional<RoutesToTargets.Route> route =
                         crossesFamilies ? routes.toLocalOrRemote(target) : routes.to(target);
-                route.ifPresent(known -> ownSources.put(index, known.source()));
+                route.ifPresent(known -> localSources.put(index, known.source()));
                 int source =
                         route.isPresent() ? tables.sources().number(route.get().source()) : FlowAbi.SOURCE_NONE;
                 Optional<Cidr> network = route.flatMap(RoutesToTargets.Route::network);

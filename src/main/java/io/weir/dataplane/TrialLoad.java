@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
  * The errors from test-loading the BPF programs that a configuration needs. The test uses its own maps, and does not
  * attach or pin anything.
  *
- * @param stoppers errors that prevent the node from starting
- * @param losses errors that only disable a feature
+ * @param fatalErrors errors that prevent the node from starting
+ * @param warnings errors that only disable a feature
  */
-public record TrialLoad(List<String> stoppers, List<String> losses) {
+public record TrialLoad(List<String> fatalErrors, List<String> warnings) {
 
     /** A trial load uses the smallest flow table, because the table's size does not matter to the BPF verifier. */
     private static final Sizes SMALLEST = new Sizes(1);
@@ -37,7 +37,7 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
             return new TrialLoad(List.of(), List.of());
         }
         return KernelErrors.translate(() -> {
-            try (BpfObjects objects = BpfObjects.begin(files, SMALLEST, Map.of())) {
+            try (BpfObjects objects = BpfObjects.startLoading(files, SMALLEST, Map.of())) {
                 return of(desired, objects);
             }
         });
@@ -45,32 +45,32 @@ public record TrialLoad(List<String> stoppers, List<String> losses) {
 
     private static TrialLoad of(Desired desired, BpfObjects objects) {
         XdpMode mode = desired.settings().xdpMode();
-        Set<String> listening = desired.proxies().stream()
+        Set<String> listenInterfaces = desired.proxies().stream()
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .collect(Collectors.toSet());
-        List<String> xdp = ModeChoice.programs(listening, mode);
+        List<String> xdp = ModeChoice.programs(listenInterfaces, mode);
         List<String> sniProxies = desired.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(Proxy::name)
                 .toList();
-        List<String> stoppers = new ArrayList<>(refusals(objects, objects.alwaysNeeded(), "weir cannot start"));
-        List<String> losses = new ArrayList<>();
+        List<String> fatalErrors = new ArrayList<>(refusals(objects, objects.requiredPrograms(), "weir cannot start"));
+        List<String> warnings = new ArrayList<>();
         if (mode == XdpMode.AUTO) {
-            losses.addAll(refusals(objects, xdp, "interfaces use TC instead of XDP, which is slower"));
+            warnings.addAll(refusals(objects, xdp, "interfaces use TC instead of XDP, which is slower"));
         } else {
-            stoppers.addAll(refusals(objects, xdp, "weir starts only with :xdp-mode :auto or :tc"));
+            fatalErrors.addAll(refusals(objects, xdp, "weir starts only with :xdp-mode :auto or :tc"));
         }
         if (!sniProxies.isEmpty()) {
             String consequence = "proxies with SNI routes cannot be served (" + String.join(", ", sniProxies) + ")";
-            losses.addAll(refusals(objects, List.of(BpfObjects.HELLO, BpfObjects.TICK), consequence));
+            warnings.addAll(refusals(objects, List.of(BpfObjects.HELLO, BpfObjects.TICK), consequence));
         }
-        return new TrialLoad(List.copyOf(stoppers), List.copyOf(losses));
+        return new TrialLoad(List.copyOf(fatalErrors), List.copyOf(warnings));
     }
 
     private static List<String> refusals(BpfObjects objects, List<String> programs, String consequence) {
         programs.forEach(objects::preload);
         return programs.stream()
-                .flatMap(program -> objects.refusal(program).stream())
+                .flatMap(program -> objects.loadError(program).stream())
                 .distinct()
                 .map(refusal -> consequence + ": " + refusal)
                 .toList();

@@ -59,32 +59,32 @@ public record Conditions(
         return Optional.ofNullable(drains.get(target)).map(drain -> DrainStatus.of(target, drain));
     }
 
-    public Conditions withHealth(Map<ProxyTarget, HealthStatus> other) {
-        return new Conditions(other, forced, circuits, drains, backSince, balances, tallies);
+    public Conditions withHealth(Map<ProxyTarget, HealthStatus> updated) {
+        return new Conditions(updated, forced, circuits, drains, backSince, balances, tallies);
     }
 
-    public Conditions withForced(Map<ProxyTarget, Boolean> other) {
-        return new Conditions(health, other, circuits, drains, backSince, balances, tallies);
+    public Conditions withForced(Map<ProxyTarget, Boolean> updated) {
+        return new Conditions(health, updated, circuits, drains, backSince, balances, tallies);
     }
 
-    public Conditions withCircuits(Map<ProxyTarget, Circuit> other) {
-        return new Conditions(health, forced, other, drains, backSince, balances, tallies);
+    public Conditions withCircuits(Map<ProxyTarget, Circuit> updated) {
+        return new Conditions(health, forced, updated, drains, backSince, balances, tallies);
     }
 
-    public Conditions withDrains(Map<ProxyTarget, Drain> other) {
-        return new Conditions(health, forced, circuits, other, backSince, balances, tallies);
+    public Conditions withDrains(Map<ProxyTarget, Drain> updated) {
+        return new Conditions(health, forced, circuits, updated, backSince, balances, tallies);
     }
 
-    public Conditions withBackSince(Map<ProxyTarget, Long> other) {
-        return new Conditions(health, forced, circuits, drains, other, balances, tallies);
+    public Conditions withBackSince(Map<ProxyTarget, Long> updated) {
+        return new Conditions(health, forced, circuits, drains, updated, balances, tallies);
     }
 
-    public Conditions withBalances(Map<GroupName, LeastConnections> other) {
-        return new Conditions(health, forced, circuits, drains, backSince, other, tallies);
+    public Conditions withBalances(Map<GroupName, LeastConnections> updated) {
+        return new Conditions(health, forced, circuits, drains, backSince, updated, tallies);
     }
 
-    public Conditions withTallies(Map<Endpoint, Tally> other) {
-        return new Conditions(health, forced, circuits, drains, backSince, balances, other);
+    public Conditions withTallies(Map<Endpoint, Tally> updated) {
+        return new Conditions(health, forced, circuits, drains, backSince, balances, updated);
     }
 
     public static <V> Iterable<ProxyTarget> differing(Map<ProxyTarget, V> before, Map<ProxyTarget, V> after) {

@@ -45,7 +45,7 @@ public record DrainStatus(
     }
 
     public static DrainStatus of(ProxyTarget target, Drain drain) {
-        Drain.Course course = drain.course();
+        Drain.Course progress = drain.course();
         State state = switch (drain) {
             case Drain.Draining _ -> State.DRAINING;
             case Drain.Completed _ -> State.COMPLETED;
@@ -55,11 +55,11 @@ public record DrainStatus(
         return new DrainStatus(
                 target,
                 state,
-                course.since(),
+                progress.since(),
                 drain.endedAt(),
-                course.timeout(),
-                course.current(),
-                course.initial(),
-                course.uncounted());
+                progress.timeout(),
+                progress.current(),
+                progress.initial(),
+                progress.uncounted());
     }
 }

@@ -67,9 +67,9 @@ public sealed interface Notice {
             }
         }
         for (ProxyTarget target : Conditions.differing(before.drains(), after.drains())) {
-            Optional<DrainStatus.State> earlier = before.drain(target).map(DrainStatus::state);
+            Optional<DrainStatus.State> oldState = before.drain(target).map(DrainStatus::state);
             after.drain(target)
-                    .filter(drain -> !earlier.equals(Optional.of(drain.state())))
+                    .filter(drain -> !oldState.equals(Optional.of(drain.state())))
                     .ifPresent(drain -> notices.add(new DrainNotice(target, drain)));
         }
         return notices;

@@ -20,7 +20,7 @@ public final class NoticeLog {
 
     private final Subscription<Notice> notices;
 
-    private long lost;
+    private long reportedLost;
 
     private NoticeLog(Subscription<Notice> notices) {
         this.notices = notices;
@@ -37,10 +37,10 @@ public final class NoticeLog {
         } else if (!line.text().isEmpty()) {
             LOG.info(line.text());
         }
-        long total = notices.lost();
-        if (total > lost) {
-            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(total - lost, "change"));
-            lost = total;
+        long totalLost = notices.lost();
+        if (totalLost > reportedLost) {
+            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(totalLost - reportedLost, "change"));
+            reportedLost = totalLost;
         }
     }
 
@@ -51,7 +51,7 @@ public final class NoticeLog {
         return switch (notice) {
             case Notice.HealthNotice(var target, var status, var error) -> {
                 boolean isDown = status == HealthTrack.Status.UNHEALTHY;
-                yield new Line(isDown, "target " + target + " is " + word(status) + (isDown ? because(error) : ""));
+                yield new Line(isDown, "target " + target + " is " + label(status) + (isDown ? suffix(error) : ""));
             }
             case Notice.ForcedNotice(var target, var healthy) -> {
                 Optional<String> forced = healthy.map(isUp -> isUp ? " is declared healthy" : " is declared unhealthy");
@@ -59,7 +59,7 @@ public final class NoticeLog {
             }
             case Notice.CircuitNotice(var target, CircuitStatus _, var to) -> {
                 boolean isOpen = to.state() == CircuitStatus.State.OPEN;
-                yield new Line(isOpen, "circuit of target " + target + " is " + word(to.state()) + because(to.why()));
+                yield new Line(isOpen, "circuit of target " + target + " is " + label(to.state()) + suffix(to.why()));
             }
             case Notice.DrainNotice(var target, var status) -> drainLine(target, status);
             // Weight changes are not logged. Cluster membership is logged elsewhere, in MembershipChanges.
@@ -78,14 +78,14 @@ public final class NoticeLog {
         }
         String left = status.current() + " of " + Plural.of(status.initial(), "connection") + " left";
         boolean isWarning = status.state() == DrainStatus.State.TIMEOUT;
-        return new Line(isWarning, "drain of target " + target + ": " + word(status.state()) + ", " + left);
+        return new Line(isWarning, "drain of target " + target + ": " + label(status.state()) + ", " + left);
     }
 
-    private static String because(String reason) {
+    private static String suffix(String reason) {
         return reason.isEmpty() ? "" : ": " + reason;
     }
 
-    private static String word(Enum<?> value) {
+    private static String label(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 }

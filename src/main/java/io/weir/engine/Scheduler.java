@@ -36,7 +36,7 @@ public final class Scheduler implements AutoCloseable {
         void run() throws InterruptedException;
     }
 
-    private record Job(ScheduledExecutorService thread, Future<?> runs, boolean isInterruptible) {}
+    private record Job(ScheduledExecutorService executor, Future<?> future, boolean isInterruptible) {}
 
     private final List<Job> jobs = new ArrayList<>();
 
@@ -61,21 +61,21 @@ public final class Scheduler implements AutoCloseable {
 
     private synchronized Scheduler add(
             String name, Duration delay, Duration retryDelay, Task task, boolean isInterruptible) {
-        ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+        ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
                 Thread.ofPlatform().name("weir-" + name).daemon().factory());
-        LogPause failures = new LogPause(Duration.ofMinutes(1), System::nanoTime);
-        Future<?> runs = thread.scheduleWithFixedDelay(
-                () -> run(name, task, retryDelay, failures), 0, delay.toNanos(), TimeUnit.NANOSECONDS);
-        jobs.add(new Job(thread, runs, isInterruptible));
+        LogPause errorLog = new LogPause(Duration.ofMinutes(1), System::nanoTime);
+        Future<?> future = executor.scheduleWithFixedDelay(
+                () -> run(name, task, retryDelay, errorLog), 0, delay.toNanos(), TimeUnit.NANOSECONDS);
+        jobs.add(new Job(executor, future, isInterruptible));
         return this;
     }
 
-    private static void run(String name, Task task, Duration retryDelay, LogPause failures) {
+    private static void run(String name, Task task, Duration retryDelay, LogPause errorLog) {
         try {
             try {
                 task.run();
-            } catch (RuntimeException failed) {
-                failures.write(more -> LOG.warn("background task {} failed and will run again{}", name, more, failed));
+            } catch (RuntimeException e) {
+                errorLog.write(suffix -> LOG.warn("background task {} failed and will run again{}", name, suffix, e));
                 Thread.sleep(retryDelay);
             }
         } catch (InterruptedException closed) {
@@ -89,12 +89,12 @@ public final class Scheduler implements AutoCloseable {
     /** Stops all tasks and waits for running ones, so that the caller can then close the resources that they use. */
     @Override
     public synchronized void close() {
-        jobs.forEach(job -> job.runs().cancel(job.isInterruptible()));
+        jobs.forEach(job -> job.future().cancel(job.isInterruptible()));
         for (Job job : jobs) {
             // Wait for the running task by queuing an empty task behind it. The executor's close() waits too, but it
             // would interrupt the task if this thread were interrupted.
-            CompletableFuture.runAsync(() -> {}, job.thread()).join();
-            job.thread().close();
+            CompletableFuture.runAsync(() -> {}, job.executor()).join();
+            job.executor().close();
         }
         jobs.clear();
     }

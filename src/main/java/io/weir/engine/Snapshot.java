@@ -142,7 +142,7 @@ public record Snapshot(
 
         public Stream<Endpoint> endpoints() {
             return allTargets()
-                    .<Endpoint>mapMulti((target, all) -> target.endpoint().ifPresent(all))
+                    .<Endpoint>mapMulti((target, sink) -> target.endpoint().ifPresent(sink))
                     .distinct();
         }
 
@@ -208,7 +208,7 @@ public record Snapshot(
     /** The configuration including all runtime changes. Empty until a configuration has been applied. */
     public Optional<Desired> desired() {
         return settings.map(
-                known -> new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), known));
+                global -> new Desired(proxies.stream().map(ProxyStatus::proxy).toList(), global));
     }
 
     /** Finds targets by IP address, host name or configured name. An empty {@code proxy} searches all proxies. */

@@ -7,7 +7,7 @@ import java.util.BitSet;
 final class BucketRequests {
 
     /** The hash buckets in which this node's copy of the peer's flows is wrong or incomplete. */
-    private final BitSet wanted = new BitSet();
+    private final BitSet outdated = new BitSet();
 
     /** The retry timer for flows that did not fit into the replica table. A retry also waits for free space. */
     private final Backoff refused = new Backoff(Duration.ofSeconds(10));
@@ -16,10 +16,10 @@ final class BucketRequests {
      * When both this node and the peer claim a flow, this timer schedules another attempt to decide the owner. The
      * delay exceeds 2 s, because this node gives up a flow only after 2 s without packets.
      */
-    private final Backoff contested = new Backoff(Duration.ofMillis(2_500));
+    private final Backoff conflicts = new Backoff(Duration.ofMillis(2_500));
 
     /** The hash buckets in which this node keeps the flows that the peer also claims to own. */
-    private BitSet contestedHere = new BitSet();
+    private BitSet localConflicts = new BitSet();
 
     /**
      * Exponential backoff for asking a peer to resend hash buckets of flows. The delay doubles each time the same
@@ -32,84 +32,84 @@ final class BucketRequests {
         private final BitSet buckets = new BitSet();
         private final long minDelay;
         private BitSet last = new BitSet();
-        private long delay;
-        private long due;
+        private long delayNanos;
+        private long dueAt;
 
         Backoff(Duration minDelay) {
             this.minDelay = minDelay.toNanos();
-            this.delay = this.minDelay;
+            this.delayNanos = this.minDelay;
         }
 
         void add(long fingerprint, long now) {
             int bucket = FlowFingerprint.bucket(fingerprint);
             if (!buckets.get(bucket)) {
-                long retryAt = now + (last.get(bucket) ? delay : minDelay);
-                due = buckets.isEmpty() ? retryAt : Math.min(due, retryAt);
+                long retryAt = now + (last.get(bucket) ? delayNanos : minDelay);
+                dueAt = buckets.isEmpty() ? retryAt : Math.min(dueAt, retryAt);
                 buckets.set(bucket);
             }
         }
 
-        void granted(BitSet sent) {
-            BitSet taken = (BitSet) buckets.clone();
-            taken.and(sent);
-            if (!taken.isEmpty()) {
+        void onResent(BitSet sent) {
+            BitSet resent = (BitSet) buckets.clone();
+            resent.and(sent);
+            if (!resent.isEmpty()) {
                 buckets.andNot(sent);
-                BitSet fresh = (BitSet) taken.clone();
+                BitSet fresh = (BitSet) resent.clone();
                 fresh.andNot(last);
-                delay = fresh.isEmpty() ? Math.min(delay * 2, MAX_DELAY_NANOS) : minDelay * 2;
-                last = taken;
+                delayNanos = fresh.isEmpty() ? Math.min(delayNanos * 2, MAX_DELAY_NANOS) : minDelay * 2;
+                last = resent;
             }
         }
 
         boolean isDue(long now) {
-            return !buckets.isEmpty() && now - due >= 0;
+            return !buckets.isEmpty() && now - dueAt >= 0;
         }
     }
 
-    void missing(long fingerprint) {
-        wanted.set(FlowFingerprint.bucket(fingerprint));
+    void addMissing(long fingerprint) {
+        outdated.set(FlowFingerprint.bucket(fingerprint));
     }
 
-    void differing(BitSet buckets) {
-        wanted.or(buckets);
+    void addDiffering(BitSet buckets) {
+        outdated.or(buckets);
     }
 
-    void refused(long fingerprint, long now) {
+    void addRefused(long fingerprint, long now) {
         refused.add(fingerprint, now);
     }
 
-    void contested(long fingerprint, int ownBucket, long now) {
-        contested.add(fingerprint, now);
-        contestedHere.set(ownBucket);
+    void addConflict(long fingerprint, int ownBucket, long now) {
+        conflicts.add(fingerprint, now);
+        localConflicts.set(ownBucket);
     }
 
     boolean lacksFlows() {
-        return !wanted.isEmpty() || !refused.buckets.isEmpty();
+        return !outdated.isEmpty() || !refused.buckets.isEmpty();
     }
 
-    void granted(BitSet buckets) {
-        wanted.andNot(buckets);
-        refused.granted(buckets);
-        contested.granted(buckets);
+    void onResent(BitSet buckets) {
+        outdated.andNot(buckets);
+        refused.onResent(buckets);
+        conflicts.onResent(buckets);
     }
 
-    BitSet due(long now, boolean replicaTableHasRoom) {
-        BitSet due = (BitSet) wanted.clone();
-        if (replicaTableHasRoom && refused.isDue(now)) {
+    BitSet dueBuckets(long now, boolean hasCapacity) {
+        BitSet due = (BitSet) outdated.clone();
+        if (hasCapacity && refused.isDue(now)) {
             due.or(refused.buckets);
         }
-        if (contested.isDue(now)) {
-            due.or(contested.buckets);
+        if (conflicts.isDue(now)) {
+            due.or(conflicts.buckets);
         }
         return due;
     }
 
     /** Returns the hash buckets to resend to the peer, because they contain flows that both nodes claim to own. */
-    BitSet settle(long now) {
+    BitSet takeConflicts(long now) {
         BitSet buckets = new BitSet();
-        if (contested.isDue(now)) {
-            buckets = contestedHere;
-            contestedHere = new BitSet();
+        if (conflicts.isDue(now)) {
+            buckets = localConflicts;
+            localConflicts = new BitSet();
         }
         return buckets;
     }

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
 final class ChangesReader {
 
     /** Matches a valid proxy name, or the empty name that is sent for flows of a removed proxy. */
-    private static final Pattern PROXY = Pattern.compile("[A-Za-z0-9._-]{0,64}");
+    private static final Pattern PROXY_NAME = Pattern.compile("[A-Za-z0-9._-]{0,64}");
 
     private ChangesReader() {}
 
@@ -38,7 +38,7 @@ final class ChangesReader {
         int bits = Frames.flags(frame, ChangesWriter.UDP | ChangesWriter.V6);
         Flow.Peer vip = peer(frame, family(bits));
         String proxy = Frames.text(frame, 255);
-        require(PROXY.matcher(proxy).matches(), "invalid proxy name");
+        require(PROXY_NAME.matcher(proxy).matches(), "invalid proxy name");
         return new Listener((bits & ChangesWriter.UDP) != 0 ? Protocol.UDP : Protocol.TCP, vip, proxy);
     }
 

@@ -37,19 +37,19 @@ final class ChangesWriter {
     static final int CLOSE_FLAGS = 32;
 
     /** Every Weir version accepts frames of this size. A peer needs about 10 ms to apply a full frame. */
-    static final int LIMIT = PeerLink.MAX_FRAME;
+    static final int MAX_BYTES = PeerLink.MAX_FRAME;
 
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Endpoint, Integer> targets = new HashMap<>();
-    private final ByteBuffer listenerBytes = ByteBuffer.allocate(LIMIT);
-    private final ByteBuffer targetBytes = ByteBuffer.allocate(LIMIT);
-    private final ByteBuffer flowBytes = ByteBuffer.allocate(LIMIT);
+    private final ByteBuffer listenerBytes = ByteBuffer.allocate(MAX_BYTES);
+    private final ByteBuffer targetBytes = ByteBuffer.allocate(MAX_BYTES);
+    private final ByteBuffer flowBytes = ByteBuffer.allocate(MAX_BYTES);
 
     // Create these lambdas only once. Allocating them for each flow would cost more than encoding the flow.
     private final Function<Listener, Integer> appendListener = this::append;
     private final Function<Endpoint, Integer> appendTarget = this::append;
 
-    private int flows;
+    private int flowCount;
     private byte version = FlowFrameWriter.VERSION;
 
     record Listener(Protocol protocol, Flow.Peer vip, String proxy) {
@@ -70,17 +70,17 @@ final class ChangesWriter {
     }
 
     boolean isEmpty() {
-        return flows == 0;
+        return flowCount == 0;
     }
 
     int bytes() {
-        return FlowFrameWriter.HEAD + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
+        return FlowFrameWriter.HEAD_BYTES + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
     }
 
     /** Returns false if the frame is full. */
     boolean add(boolean open, FlowRecord flow) {
         // 512 bytes are more than any flow needs, including its listener and its target.
-        if (bytes() > LIMIT - 512) {
+        if (bytes() > MAX_BYTES - 512) {
             return false;
         }
         int listener =
@@ -95,7 +95,7 @@ final class ChangesWriter {
                 | (flow.closeFlags().isEmpty() ? 0 : CLOSE_FLAGS);
         flowBytes.put((byte) flags).putShort((short) listener).putShort((short) target);
         write(flowBytes, flow.client());
-        flowBytes.putInt(unsigned(flow.ageMillis())).putInt(unsigned(flow.idleMillis()));
+        flowBytes.putInt(clampU32(flow.ageMillis())).putInt(clampU32(flow.idleMillis()));
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
             flowBytes.putInt(splice.offset()).put((byte) splice.scales());
@@ -110,16 +110,16 @@ final class ChangesWriter {
             flowBytes.put((byte) flow.closeFlags().bits());
         }
         version = (byte) Math.max(version, FlowFrameWriter.versionFor(flow));
-        flows++;
+        flowCount++;
         return true;
     }
 
     /** Returns the frame and clears the writer. */
     byte[] finish(FlowFrame.Head head) {
-        ByteBuffer frame = FlowFrameWriter.header(FlowFrameType.CHANGES, head, bytes() - FlowFrameWriter.HEAD);
+        ByteBuffer frame = FlowFrameWriter.header(FlowFrameType.CHANGES, head, bytes() - FlowFrameWriter.HEAD_BYTES);
         frame.putShort((short) listeners.size()).put(listenerBytes.flip());
         frame.putShort((short) targets.size()).put(targetBytes.flip());
-        frame.putShort((short) flows).put(flowBytes.flip());
+        frame.putShort((short) flowCount).put(flowBytes.flip());
         frame.put(0, version);
         clear();
         return frame.array();
@@ -131,7 +131,7 @@ final class ChangesWriter {
         listenerBytes.clear();
         targetBytes.clear();
         flowBytes.clear();
-        flows = 0;
+        flowCount = 0;
         version = FlowFrameWriter.VERSION;
     }
 
@@ -151,21 +151,21 @@ final class ChangesWriter {
         return targets.size();
     }
 
-    private static void write(ByteBuffer to, Flow.Peer peer) {
+    private static void write(ByteBuffer out, Flow.Peer peer) {
         IpAddress address = peer.address();
         if (address.family() == IpAddress.Family.V4) {
-            to.putInt((int) address.low());
+            out.putInt((int) address.low());
         } else {
-            to.putLong(address.high()).putLong(address.low());
+            out.putLong(address.high()).putLong(address.low());
         }
-        to.putShort((short) peer.port());
+        out.putShort((short) peer.port());
     }
 
     private static int family(IpAddress address) {
         return address.family() == IpAddress.Family.V6 ? V6 : 0;
     }
 
-    private static int unsigned(long millis) {
+    private static int clampU32(long millis) {
         return (int) Math.clamp(millis, 0, 0xffff_ffffL);
     }
 }

@@ -20,7 +20,7 @@ public record CloseFlags(int bits) {
 
     public static final CloseFlags NONE = new CloseFlags(0);
 
-    public static CloseFlags among(int flags) {
+    public static CloseFlags masked(int flags) {
         return (flags & ALL) == 0 ? NONE : new CloseFlags(flags & ALL);
     }
 

@@ -32,8 +32,8 @@ final class FlowExchange {
     private static final long IDLE_TICK_NANOS = 100_000_000L;
 
     private final OwnFlows own;
-    private final Shadows shadows;
-    private final long sumNanos;
+    private final Replicas replicas;
+    private final long digestNanos;
     private final OwnFlowIndex index;
     private final LagHistogram lags = new LagHistogram();
     private final Map<NodeId, IncomingStream> incoming = new TreeMap<>();
@@ -48,45 +48,45 @@ final class FlowExchange {
     final FlowOwners owners;
     final VipMoves vipMoves;
     private Optional<TableSync> sync = Optional.empty();
-    private long syncEnded;
-    private long lostSeen;
+    private long syncEndedAt;
+    private long lastLostCount;
     private long lostCheckedAt;
-    private int streams;
+    private int nextStream;
     private long malformed;
     private long otherVersion;
 
     /**
      * @param random generates the hash secret and the first stream number. Both must differ after each restart
-     * @param sumNanos the interval at which a checksum of all flows is sent to each peer
+     * @param digestNanos the interval at which a checksum of all flows is sent to each peer
      */
-    FlowExchange(NodeId self, OwnFlows own, Shadows shadows, RandomGenerator random, long sumNanos, long now) {
+    FlowExchange(NodeId self, OwnFlows own, Replicas replicas, RandomGenerator random, long digestNanos, long now) {
         this.own = own;
-        this.shadows = shadows;
-        this.streams = random.nextInt();
+        this.replicas = replicas;
+        this.nextStream = random.nextInt();
         this.index = new OwnFlowIndex(random.nextLong());
-        this.owners = new FlowOwners(own, shadows, index, outgoing, incoming);
-        this.vipMoves = new VipMoves(own, shadows);
-        this.sumNanos = sumNanos;
-        this.lostSeen = own.lost();
-        this.syncEnded = now - SYNC_PAUSE_NANOS;
-        this.orphans = new OrphanedFlows(self, shadows, owners);
-        for (NodeId owner : shadows.owners()) {
+        this.owners = new FlowOwners(own, replicas, index, outgoing, incoming);
+        this.vipMoves = new VipMoves(own, replicas);
+        this.digestNanos = digestNanos;
+        this.lastLostCount = own.lostEvents();
+        this.syncEndedAt = now - SYNC_PAUSE_NANOS;
+        this.orphans = new OrphanedFlows(self, replicas, owners);
+        for (NodeId owner : replicas.owners()) {
             owners.incoming(owner);
-            orphans.absent(owner, now);
+            orphans.onAbsent(owner, now);
         }
     }
 
-    void up(PeerLink link, long now) {
+    void onLinkUp(PeerLink link, long now) {
         NodeId peer = link.peer();
         reconnecting.add(peer);
-        orphans.back(peer);
-        OutgoingStream stream = new OutgoingStream(link, index, own.table(), lags, streams, sumNanos, now);
+        orphans.onReturn(peer);
+        OutgoingStream stream = new OutgoingStream(link, index, own.tableId(), lags, nextStream, digestNanos, now);
         Optional.ofNullable(outgoing.put(peer, stream)).ifPresent(OutgoingStream::close);
-        streams += 1 << 16;
-        owners.incoming(peer).up();
+        nextStream += 1 << 16;
+        owners.incoming(peer).onLinkUp();
     }
 
-    void down(NodeId peer) {
+    void onLinkDown(NodeId peer) {
         reconnecting.remove(peer);
         Optional.ofNullable(outgoing.remove(peer)).ifPresent(OutgoingStream::close);
         if (outgoing.isEmpty()) {
@@ -95,19 +95,19 @@ final class FlowExchange {
         }
     }
 
-    void dead(NodeId peer, Collection<NodeId> survivors, long now) {
-        down(peer);
-        orphans.dead(peer, survivors, now);
+    void onPeerDead(NodeId peer, Collection<NodeId> survivors, long now) {
+        onLinkDown(peer);
+        orphans.onDead(peer, survivors, now);
     }
 
     /** Handles a peer's clean shutdown. Delays the flow takeover, because the peer's data path may keep running. */
-    void left(NodeId peer, long now) {
-        down(peer);
-        orphans.absent(peer, now);
+    void onPeerLeft(NodeId peer, long now) {
+        onLinkDown(peer);
+        orphans.onAbsent(peer, now);
     }
 
-    void configured() {
-        incoming.values().forEach(peer -> peer.flows().configured());
+    void onConfigured() {
+        incoming.values().forEach(peer -> peer.flows().onConfigured());
     }
 
     void compareNow(long now) {
@@ -115,34 +115,34 @@ final class FlowExchange {
         outgoing.keySet().forEach(peer -> owners.incoming(peer).compareNow());
     }
 
-    void frame(NodeId peer, byte[] bytes, long now) {
-        if (FlowFrameReader.isOfAnotherVersion(bytes)) {
+    void onFrame(NodeId peer, byte[] bytes, long now) {
+        if (FlowFrameReader.hasUnknownVersion(bytes)) {
             otherVersion++; // do not reply: two incompatible nodes would answer each other forever
             return;
         }
         try {
             switch (FlowFrameReader.read(bytes)) {
                 case FlowFrame.OwnerFrame frame -> owners.incoming(peer).receive(frame, bytes.length, now);
-                case FlowFrame.Answer answer -> owners.outgoing(peer).ifPresent(stream -> stream.receive(answer, now));
+                case FlowFrame.Reply reply -> owners.outgoing(peer).ifPresent(stream -> stream.receive(reply, now));
             }
-        } catch (Frames.MalformedException broken) {
+        } catch (Frames.MalformedException e) {
             malformed++;
             owners.incoming(peer).requestRestart(now);
             owners.outgoing(peer).ifPresent(stream -> stream.restart(now));
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             // The frame may be half applied, so ask the peer to resend its flows.
             owners.incoming(peer).requestRestart(now);
-            throw failed;
+            throw e;
         }
     }
 
-    /** Call this after each batch of events and frames, and at the time given by {@link #due}. */
+    /** Call this after each batch of events and frames, and at the time given by {@link #nextTickAt}. */
     void tick(long now) {
         checkLostEvents(now);
         boolean complete = outgoing.keySet().stream()
                 .allMatch(peer -> owners.incoming(peer).hasAllFlows());
         incoming.values().forEach(peer -> {
-            peer.drop(complete, now);
+            peer.dropStale(complete, now);
             peer.tick(now);
         });
         outgoing.values().forEach(peer -> peer.tick(now));
@@ -169,16 +169,16 @@ final class FlowExchange {
     private void checkLostEvents(long now) {
         if (now - lostCheckedAt >= LOST_CHECK_NANOS) {
             lostCheckedAt = now;
-            long lost = own.lost();
-            if (lost != lostSeen) {
-                lostSeen = lost;
-                lost(now);
+            long lost = own.lostEvents();
+            if (lost != lastLostCount) {
+                lastLostCount = lost;
+                onEventsLost(now);
             }
         }
     }
 
     /** Resends all flows to the peers, after some of this node's flow events were lost. */
-    void lost(long now) {
+    void onEventsLost(long now) {
         stopSync();
         outgoing.values().forEach(peer -> peer.restart(now));
     }
@@ -193,26 +193,26 @@ final class FlowExchange {
      */
     private void sync(long now) {
         if (sync.map(TableSync::hasNoPeers).orElse(true)
-                && now - syncEnded >= SYNC_PAUSE_NANOS
+                && now - syncEndedAt >= SYNC_PAUSE_NANOS
                 && !outgoing.isEmpty()) {
             List<OutgoingStream> peers = outgoing.values().stream()
                     .filter(peer -> !peer.requestedBuckets().isEmpty())
                     .toList();
-            if (!peers.isEmpty() || sync.isEmpty() && now - syncEnded >= VERIFY_NANOS) {
+            if (!peers.isEmpty() || sync.isEmpty() && now - syncEndedAt >= VERIFY_NANOS) {
                 stopSync();
                 sync = Optional.of(new TableSync(own, index, peers, now));
             }
         }
         if (sync.isPresent() && !sync.get().step(now)) {
             stopSync();
-            syncEnded = now;
+            syncEndedAt = now;
         }
     }
 
-    long due(long now) {
+    long nextTickAt(long now) {
         long due = sync.filter(TableSync::canStep).isPresent() ? now : now + IDLE_TICK_NANOS;
         for (OutgoingStream peer : outgoing.values()) {
-            due = Math.min(due, peer.due(now));
+            due = Math.min(due, peer.nextTickAt(now));
         }
         return due;
     }
@@ -229,7 +229,7 @@ final class FlowExchange {
     void close() {
         stopSync();
         index.clear();
-        incoming.values().forEach(IncomingStream::dead);
+        incoming.values().forEach(IncomingStream::onPeerDead);
     }
 
     /** Counts the flows that no live peer has acknowledged, and that would be lost if this node failed. */
@@ -245,7 +245,7 @@ final class FlowExchange {
         return owners.outgoing(peer).filter(OutgoingStream::hasSentAll).map(OutgoingStream::unsupportedFlows);
     }
 
-    Set<NodeId> incomplete() {
+    Set<NodeId> incompletePeers() {
         return outgoing.keySet().stream()
                 .filter(peer -> !owners.incoming(peer).isComplete())
                 .collect(Collectors.toUnmodifiableSet());
@@ -254,36 +254,36 @@ final class FlowExchange {
     ReplicationStatus status(long now) {
         Map<NodeId, ReplicationStatus.Peer> peers = new TreeMap<>();
         Set<NodeId> known = new TreeSet<>(outgoing.keySet());
-        known.addAll(shadows.owners());
-        incoming.forEach((peer, from) -> {
-            if (from.flows().size() > 0) {
+        known.addAll(replicas.owners());
+        incoming.forEach((peer, in) -> {
+            if (in.flows().size() > 0) {
                 known.add(peer);
             }
         });
         for (NodeId peer : known) {
-            Optional<OutgoingStream> to = owners.outgoing(peer);
-            IncomingStream from = owners.incoming(peer);
+            Optional<OutgoingStream> out = owners.outgoing(peer);
+            IncomingStream in = owners.incoming(peer);
             ReplicationStatus.Peer status = new ReplicationStatus.Peer(
-                    to.isPresent(),
-                    to.filter(OutgoingStream::hasSentAll).isPresent(),
-                    from.isInSync(),
-                    shadows.count(peer),
-                    to.map(stream -> stream.inFlightBytes).orElse(0),
-                    to.map(stream -> stream.bytesSent).orElse(0L),
-                    from.bytesReceived,
-                    to.map(stream -> stream.restarts).orElse(0L) + from.restarts,
-                    from.repairs,
-                    from.flows().refused,
-                    from.flows().kept,
-                    from.flows().unknown);
+                    out.isPresent(),
+                    out.filter(OutgoingStream::hasSentAll).isPresent(),
+                    in.isInSync(),
+                    replicas.count(peer),
+                    out.map(stream -> stream.inFlightBytes).orElse(0),
+                    out.map(stream -> stream.bytesSent).orElse(0L),
+                    in.bytesReceived,
+                    out.map(stream -> stream.restarts).orElse(0L) + in.restarts,
+                    in.repairs,
+                    in.flows().refused,
+                    in.flows().kept,
+                    in.flows().unknown);
             peers.put(peer, status);
         }
         return new ReplicationStatus(
                 peers,
                 isInSync(),
                 index.flows().size(),
-                shadows.size(),
-                shadows.capacity(),
+                replicas.size(),
+                replicas.capacity(),
                 unprotected(),
                 lags.quantile(0.5, now),
                 lags.quantile(0.99, now),

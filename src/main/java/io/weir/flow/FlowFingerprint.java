@@ -35,11 +35,11 @@ final class FlowFingerprint {
         Endpoint target = flow.target();
         // Hash the target together with the flow's identity. Otherwise the XOR checksum of a bucket would not change if
         // two flows swapped their targets.
-        long destination = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
+        long details = mix(add(secret ^ identity, target.address()) + target.port() + splice(flow) + mode(flow))
                 & DETAIL_MASK
                 & ~1;
-        long both = identity | destination;
-        return both == 0 ? DETAIL_MASK + 1 : both; // zero is reserved for empty slots
+        long fingerprint = identity | details;
+        return fingerprint == 0 ? DETAIL_MASK + 1 : fingerprint; // zero is reserved for empty slots
     }
 
     /**
@@ -65,20 +65,20 @@ final class FlowFingerprint {
         return (int) (fingerprint >>> 54);
     }
 
-    static boolean sameIdentity(long one, long other) {
-        return identity(one) == identity(other);
+    static boolean sameIdentity(long a, long b) {
+        return identity(a) == identity(b);
     }
 
     /**
      * Returns the index of each flow's last occurrence. For example, [A, B, A] yields [1, 2]. This method has its own
      * hash table, because a Map would box millions of values.
      */
-    static int[] lastOfEach(long[] fingerprints) {
+    static int[] lastIndices(long[] fingerprints) {
         long[] seen = new long[4 * Integer.highestOneBit(fingerprints.length + 1)];
         int[] last = new int[fingerprints.length];
         int first = last.length;
         for (int i = fingerprints.length - 1; i >= 0; i--) {
-            int slot = spread(fingerprints[i]) & seen.length - 1;
+            int slot = slotHash(fingerprints[i]) & seen.length - 1;
             while (seen[slot] != 0 && !sameIdentity(seen[slot], fingerprints[i])) {
                 slot = slot + 1 & seen.length - 1;
             }
@@ -96,7 +96,7 @@ final class FlowFingerprint {
     }
 
     /** Returns a hash table index for a flow. It uses different bits of the fingerprint than {@link #bucket}. */
-    static int spread(long fingerprint) {
+    static int slotHash(long fingerprint) {
         return (int) identity(fingerprint);
     }
 

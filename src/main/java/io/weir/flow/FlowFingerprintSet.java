@@ -14,13 +14,13 @@ import java.util.stream.IntStream;
  * if they use the same hash key ({@code secret}). A large set uses 11 to 22 bytes of off-heap memory per flow, which
  * {@link #clear} frees.
  *
- * <p>To remove stale flows, call {@link #begin}, add all current flows again, and then call {@link #sweep}.
+ * <p>To remove stale flows, call {@link #beginMark}, add all current flows again, and then call {@link #sweep}.
  */
 final class FlowFingerprintSet {
 
     private static final int MIN_SLOTS = 1024;
-    private static final int PREFETCHED = 64;
-    private static final long GENERATION = 1;
+    private static final int PREFETCH_BATCH = 64;
+    private static final long GENERATION_BIT = 1;
 
     private final long secret;
 
@@ -63,10 +63,10 @@ final class FlowFingerprintSet {
      * loads only a few slots ahead, so that their memory pages all fit into the TLB.
      */
     void prefetch(long[] fingerprints, int index) {
-        if ((index & PREFETCHED - 1) == 0) {
-            int end = Math.min(fingerprints.length, index + PREFETCHED);
+        if ((index & PREFETCH_BATCH - 1) == 0) {
+            int end = Math.min(fingerprints.length, index + PREFETCH_BATCH);
             for (int i = index; i < end; i++) {
-                slots.get(FlowFingerprint.spread(fingerprints[i]) & slots.length - 1);
+                slots.get(FlowFingerprint.slotHash(fingerprints[i]) & slots.length - 1);
             }
         }
     }
@@ -80,14 +80,14 @@ final class FlowFingerprintSet {
         return slots.get(slot(fingerprint)) != 0;
     }
 
-    boolean containsAsIs(long fingerprint) {
-        return (slots.get(slot(fingerprint)) & ~GENERATION) == fingerprint;
+    boolean containsExact(long fingerprint) {
+        return (slots.get(slot(fingerprint)) & ~GENERATION_BIT) == fingerprint;
     }
 
     /** Adds a flow, replacing any flow with the same protocol, client and VIP. Clears the mark set by {@link #flag}. */
     void put(long fingerprint) {
         int slot = slot(fingerprint);
-        long before = slots.get(slot) & ~GENERATION;
+        long before = slots.get(slot) & ~GENERATION_BIT;
         slots.set(slot, fingerprint | generation);
         if (before == 0) {
             size++;
@@ -148,19 +148,19 @@ final class FlowFingerprintSet {
     }
 
     /** Starts a mark-and-sweep cycle by unmarking all flows. An unfinished cycle is abandoned. */
-    void begin() {
+    void beginMark() {
         for (int slot = 0; slot < slots.length; slot++) {
             if (slots.get(slot) != 0) {
-                slots.set(slot, slots.get(slot) & ~GENERATION | generation);
+                slots.set(slot, slots.get(slot) & ~GENERATION_BIT | generation);
             }
         }
-        generation ^= GENERATION;
+        generation ^= GENERATION_BIT;
         beganEmpty = size == 0;
     }
 
     /**
      * Removes stale flows from the given buckets, and returns their count. A flow is stale if it has not been added or
-     * refreshed since {@link #begin}.
+     * refreshed since {@link #beginMark}.
      */
     int sweep(BitSet buckets) {
         if (beganEmpty) {
@@ -176,7 +176,7 @@ final class FlowFingerprintSet {
     }
 
     private boolean isStale(long entry, BitSet buckets) {
-        return entry != 0 && (entry & GENERATION) != generation && buckets.get(FlowFingerprint.bucket(entry));
+        return entry != 0 && (entry & GENERATION_BIT) != generation && buckets.get(FlowFingerprint.bucket(entry));
     }
 
     Digest digest() {
@@ -202,7 +202,7 @@ final class FlowFingerprintSet {
     /** The flow's slot, or the free slot where it would be inserted. */
     private int slot(long fingerprint) {
         int mask = slots.length - 1;
-        int slot = FlowFingerprint.spread(fingerprint) & mask;
+        int slot = FlowFingerprint.slotHash(fingerprint) & mask;
         for (long entry = slots.get(slot);
                 entry != 0 && !FlowFingerprint.sameIdentity(entry, fingerprint);
                 entry = slots.get(slot)) {
@@ -213,14 +213,14 @@ final class FlowFingerprintSet {
 
     /** Frees a slot, and shifts later entries back so that linear probing still finds them. */
     private void clear(int slot) {
-        long gone = slots.get(slot) & ~GENERATION;
+        long removed = slots.get(slot) & ~GENERATION_BIT;
         size--;
-        counts[FlowFingerprint.bucket(gone)]--;
-        sums[FlowFingerprint.bucket(gone)] ^= gone;
+        counts[FlowFingerprint.bucket(removed)]--;
+        sums[FlowFingerprint.bucket(removed)] ^= removed;
         int mask = slots.length - 1;
         int free = slot;
         for (int next = free + 1 & mask; slots.get(next) != 0; next = next + 1 & mask) {
-            int home = FlowFingerprint.spread(slots.get(next)) & mask;
+            int home = FlowFingerprint.slotHash(slots.get(next)) & mask;
             if ((next - home & mask) >= (next - free & mask)) {
                 slots.set(free, slots.get(next));
                 flagged.set(free, flagged.get(next));
@@ -239,10 +239,10 @@ final class FlowFingerprintSet {
         for (int slot = 0; slot < old.length; slot++) {
             long entry = old.get(slot);
             if (entry != 0) {
-                int moved = slot(entry);
-                slots.set(moved, entry);
+                int newSlot = slot(entry);
+                slots.set(newSlot, entry);
                 if (wasFlagged.get(slot)) {
-                    flagged.set(moved);
+                    flagged.set(newSlot);
                 }
             }
         }

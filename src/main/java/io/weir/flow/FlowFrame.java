@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The messages of flow replication. A node sends its own flows as a stream of numbered {@link OwnerFrame}s, and peers
- * respond with {@link Answer}s. To detect lost updates, the nodes compare their flows, grouped into 1,024 hash buckets.
+ * respond with {@link Reply}s. To detect lost updates, the nodes compare their flows, grouped into 1,024 hash buckets.
  */
 sealed interface FlowFrame {
 
@@ -23,7 +23,7 @@ sealed interface FlowFrame {
         }
     }
 
-    sealed interface Answer extends FlowFrame {}
+    sealed interface Reply extends FlowFrame {}
 
     /**
      * @param number the frame's sequence number in the stream, starting at 1
@@ -36,10 +36,10 @@ sealed interface FlowFrame {
      * Starts a replication stream. The sender repeats this frame every second until it begins to send flows. It begins
      * only after the peer has acknowledged the frame, so that no work is wasted on an unresponsive peer.
      *
-     * @param table the id of the sender's flow table; see {@link OwnFlows#table}
+     * @param tableId the id of the sender's flow table; see {@link OwnFlows#tableId}
      * @param secret the key with which both nodes hash flows for their checksums
      */
-    record Hello(Head head, long table, long secret) implements OwnerFrame {}
+    record Hello(Head head, long tableId, long secret) implements OwnerFrame {}
 
     /** Announces that all flows in these hash buckets will be sent. Normal flow updates continue in the meantime. */
     record Begin(Head head, BitSet buckets) implements OwnerFrame {}
@@ -71,14 +71,14 @@ sealed interface FlowFrame {
     record Change(boolean open, FlowRecord flow) {}
 
     /** Acknowledges that all frames up to this number were applied. */
-    record Ack(int stream, int number) implements Answer {}
+    record Ack(int stream, int number) implements Reply {}
 
     /** Requests the checksum of each hash bucket, because the overall checksums do not match. */
-    record Differ(int stream) implements Answer {}
+    record SumsRequest(int stream) implements Reply {}
 
     /** Asks a peer to resend all of its flows that are in these hash buckets. */
-    record Ask(int stream, BitSet buckets) implements Answer {}
+    record ResendRequest(int stream, BitSet buckets) implements Reply {}
 
     /** Asks the sender to start a new stream, because the current stream cannot be continued. */
-    record Again(int stream) implements Answer {}
+    record RestartRequest(int stream) implements Reply {}
 }

@@ -11,7 +11,7 @@ final class FlowFrameReader {
 
     private FlowFrameReader() {}
 
-    static boolean isOfAnotherVersion(byte[] frame) {
+    static boolean hasUnknownVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }
 
@@ -23,9 +23,9 @@ final class FlowFrameReader {
         return Frames.parse(bytes, frame -> {
             int version = frame.get();
             require(isKnown(version), "unknown version");
-            FlowFrame read = body(FlowFrameType.ofNumber(frame.get()), frame);
-            require(versionOf(read) == version, "the content does not match the version");
-            return read;
+            FlowFrame parsed = body(FlowFrameType.ofNumber(frame.get()), frame);
+            require(versionOf(parsed) == version, "the content does not match the version");
+            return parsed;
         });
     }
 
@@ -47,10 +47,10 @@ final class FlowFrameReader {
             case SUM -> new FlowFrame.Sum(head, digest(frame));
             case BUCKET_SUMS -> sums(head, frame);
             case SILENCE -> silence(head);
-            case ACK -> new FlowFrame.Ack(answeredStream(type, head), head.number());
-            case DIFFER -> new FlowFrame.Differ(answeredStream(type, head));
-            case ASK -> new FlowFrame.Ask(answeredStream(type, head), buckets(frame));
-            case AGAIN -> new FlowFrame.Again(answeredStream(type, head));
+            case ACK -> new FlowFrame.Ack(replyStream(type, head), head.number());
+            case DIFFER -> new FlowFrame.SumsRequest(replyStream(type, head));
+            case ASK -> new FlowFrame.ResendRequest(replyStream(type, head), buckets(frame));
+            case AGAIN -> new FlowFrame.RestartRequest(replyStream(type, head));
         };
     }
 
@@ -59,14 +59,14 @@ final class FlowFrameReader {
         return FlowFrame.Silence.FRAME;
     }
 
-    private static int answeredStream(FlowFrameType type, FlowFrame.Head head) {
+    private static int replyStream(FlowFrameType type, FlowFrame.Head head) {
         require(type == FlowFrameType.ACK || head.number() == 0, "an answer other than ACK has a frame number");
         require(head.millis() == 0, "an answer has a timestamp");
         return head.stream();
     }
 
     private static BitSet buckets(ByteBuffer frame) {
-        byte[] bits = new byte[FlowFrameWriter.BITMAP];
+        byte[] bits = new byte[FlowFrameWriter.BITMAP_BYTES];
         frame.get(bits);
         BitSet buckets = BitSet.valueOf(bits);
         require(!buckets.isEmpty(), "the set of buckets is empty");

@@ -32,9 +32,9 @@ final class FlowFrameWriter {
     /** The newest frame version. It added support for flows that are translated between IPv4 and IPv6. */
     static final int NEWEST_VERSION = 7;
 
-    static final int HEAD = 14;
-    static final int BITMAP = FlowFingerprint.BUCKETS / 8;
-    static final int BUCKET = 12;
+    static final int HEAD_BYTES = 14;
+    static final int BITMAP_BYTES = FlowFingerprint.BUCKETS / 8;
+    static final int SUM_BYTES = 12;
 
     private FlowFrameWriter() {}
 
@@ -48,26 +48,26 @@ final class FlowFrameWriter {
 
     static byte[] write(FlowFrame frame) {
         ByteBuffer encoded = switch (frame) {
-            case FlowFrame.Hello(var head, long table, long secret) ->
-                header(FlowFrameType.HELLO, head, 16).putLong(table).putLong(secret);
+            case FlowFrame.Hello(var head, long tableId, long secret) ->
+                header(FlowFrameType.HELLO, head, 16).putLong(tableId).putLong(secret);
             case FlowFrame.Begin(var head, var buckets) ->
-                header(FlowFrameType.BEGIN, head, BITMAP).put(buckets.toByteArray());
+                header(FlowFrameType.BEGIN, head, BITMAP_BYTES).put(buckets.toByteArray());
             case FlowFrame.Changes changes -> ByteBuffer.wrap(changes(changes));
             case FlowFrame.End end -> digest(FlowFrameType.END, end.head(), end.digest());
             case FlowFrame.Sum sum -> digest(FlowFrameType.SUM, sum.head(), sum.digest());
             case FlowFrame.BucketSums sums -> buckets(sums);
             case FlowFrame.Silence silence -> header(FlowFrameType.SILENCE, silence.head(), 0);
-            case FlowFrame.Ack ack -> answer(FlowFrameType.ACK, ack.stream(), ack.number(), 0);
-            case FlowFrame.Differ differ -> answer(FlowFrameType.DIFFER, differ.stream(), 0, 0);
-            case FlowFrame.Ask(int stream, var buckets) ->
-                answer(FlowFrameType.ASK, stream, 0, BITMAP).put(buckets.toByteArray());
-            case FlowFrame.Again again -> answer(FlowFrameType.AGAIN, again.stream(), 0, 0);
+            case FlowFrame.Ack ack -> reply(FlowFrameType.ACK, ack.stream(), ack.number(), 0);
+            case FlowFrame.SumsRequest request -> reply(FlowFrameType.DIFFER, request.stream(), 0, 0);
+            case FlowFrame.ResendRequest(int stream, var buckets) ->
+                reply(FlowFrameType.ASK, stream, 0, BITMAP_BYTES).put(buckets.toByteArray());
+            case FlowFrame.RestartRequest request -> reply(FlowFrameType.AGAIN, request.stream(), 0, 0);
         };
         return encoded.array();
     }
 
-    static ByteBuffer header(FlowFrameType type, FlowFrame.Head head, int body) {
-        return ByteBuffer.allocate(HEAD + body)
+    static ByteBuffer header(FlowFrameType type, FlowFrame.Head head, int bodyBytes) {
+        return ByteBuffer.allocate(HEAD_BYTES + bodyBytes)
                 .put(VERSION)
                 .put(type.number)
                 .putInt(head.stream())
@@ -75,8 +75,8 @@ final class FlowFrameWriter {
                 .putInt(head.millis());
     }
 
-    private static ByteBuffer answer(FlowFrameType type, int stream, int number, int body) {
-        return header(type, new FlowFrame.Head(stream, number, 0), body);
+    private static ByteBuffer reply(FlowFrameType type, int stream, int number, int bodyBytes) {
+        return header(type, new FlowFrame.Head(stream, number, 0), bodyBytes);
     }
 
     private static byte[] changes(FlowFrame.Changes frame) {
@@ -90,11 +90,11 @@ final class FlowFrameWriter {
     }
 
     private static ByteBuffer digest(FlowFrameType type, FlowFrame.Head head, Digest digest) {
-        return header(type, head, BUCKET).putInt(digest.flows()).putLong(digest.root());
+        return header(type, head, SUM_BYTES).putInt(digest.flows()).putLong(digest.root());
     }
 
     private static ByteBuffer buckets(FlowFrame.BucketSums sums) {
-        ByteBuffer frame = header(FlowFrameType.BUCKET_SUMS, sums.head(), BUCKET * FlowFingerprint.BUCKETS);
+        ByteBuffer frame = header(FlowFrameType.BUCKET_SUMS, sums.head(), SUM_BYTES * FlowFingerprint.BUCKETS);
         for (int bucket = 0; bucket < FlowFingerprint.BUCKETS; bucket++) {
             frame.putInt(sums.counts()[bucket]).putLong(sums.sums()[bucket]);
         }

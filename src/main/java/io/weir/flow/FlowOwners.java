@@ -7,32 +7,32 @@ import java.util.Optional;
 /** Tracks which nodes forward each flow, and reports the events of this node's own flows to the peers. */
 record FlowOwners(
         OwnFlows own,
-        Shadows shadows,
+        Replicas replicas,
         OwnFlowIndex index,
         Map<NodeId, OutgoingStream> outgoing,
         Map<NodeId, IncomingStream> incoming) {
 
     IncomingStream incoming(NodeId peer) {
-        return incoming.computeIfAbsent(peer, _ -> new IncomingStream(peer, this, answer -> send(peer, answer)));
+        return incoming.computeIfAbsent(peer, _ -> new IncomingStream(peer, this, reply -> send(peer, reply)));
     }
 
     Optional<OutgoingStream> outgoing(NodeId peer) {
         return Optional.ofNullable(outgoing.get(peer));
     }
 
-    private void send(NodeId peer, FlowFrame.Answer answer) {
-        outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(answer)));
+    private void send(NodeId peer, FlowFrame.Reply reply) {
+        outgoing(peer).ifPresent(stream -> stream.link.offer(FlowFrameWriter.write(reply)));
     }
 
-    /** Tells the peers that a flow has opened or closed. {@code at} is the time of the data path's event. */
-    void changed(boolean open, FlowRecord flow, long at, long now) {
+    /** Tells the peers that a flow has opened or closed. {@code eventAt} is the time of the data path's event. */
+    void onChange(boolean open, FlowRecord flow, long eventAt, long now) {
         if (outgoing.isEmpty()) {
             return;
         }
-        endDisplaced(flow, at, now);
-        index.changed(open, flow);
+        closeReplaced(flow, eventAt, now);
+        index.update(open, flow);
         for (OutgoingStream peer : outgoing.values()) {
-            peer.change(open, flow, at, now);
+            peer.sendChange(open, flow, eventAt, now);
         }
     }
 
@@ -40,11 +40,11 @@ record FlowOwners(
      * Sends a flow's new FIN and RST flags to the peers, if the flow still exists. It may be gone, because events from
      * different CPUs can arrive out of order. Sending the flags then would make the peers recreate the flow.
      */
-    void closeFlagsChanged(FlowRecord flow, long at, long now) {
-        if (index.flows().containsAsIs(index.flows().of(flow))) {
+    void closeFlagsChanged(FlowRecord flow, long eventAt, long now) {
+        if (index.flows().containsExact(index.flows().of(flow))) {
             for (OutgoingStream peer : outgoing.values()) {
                 if (peer.link.readsCloseFlags()) {
-                    peer.change(true, flow, at, now);
+                    peer.sendChange(true, flow, eventAt, now);
                 }
             }
         }
@@ -55,15 +55,15 @@ record FlowOwners(
      * old replica with the new flow. But a peer whose Weir version does not support the new flow never receives it. So
      * tell that peer explicitly that the old flow has ended.
      */
-    private void endDisplaced(FlowRecord flow, long at, long now) {
+    private void closeReplaced(FlowRecord flow, long eventAt, long now) {
         if (flow.kind() != FlowKind.PLAIN && index.contains(flow)) {
-            FlowKind earlier = index.kindOf(flow);
+            FlowKind oldKind = index.kindOf(flow);
             FlowRecord plain = new FlowRecord(
                     flow.protocol(), flow.client(), flow.vip(), flow.target(), flow.proxy(), flow.age(), flow.idle());
             outgoing.values().stream()
-                    .filter(peer -> peer.link.holds().covers(earlier)
-                            && !peer.link.holds().covers(flow.kind()))
-                    .forEach(peer -> peer.change(false, plain, at, now));
+                    .filter(peer -> peer.link.newestKind().covers(oldKind)
+                            && !peer.link.newestKind().covers(flow.kind()))
+                    .forEach(peer -> peer.sendChange(false, plain, eventAt, now));
         }
     }
 
@@ -74,10 +74,10 @@ record FlowOwners(
     /** Returns the most advanced {@link FlowKind} that a peer supports. Assumes NEWEST for an unconnected peer. */
     FlowKind newestKindOf(NodeId peer) {
         OutgoingStream stream = outgoing.get(peer);
-        return stream == null ? FlowKind.NEWEST : stream.link.holds();
+        return stream == null ? FlowKind.NEWEST : stream.link.newestKind();
     }
 
-    boolean canHold(NodeId peer, FlowRecord flow) {
+    boolean supports(NodeId peer, FlowRecord flow) {
         return newestKindOf(peer).covers(index.kindOf(flow));
     }
 
@@ -87,21 +87,21 @@ record FlowOwners(
     }
 
     /** Reports this node's own flow as closed, because a peer has taken the flow over. */
-    void giveUp(FlowRecord flow, long now) {
+    void release(FlowRecord flow, long now) {
         if (index.contains(flow)) {
-            changed(false, flow, now, now);
+            onChange(false, flow, now, now);
         }
     }
 
     /** Resends a flow that the peer has reported as closed, but that this node still forwards. */
     void resend(NodeId peer, FlowRecord flow, long now) {
-        outgoing(peer).ifPresent(stream -> own.find(flow).ifPresent(found -> stream.change(true, found, now, now)));
+        outgoing(peer).ifPresent(stream -> own.find(flow).ifPresent(found -> stream.sendChange(true, found, now, now)));
     }
 
     Optional<NodeId> otherOwner(NodeId owner, FlowRecord flow) {
         return incoming.entrySet().stream()
                 .filter(other -> !other.getKey().equals(owner)
-                        && other.getValue().flows().containsAsIs(flow))
+                        && other.getValue().flows().containsExact(flow))
                 .map(Map.Entry::getKey)
                 .findFirst();
     }

@@ -70,9 +70,9 @@ public record FlowRecord(
         return Duration.ofMillis(idleMillis);
     }
 
-    public FlowRecord withCloseFlags(CloseFlags other) {
+    public FlowRecord withCloseFlags(CloseFlags flags) {
         return new FlowRecord(
-                protocol, client, vip, target, proxy, ageMillis, idleMillis, splice, source, directReturn, other);
+                protocol, client, vip, target, proxy, ageMillis, idleMillis, splice, source, directReturn, flags);
     }
 
     FlowRecord olderBy(long moreAgeMillis, long moreIdleMillis) {

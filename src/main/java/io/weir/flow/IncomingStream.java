@@ -28,19 +28,19 @@ final class IncomingStream {
         SILENT
     }
 
-    private static final long ASK_AGAIN_NANOS = Duration.ofSeconds(10).toNanos();
+    private static final long RESEND_RETRY_NANOS = Duration.ofSeconds(10).toNanos();
     private static final long RESTART_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ReplicatedFlows flows;
-    private final Consumer<FlowFrame.Answer> answers;
+    private final Consumer<FlowFrame.Reply> replies;
 
     private State state = State.LOST;
     private int stream;
-    private int applied;
+    private int lastApplied;
     private boolean checksumMatches;
     private TransitDelay delay = new TransitDelay();
-    private long askedAt;
-    private boolean asking;
+    private long requestedAt;
+    private boolean awaitsResend;
     private OptionalLong restartRequestedAt = OptionalLong.empty();
 
     long bytesReceived;
@@ -50,9 +50,9 @@ final class IncomingStream {
     /** A counter that grows while the peer prepares or sends the initial copy of its flows. */
     long progress;
 
-    IncomingStream(NodeId owner, FlowOwners owners, Consumer<FlowFrame.Answer> answers) {
+    IncomingStream(NodeId owner, FlowOwners owners, Consumer<FlowFrame.Reply> replies) {
         this.flows = new ReplicatedFlows(owner, owners);
-        this.answers = answers;
+        this.replies = replies;
     }
 
     ReplicatedFlows flows() {
@@ -69,15 +69,15 @@ final class IncomingStream {
     }
 
     /** After a reconnect, the last ACK is sent again, because it may have been lost. */
-    void up() {
+    void onLinkUp() {
         delay = new TransitDelay();
-        if (state != State.LOST && applied > 0) {
-            answers.accept(new FlowFrame.Ack(stream, applied));
+        if (state != State.LOST && lastApplied > 0) {
+            replies.accept(new FlowFrame.Ack(stream, lastApplied));
         }
     }
 
-    void dead() {
-        flows.dead();
+    void onPeerDead() {
+        flows.onPeerDead();
         reset(State.LOST);
         restartRequestedAt = OptionalLong.empty();
     }
@@ -85,9 +85,9 @@ final class IncomingStream {
     private void reset(State next) {
         state = next;
         stream = 0;
-        applied = 0;
+        lastApplied = 0;
         checksumMatches = false;
-        asking = false;
+        awaitsResend = false;
     }
 
     /** Requests the peer's flow checksums. The replicated flows count as out of sync until the checksums match. */
@@ -98,7 +98,7 @@ final class IncomingStream {
         checksumMatches = false;
         // Only a LIVE stream needs to ask. Other streams get the peer's checksums when they finish synchronizing.
         if (state == State.LIVE) {
-            answers.accept(new FlowFrame.Differ(stream));
+            replies.accept(new FlowFrame.SumsRequest(stream));
         }
     }
 
@@ -117,15 +117,15 @@ final class IncomingStream {
     }
 
     private void apply(FlowFrame.OwnerFrame frame, long now) {
-        if (frame.head().number() != applied + 1 || !isExpected(frame)) {
+        if (frame.head().number() != lastApplied + 1 || !isExpected(frame)) {
             requestRestart(now);
             return;
         }
-        applied++;
+        lastApplied++;
         if (state == State.SYNCING) {
             progress++;
         }
-        long delayMillis = delay.of(frame.head().millis(), now / 1_000_000);
+        long delayMillis = delay.estimate(frame.head().millis(), now / 1_000_000);
         switch (frame) {
             case FlowFrame.Begin begin -> onBegin(begin.buckets());
             case FlowFrame.Changes changes -> flows.apply(changes.changes(), delayMillis, now);
@@ -135,7 +135,7 @@ final class IncomingStream {
             case FlowFrame.Hello _, FlowFrame.Silence _ -> throw new AssertionError("handled by receive()");
         }
         if (state != State.LOST) {
-            answers.accept(new FlowFrame.Ack(stream, applied));
+            replies.accept(new FlowFrame.Ack(stream, lastApplied));
         }
     }
 
@@ -159,14 +159,14 @@ final class IncomingStream {
         flows.onHello(hello);
         reset(State.HELLO_RECEIVED);
         stream = hello.stream();
-        applied = hello.head().number();
-        delay.of(hello.head().millis(), now / 1_000_000);
-        answers.accept(new FlowFrame.Ack(stream, applied));
+        lastApplied = hello.head().number();
+        delay.estimate(hello.head().millis(), now / 1_000_000);
+        replies.accept(new FlowFrame.Ack(stream, lastApplied));
     }
 
     private void onSilence() {
         if (state != State.SILENT) {
-            flows.sharingStopped();
+            flows.onSharingStopped();
             reset(State.SILENT);
             checksumMatches = true;
         }
@@ -181,7 +181,7 @@ final class IncomingStream {
         boolean initial = state == State.SYNCING;
         flows.onEnd(initial, now);
         state = State.LIVE;
-        asking = false;
+        awaitsResend = false;
         checksumMatches = flows.digest().equals(digest);
         if (!initial) {
             repairs++;
@@ -191,9 +191,9 @@ final class IncomingStream {
         }
     }
 
-    void drop(boolean all, long now) {
+    void dropStale(boolean allSynced, long now) {
         if (hasAllFlows()) {
-            flows.drop(all, now);
+            flows.dropStale(allSynced, now);
         }
     }
 
@@ -204,7 +204,7 @@ final class IncomingStream {
     private void compare(Digest digest) {
         checksumMatches = flows.digest().equals(digest);
         if (!checksumMatches && !flows.isOverfull()) {
-            answers.accept(new FlowFrame.Differ(stream));
+            replies.accept(new FlowFrame.SumsRequest(stream));
         }
     }
 
@@ -219,20 +219,20 @@ final class IncomingStream {
     private void sendRestartRequest(int lostStream, long now) {
         if (restartRequestedAt.isEmpty() || now - restartRequestedAt.getAsLong() >= RESTART_RETRY_NANOS) {
             restartRequestedAt = OptionalLong.of(now);
-            answers.accept(new FlowFrame.Again(lostStream));
+            replies.accept(new FlowFrame.RestartRequest(lostStream));
         }
     }
 
     void tick(long now) {
-        if (state != State.LIVE || asking && now - askedAt < ASK_AGAIN_NANOS) {
+        if (state != State.LIVE || awaitsResend && now - requestedAt < RESEND_RETRY_NANOS) {
             return;
         }
-        BitSet due = flows.due(now);
-        asking = !due.isEmpty();
-        if (asking) {
-            askedAt = now;
-            flows.resendContested(now);
-            answers.accept(new FlowFrame.Ask(stream, due));
+        BitSet due = flows.dueBuckets(now);
+        awaitsResend = !due.isEmpty();
+        if (awaitsResend) {
+            requestedAt = now;
+            flows.resendConflicts(now);
+            replies.accept(new FlowFrame.ResendRequest(stream, due));
         }
     }
 }

@@ -10,43 +10,43 @@ import java.util.stream.LongStream;
 final class LagHistogram {
 
     private static final long WINDOW_NANOS = Duration.ofSeconds(30).toNanos();
-    private static final double FIRST = 10_000;
-    private static final double STEP = 1.12;
-    private static final int STEPS = 160;
+    private static final double MIN_NANOS = 10_000;
+    private static final double GROWTH = 1.12;
+    private static final int BUCKETS = 160;
 
-    private long[] current = new long[STEPS];
-    private long[] previous = new long[STEPS];
-    private long since = Long.MIN_VALUE;
+    private long[] current = new long[BUCKETS];
+    private long[] previous = new long[BUCKETS];
+    private long windowStart = Long.MIN_VALUE;
 
     void add(long lagNanos, int events, long now) {
         rotate(now);
-        double steps = Math.log(Math.max(lagNanos, FIRST) / FIRST) / Math.log(STEP);
-        current[(int) Math.min(Math.ceil(steps), STEPS - 1)] += events;
+        double steps = Math.log(Math.max(lagNanos, MIN_NANOS) / MIN_NANOS) / Math.log(GROWTH);
+        current[(int) Math.min(Math.ceil(steps), BUCKETS - 1)] += events;
     }
 
-    Duration quantile(double share, long now) {
+    Duration quantile(double fraction, long now) {
         rotate(now);
-        double wanted =
-                share * (LongStream.of(current).sum() + LongStream.of(previous).sum());
-        long passed = 0;
-        for (int i = 0; i < STEPS; i++) {
-            passed += current[i] + previous[i];
-            if (passed >= wanted && passed > 0) {
-                return Duration.ofNanos((long) (FIRST * Math.pow(STEP, i)));
+        double rank =
+                fraction * (LongStream.of(current).sum() + LongStream.of(previous).sum());
+        long cumulative = 0;
+        for (int i = 0; i < BUCKETS; i++) {
+            cumulative += current[i] + previous[i];
+            if (cumulative >= rank && cumulative > 0) {
+                return Duration.ofNanos((long) (MIN_NANOS * Math.pow(GROWTH, i)));
             }
         }
         return Duration.ZERO;
     }
 
     private void rotate(long now) {
-        if (since == Long.MIN_VALUE || now - since >= 2 * WINDOW_NANOS) {
-            current = new long[STEPS];
-            previous = new long[STEPS];
-            since = now;
-        } else if (now - since >= WINDOW_NANOS) {
+        if (windowStart == Long.MIN_VALUE || now - windowStart >= 2 * WINDOW_NANOS) {
+            current = new long[BUCKETS];
+            previous = new long[BUCKETS];
+            windowStart = now;
+        } else if (now - windowStart >= WINDOW_NANOS) {
             previous = current;
-            current = new long[STEPS];
-            since += WINDOW_NANOS;
+            current = new long[BUCKETS];
+            windowStart += WINDOW_NANOS;
         }
     }
 }

@@ -12,36 +12,36 @@ import java.util.function.Predicate;
 /**
  * Takes over the flows of a peer that is gone. If the peer is known to be dead, this happens at once. A peer that was
  * only stopped, or that this node has not seen yet, may still be forwarding. Such a peer first gets {@link
- * Replication#ABSENCE} to return.
+ * Replication#LEAVE_GRACE} to return.
  *
  * <p>The takeover has two rounds. First, each live node takes its share of the flows, by rendezvous hashing. This can
  * miss flows if the nodes disagree about who is alive. So after another wait, this node takes all remaining flows.
  */
 final class OrphanedFlows {
 
-    private static final long ABSENCE_NANOS = Replication.ABSENCE.toNanos();
-    private static final int TRIES = 20;
+    private static final long ABSENCE_NANOS = Replication.LEAVE_GRACE.toNanos();
+    private static final int MAX_TRIES = 20;
 
     private final NodeId self;
-    private final Shadows shadows;
+    private final Replicas replicas;
     private final FlowOwners owners;
-    private final Map<NodeId, Absentee> absentees = new TreeMap<>();
+    private final Map<NodeId, AbsentPeer> absentPeers = new TreeMap<>();
 
     /**
-     * @param shared whether the absent node's flows have already been divided among the live nodes
-     * @param tries how many more times to try taking over leftover flows. A try fails if the flow table is full
+     * @param isDivided whether the absent node's flows have already been divided among the live nodes
+     * @param triesLeft how many more times to try taking over leftover flows. A try fails if the flow table is full
      */
-    private record Absentee(boolean shared, int tries, long due) {}
+    private record AbsentPeer(boolean isDivided, int triesLeft, long dueAt) {}
 
-    OrphanedFlows(NodeId self, Shadows shadows, FlowOwners owners) {
+    OrphanedFlows(NodeId self, Replicas replicas, FlowOwners owners) {
         this.self = self;
-        this.shadows = shadows;
+        this.replicas = replicas;
         this.owners = owners;
     }
 
     /** Schedules the takeover of an absent peer's flows. The delay gives the peer time to return. */
-    void absent(NodeId owner, long now) {
-        absentees.put(owner, new Absentee(false, TRIES, now + ABSENCE_NANOS));
+    void onAbsent(NodeId owner, long now) {
+        absentPeers.put(owner, new AbsentPeer(false, MAX_TRIES, now + ABSENCE_NANOS));
     }
 
     /**
@@ -49,10 +49,10 @@ final class OrphanedFlows {
      *
      * @param survivors the live nodes; the local node may be omitted
      */
-    void dead(NodeId owner, Collection<NodeId> survivors, long now) {
-        share(owner, survivors, now);
-        absentees.forEach((other, absentee) -> {
-            if (absentee.shared() && !other.equals(owner)) {
+    void onDead(NodeId owner, Collection<NodeId> survivors, long now) {
+        divide(owner, survivors, now);
+        absentPeers.forEach((other, absent) -> {
+            if (absent.isDivided() && !other.equals(owner)) {
                 // The node "other" left earlier, and its flows were divided among the remaining nodes. The node "owner"
                 // may have died before taking its share, so divide those flows again.
                 claim(other, survivors);
@@ -60,33 +60,33 @@ final class OrphanedFlows {
         });
     }
 
-    private void share(NodeId owner, Collection<NodeId> survivors, long now) {
-        owners.incoming(owner).dead();
-        absentees.put(owner, new Absentee(true, TRIES, now + ABSENCE_NANOS));
+    private void divide(NodeId owner, Collection<NodeId> survivors, long now) {
+        owners.incoming(owner).onPeerDead();
+        absentPeers.put(owner, new AbsentPeer(true, MAX_TRIES, now + ABSENCE_NANOS));
         claim(owner, survivors);
     }
 
-    void back(NodeId owner) {
-        absentees.remove(owner);
+    void onReturn(NodeId owner) {
+        absentPeers.remove(owner);
     }
 
     void tick(Collection<NodeId> peers, long now) {
-        for (NodeId owner : List.copyOf(absentees.keySet())) {
-            Absentee absentee = Objects.requireNonNull(absentees.get(owner));
-            if (now - absentee.due() < 0) {
+        for (NodeId owner : List.copyOf(absentPeers.keySet())) {
+            AbsentPeer absent = Objects.requireNonNull(absentPeers.get(owner));
+            if (now - absent.dueAt() < 0) {
                 continue;
             }
-            if (absentee.shared()) {
+            if (absent.isDivided()) {
                 claim(owner, _ -> true);
-                absentees.put(owner, new Absentee(true, absentee.tries() - 1, now + ABSENCE_NANOS));
-                if (absentee.tries() == 1) {
-                    shadows.forget(owner); // last attempt: discard the replicas that did not fit into the flow table
+                absentPeers.put(owner, new AbsentPeer(true, absent.triesLeft() - 1, now + ABSENCE_NANOS));
+                if (absent.triesLeft() == 1) {
+                    replicas.removeAll(owner); // last attempt: discard the replicas that did not fit into the flow table
                 }
             } else {
-                share(owner, peers, now);
+                divide(owner, peers, now);
             }
-            if (shadows.count(owner) == 0) {
-                absentees.remove(owner);
+            if (replicas.count(owner) == 0) {
+                absentPeers.remove(owner);
             }
         }
     }
@@ -101,8 +101,8 @@ final class OrphanedFlows {
     }
 
     private void claim(NodeId owner, Predicate<FlowRecord> isOwn) {
-        if (shadows.count(owner) > 0) {
-            shadows.claim(owner, isOwn);
+        if (replicas.count(owner) > 0) {
+            replicas.claim(owner, isOwn);
         }
     }
 
@@ -114,10 +114,10 @@ final class OrphanedFlows {
     private boolean isOwnShare(FlowRecord flow, List<NodeId> candidates) {
         // All nodes must get the same hash, so use 0 as the secret key and hash only protocol, client and VIP.
         long identity = FlowFingerprint.identity(FlowFingerprint.of(flow, 0));
-        long own = score(identity, self);
+        long ownScore = score(identity, self);
         return candidates.stream().noneMatch(other -> {
             long otherScore = score(identity, other);
-            return otherScore > own || otherScore == own && other.compareTo(self) < 0;
+            return otherScore > ownScore || otherScore == ownScore && other.compareTo(self) < 0;
         });
     }
 

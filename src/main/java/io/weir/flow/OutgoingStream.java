@@ -47,9 +47,9 @@ final class OutgoingStream {
 
     final PeerLink link;
     private final OwnFlowIndex.View own;
-    private final long table;
+    private final long tableId;
     private final LagHistogram lags;
-    private final long sumNanos;
+    private final long digestNanos;
 
     private State state = State.HELLO_SENT;
     private int stream;
@@ -62,40 +62,40 @@ final class OutgoingStream {
     /** Frames that the link has not accepted yet. */
     private final Deque<byte[]> queue = new ArrayDeque<>();
 
-    private final Deque<Sent> inFlight = new ArrayDeque<>();
+    private final Deque<SentFrame> inFlight = new ArrayDeque<>();
 
     /** The sequence number of the frame that ended the initial sync. */
     private int syncEnd;
 
     private BitSet scannedBuckets = new BitSet();
     private BitSet requested = new BitSet();
-    private long openingsAcknowledged;
+    private long ackedOpens;
     private long lastHello;
-    private long lastSum;
+    private long lastDigest;
 
     /**
      * @param events the number of open and close events in the frame; flows from a table scan do not count
      * @param oldest the time of the earliest of those events
      */
-    private record Sent(int number, int bytes, int events, long oldest, long openings) {}
+    private record SentFrame(int number, int bytes, int events, long oldest, long opens) {}
 
     int inFlightBytes;
     long bytesSent;
     long restarts;
 
     /**
-     * @param table the id of this node's flow table
+     * @param tableId the id of this node's flow table
      * @param stream the first stream id; it must be new, so that late answers to earlier streams can be ignored
-     * @param sumNanos the interval at which a checksum of all flows is sent
+     * @param digestNanos the interval at which a checksum of all flows is sent
      */
     OutgoingStream(
-            PeerLink link, OwnFlowIndex own, long table, LagHistogram lags, int stream, long sumNanos, long now) {
+            PeerLink link, OwnFlowIndex own, long tableId, LagHistogram lags, int stream, long digestNanos, long now) {
         this.link = link;
-        this.own = new OwnFlowIndex.View(own, link.holds());
-        this.table = table;
+        this.own = new OwnFlowIndex.View(own, link.newestKind());
+        this.tableId = tableId;
         this.lags = lags;
         this.stream = stream;
-        this.sumNanos = sumNanos;
+        this.digestNanos = digestNanos;
         sendHello(now);
     }
 
@@ -109,24 +109,24 @@ final class OutgoingStream {
     }
 
     long unsupportedFlows() {
-        return own.hidden();
+        return own.omittedCount();
     }
 
     /** Counts the flows that the peer may lack: unacknowledged flows, and flows that the peer does not support. */
     long unacknowledged() {
-        return own.hidden() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.openings() - openingsAcknowledged);
+        return own.omittedCount() + (inFlight.isEmpty() && batch.isEmpty() ? 0 : own.opens() - ackedOpens);
     }
 
-    /** @param at the time at which the data path reported the change */
-    void change(boolean open, FlowRecord flow, long at, long now) {
-        if (state == State.HELLO_SENT || state == State.WAITING || !own.shows(flow)) {
+    /** @param eventAt the time at which the data path reported the change */
+    void sendChange(boolean open, FlowRecord flow, long eventAt, long now) {
+        if (state == State.HELLO_SENT || state == State.WAITING || !own.includes(flow)) {
             return;
         }
         // Add the event's queueing delay to the flow's age and idle time. The delay grows while this process is busy or
         // paused, and the peer cannot measure it.
-        long waited = TimeUnit.NANOSECONDS.toMillis(now - at);
-        if (add(open, waited < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waited, waited), now)) {
-            batchOldest = batchEvents == 0 ? at : Math.min(batchOldest, at);
+        long waitMs = TimeUnit.NANOSECONDS.toMillis(now - eventAt);
+        if (add(open, waitMs < TransitDelay.NEGLIGIBLE_MILLIS ? flow : flow.olderBy(waitMs, waitMs), now)) {
+            batchOldest = batchEvents == 0 ? eventAt : Math.min(batchOldest, eventAt);
             batchEvents++;
         }
     }
@@ -161,7 +161,7 @@ final class OutgoingStream {
         };
     }
 
-    void begin(long now) {
+    void beginScan(long now) {
         scannedBuckets = requestedBuckets();
         requested = new BitSet();
         flush(now);
@@ -176,17 +176,17 @@ final class OutgoingStream {
         return state == State.SYNCING || state == State.REPAIRING;
     }
 
-    boolean hasRoom() {
+    boolean hasCapacity() {
         return queue.isEmpty() && inFlight.size() < WINDOW;
     }
 
-    void walked(FlowRecord flow, long fingerprint, long now) {
-        if (isSyncing() && own.shows(flow) && scannedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
+    void onScanned(FlowRecord flow, long fingerprint, long now) {
+        if (isSyncing() && own.includes(flow) && scannedBuckets.get(FlowFingerprint.bucket(fingerprint))) {
             add(true, flow, now);
         }
     }
 
-    void end(long now) {
+    void endScan(long now) {
         flush(now);
         enqueue(new FlowFrame.End(head(now), own.digest()), now);
         if (state == State.SYNCING) {
@@ -194,7 +194,7 @@ final class OutgoingStream {
         }
         if (isSyncing()) {
             state = State.LIVE;
-            lastSum = now;
+            lastDigest = now;
         }
     }
 
@@ -207,7 +207,7 @@ final class OutgoingStream {
         if (state == State.WAITING && now - lastHello >= HELLO_RETRY_NANOS && inFlight.isEmpty()) {
             enqueueHello(now);
         }
-        if (state == State.LIVE && now - lastSum >= sumNanos) {
+        if (state == State.LIVE && now - lastDigest >= digestNanos) {
             sendDigest(now);
         }
         // As in Nagle's algorithm, send events at once if all frames are acknowledged, and batch them otherwise.
@@ -223,46 +223,46 @@ final class OutgoingStream {
 
     void sendDigest(long now) {
         if (state == State.LIVE) {
-            lastSum = now;
+            lastDigest = now;
             flush(now);
             enqueue(new FlowFrame.Sum(head(now), own.digest()), now);
         }
     }
 
     /** Returns the time at which {@link #tick} must run next, unless an event arrives earlier. */
-    long due(long now) {
+    long nextTickAt(long now) {
         if (!batch.isEmpty()) {
             return batchSince + linger();
         }
         return switch (state) {
             case HELLO_SENT -> lastHello + HELLO_RETRY_NANOS;
-            case LIVE -> lastSum + sumNanos;
-            default -> now + sumNanos;
+            case LIVE -> lastDigest + digestNanos;
+            default -> now + digestNanos;
         };
     }
 
-    void receive(FlowFrame.Answer answer, long now) {
-        if (answer.stream() != stream) {
+    void receive(FlowFrame.Reply reply, long now) {
+        if (reply.stream() != stream) {
             return; // the answer belongs to an earlier stream
         }
-        switch (answer) {
-            case FlowFrame.Ack ack -> acknowledged(ack.number(), now);
-            case FlowFrame.Differ _ -> {
+        switch (reply) {
+            case FlowFrame.Ack ack -> onAck(ack.number(), now);
+            case FlowFrame.SumsRequest _ -> {
                 if (state == State.LIVE) {
                     flush(now);
                     enqueue(new FlowFrame.BucketSums(head(now), own.counts(), own.sums()), now);
                 }
             }
-            case FlowFrame.Ask ask -> resend(ask.buckets());
-            case FlowFrame.Again _ -> restart(now);
+            case FlowFrame.ResendRequest request -> resend(request.buckets());
+            case FlowFrame.RestartRequest _ -> restart(now);
         }
     }
 
-    private void acknowledged(int upTo, long now) {
+    private void onAck(int upTo, long now) {
         while (!inFlight.isEmpty() && inFlight.peek().number() - upTo <= 0) {
-            Sent sent = inFlight.remove();
+            SentFrame sent = inFlight.remove();
             inFlightBytes -= sent.bytes();
-            openingsAcknowledged = sent.openings();
+            ackedOpens = sent.opens();
             if (sent.events() > 0) {
                 lags.add(now - sent.oldest(), sent.events(), now);
             }
@@ -297,7 +297,7 @@ final class OutgoingStream {
 
     private void enqueueHello(long now) {
         lastHello = now;
-        enqueue(new FlowFrame.Hello(head(now), table, own.secret()), now);
+        enqueue(new FlowFrame.Hello(head(now), tableId, own.secret()), now);
     }
 
     private FlowFrame.Head head(long now) {
@@ -322,7 +322,7 @@ final class OutgoingStream {
             return;
         }
         queue.add(frame);
-        inFlight.add(new Sent(number, frame.length, events, oldest, own.openings()));
+        inFlight.add(new SentFrame(number, frame.length, events, oldest, own.opens()));
         inFlightBytes += frame.length;
         send();
     }

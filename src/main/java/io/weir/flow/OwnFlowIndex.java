@@ -20,10 +20,10 @@ final class OwnFlowIndex {
     private final FlowFingerprintSet flows;
 
     /** The flows of each newer kind. Checksums for an older peer must omit the kinds that it does not support. */
-    private final Map<FlowKind, FlowFingerprintSet> special = new EnumMap<>(FlowKind.class);
+    private final Map<FlowKind, FlowFingerprintSet> byKind = new EnumMap<>(FlowKind.class);
 
     /** A cached lambda, to avoid one allocation per flow. */
-    private final Function<FlowKind, FlowFingerprintSet> makeSpecial;
+    private final Function<FlowKind, FlowFingerprintSet> newSet;
 
     /** The number of flows opened so far, indexed by the ordinal of their {@link FlowKind}. */
     private final long[] opened = new long[FlowKind.values().length];
@@ -31,23 +31,23 @@ final class OwnFlowIndex {
     /** @param secret the key for hashing flows, which keeps clients from causing collisions */
     OwnFlowIndex(long secret) {
         this.flows = new FlowFingerprintSet(secret);
-        this.makeSpecial = _ -> new FlowFingerprintSet(secret);
+        this.newSet = _ -> new FlowFingerprintSet(secret);
     }
 
-    void changed(boolean open, FlowRecord flow) {
+    void update(boolean open, FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (open) {
             put(flow, fingerprint);
             opened[flow.kind().ordinal()]++;
         } else {
-            removeSpecial(fingerprint);
+            removeFromKinds(fingerprint);
             flows.remove(fingerprint);
         }
     }
 
-    private void removeSpecial(long fingerprint) {
-        if (!special.isEmpty()) {
-            for (FlowFingerprintSet ofKind : special.values()) {
+    private void removeFromKinds(long fingerprint) {
+        if (!byKind.isEmpty()) {
+            for (FlowFingerprintSet ofKind : byKind.values()) {
                 ofKind.remove(fingerprint);
             }
         }
@@ -60,31 +60,31 @@ final class OwnFlowIndex {
     /** Looks up the local flow with the same addresses and ports as {@code flow}, and returns its kind. */
     FlowKind kindOf(FlowRecord flow) {
         long fingerprint = flows.of(flow);
-        return special.entrySet().stream()
+        return byKind.entrySet().stream()
                 .filter(ofKind -> ofKind.getValue().contains(fingerprint))
                 .map(Map.Entry::getKey)
                 .findAny()
                 .orElse(FlowKind.PLAIN);
     }
 
-    /** Starts a scan of the flow table. {@link #end} will remove the flows that the scan does not find. */
-    void begin() {
-        flows.begin();
-        special.values().forEach(FlowFingerprintSet::begin);
+    /** Starts a scan of the flow table. {@link #endScan} will remove the flows that the scan does not find. */
+    void beginScan() {
+        flows.beginMark();
+        byKind.values().forEach(FlowFingerprintSet::beginMark);
     }
 
     void put(FlowRecord flow, long fingerprint) {
         flows.put(fingerprint);
-        removeSpecial(fingerprint);
+        removeFromKinds(fingerprint);
         FlowKind kind = flow.kind();
         if (kind != FlowKind.PLAIN) {
-            special.computeIfAbsent(kind, makeSpecial).put(fingerprint);
+            byKind.computeIfAbsent(kind, newSet).put(fingerprint);
         }
     }
 
     /** Ends a table scan. Removes each flow that the scan did not find, because its close event must have been lost. */
-    void end() {
-        special.values().forEach(ofKind -> ofKind.sweep(ALL));
+    void endScan() {
+        byKind.values().forEach(ofKind -> ofKind.sweep(ALL));
         flows.sweep(ALL);
     }
 
@@ -94,28 +94,28 @@ final class OwnFlowIndex {
 
     void clear() {
         flows.clear();
-        special.values().forEach(FlowFingerprintSet::clear);
+        byKind.values().forEach(FlowFingerprintSet::clear);
     }
 
     /** The flows that this node sends to one peer. Flows that the peer does not support are omitted. */
     record View(OwnFlowIndex index, FlowKind holds) {
 
-        boolean shows(FlowRecord flow) {
+        boolean includes(FlowRecord flow) {
             return holds.covers(flow.kind());
         }
 
-        private Stream<FlowFingerprintSet> hiddenKinds() {
-            return index.special.entrySet().stream()
+        private Stream<FlowFingerprintSet> omittedSets() {
+            return index.byKind.entrySet().stream()
                     .filter(ofKind -> !holds.covers(ofKind.getKey()))
                     .map(Map.Entry::getValue);
         }
 
-        int hidden() {
-            return hiddenKinds().mapToInt(FlowFingerprintSet::size).sum();
+        int omittedCount() {
+            return omittedSets().mapToInt(FlowFingerprintSet::size).sum();
         }
 
         /** Counts the flows opened since this process started, except those that this view's peer cannot use. */
-        long openings() {
+        long opens() {
             return Arrays.stream(index.opened, 0, holds.ordinal() + 1).sum();
         }
 
@@ -129,17 +129,17 @@ final class OwnFlowIndex {
 
         int[] counts() {
             int[] counts = index.flows.counts();
-            hiddenKinds()
+            omittedSets()
                     .map(FlowFingerprintSet::counts)
-                    .forEach(hidden -> Arrays.setAll(counts, bucket -> counts[bucket] - hidden[bucket]));
+                    .forEach(omitted -> Arrays.setAll(counts, bucket -> counts[bucket] - omitted[bucket]));
             return counts;
         }
 
         long[] sums() {
             long[] sums = index.flows.sums();
-            hiddenKinds()
+            omittedSets()
                     .map(FlowFingerprintSet::sums)
-                    .forEach(hidden -> Arrays.setAll(sums, bucket -> sums[bucket] ^ hidden[bucket]));
+                    .forEach(omitted -> Arrays.setAll(sums, bucket -> sums[bucket] ^ omitted[bucket]));
             return sums;
         }
     }

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 /** Access to the established flows in this node's data path. Only one thread may call it. */
 public interface OwnFlows {
 
-    Walk walk();
+    Scan scan();
 
     /** Looks up the flow with the same protocol, client and VIP as the given one. Its target may differ. */
     Optional<FlowRecord> find(FlowRecord flow);
@@ -23,20 +23,20 @@ public interface OwnFlows {
      * Returns the number of flow events that were lost to a full ring buffer since the data path was loaded. Whenever
      * this number rises, all flows must be sent to the peers again.
      */
-    long lost();
+    long lostEvents();
 
     /**
      * Returns the id of the flow table. The id changes when the table is recreated, as after a reboot, but not when
      * only the process restarts. Peers use the id to find out why this node no longer reports a flow. If the id is
      * unchanged, the flow has ended. If the id is new, the flow was lost together with the old table.
      */
-    long table();
+    long tableId();
 
     /**
      * A scan of the flow table in batches, so that flow events can be sent in between. A flow that is open during the
      * whole scan is seen at least once. A flow that opens or closes during the scan may be missed.
      */
-    interface Walk extends AutoCloseable {
+    interface Scan extends AutoCloseable {
 
         /** Passes the next batch of up to a few thousand flows to the consumer. Returns whether more batches follow. */
         boolean next(Consumer<FlowRecord> consumer);

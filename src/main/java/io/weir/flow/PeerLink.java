@@ -10,7 +10,7 @@ public interface PeerLink {
     NodeId peer();
 
     /** Returns the newest {@link FlowKind} that the peer's version supports. Flows of newer kinds are not sent. */
-    FlowKind holds();
+    FlowKind newestKind();
 
     /** Whether the peer's version can read a flow's FIN and RST flags. If not, flows are sent without the flags. */
     boolean readsCloseFlags();

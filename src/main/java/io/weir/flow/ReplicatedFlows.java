@@ -1,7 +1,7 @@
 package io.weir.flow;
 
 import io.weir.flow.FlowFrame.Change;
-import io.weir.flow.Shadows.Result;
+import io.weir.flow.Replicas.Result;
 import io.weir.model.MappedList;
 import io.weir.model.NodeId;
 import java.time.Duration;
@@ -37,7 +37,7 @@ final class ReplicatedFlows {
      * After the replica table overflows, wait until 1/16 of the table is free before requesting the missing flows. Each
      * request is expensive, because the peer resends whole hash buckets.
      */
-    private static final int FREE_PART = 16;
+    private static final int FREE_DIVISOR = 16;
 
     /**
      * This node tracks at most (this factor × the replica table's capacity) flows per peer. It ignores further flows,
@@ -49,21 +49,21 @@ final class ReplicatedFlows {
     private static final int HAND_OVER_BATCH = 1024;
 
     private final NodeId owner;
-    private final Shadows shadows;
+    private final Replicas replicas;
     private final FlowOwners owners;
-    private long table;
+    private long tableId;
 
     /** The peer's open flows. The set also marks the flows whose proxy or target is unknown on this node. */
     private FlowFingerprintSet flows = new FlowFingerprintSet(0);
 
     private BucketRequests requests = new BucketRequests();
-    private BitSet announced = new BitSet();
+    private BitSet syncBuckets = new BitSet();
 
     /** Whether the flow table may still hold replicas from an earlier session with this peer. */
-    private boolean hasOldShadows;
+    private boolean hasOldReplicas;
 
     /** Whether the kernel has replicas of flows that this peer no longer reports. */
-    private boolean unreported;
+    private boolean hasUnreported;
 
     private long unreportedSince;
 
@@ -77,9 +77,9 @@ final class ReplicatedFlows {
 
     ReplicatedFlows(NodeId owner, FlowOwners owners) {
         this.owner = owner;
-        this.shadows = owners.shadows();
+        this.replicas = owners.replicas();
         this.owners = owners;
-        this.hasOldShadows = shadows.count(owner) > 0;
+        this.hasOldReplicas = replicas.count(owner) > 0;
     }
 
     int size() {
@@ -92,44 +92,44 @@ final class ReplicatedFlows {
 
     /** Whether the peer has too many flows to track. Stays true until the flow count falls to 15/16 of the limit. */
     boolean isOverfull() {
-        overfull &= flows.size() > maxRemembered() - maxRemembered() / FREE_PART;
+        overfull &= flows.size() > maxTracked() - maxTracked() / FREE_DIVISOR;
         return overfull;
     }
 
-    private long maxRemembered() {
-        long capacity = shadows.capacity();
+    private long maxTracked() {
+        long capacity = replicas.capacity();
         return capacity > Long.MAX_VALUE / CAPACITY_FACTOR ? capacity : CAPACITY_FACTOR * capacity;
     }
 
-    boolean containsAsIs(FlowRecord flow) {
-        return flows.containsAsIs(flows.of(flow));
+    boolean containsExact(FlowRecord flow) {
+        return flows.containsExact(flows.of(flow));
     }
 
     /** Handles the peer's death. Its replicated flows stay in the kernel, so that this node can take them over. */
-    void dead() {
+    void onPeerDead() {
         flows.clear();
-        hasOldShadows = true;
-        unreported = false;
+        hasOldReplicas = true;
+        hasUnreported = false;
     }
 
     /** Removes the replicas of a peer that has disabled replication. Keeps those that another peer also reports. */
-    void sharingStopped() {
+    void onSharingStopped() {
         flows.clear();
         requests = new BucketRequests();
         overfull = false;
-        hasOldShadows = false;
+        hasOldReplicas = false;
         dropUnreported(false);
     }
 
     void onHello(FlowFrame.Hello hello) {
-        table = hello.table();
-        if (shadows.count(owner) == 0) {
-            shadows.noteTable(owner, table);
+        tableId = hello.tableId();
+        if (replicas.count(owner) == 0) {
+            replicas.setTableId(owner, tableId);
         }
         if (flows.secret() != hello.secret()) {
             flows.clear();
             flows = new FlowFingerprintSet(hello.secret());
-            hasOldShadows = shadows.count(owner) > 0;
+            hasOldReplicas = replicas.count(owner) > 0;
         }
         flows.unflag(OwnFlowIndex.ALL);
         requests = new BucketRequests();
@@ -137,30 +137,30 @@ final class ReplicatedFlows {
     }
 
     void onBegin(BitSet buckets) {
-        announced = buckets;
-        requests.granted(buckets);
+        syncBuckets = buckets;
+        requests.onResent(buckets);
         flows.unflag(buckets);
-        flows.begin();
+        flows.beginMark();
     }
 
     /**
      * Finishes the resync of some hash buckets. Removes each flow in them that the peer did not resend.
      *
-     * @param all whether the resync covered all buckets
+     * @param isFullSync whether the resync covered all buckets
      */
-    void onEnd(boolean all, long now) {
-        int gone = flows.sweep(announced);
-        if ((gone > 0 || hasOldShadows || isOtherTable()) && !unreported) {
-            unreported = true;
+    void onEnd(boolean isFullSync, long now) {
+        int removed = flows.sweep(syncBuckets);
+        if ((removed > 0 || hasOldReplicas || hasNewTable()) && !hasUnreported) {
+            hasUnreported = true;
             unreportedSince = now;
         }
-        hasOldShadows &= !all;
+        hasOldReplicas &= !isFullSync;
     }
 
     /** Requests the flows of each hash bucket whose checksum differs from the peer's. Returns true if none differs. */
     boolean compare(FlowFrame.BucketSums sums) {
         BitSet differing = flows.differing(sums.counts(), sums.sums());
-        requests.differing(differing);
+        requests.addDiffering(differing);
         return differing.isEmpty();
     }
 
@@ -168,13 +168,13 @@ final class ReplicatedFlows {
     void requestResend(FlowRecord flow) {
         long fingerprint = flows.of(flow);
         if (flows.contains(fingerprint)) {
-            requests.missing(fingerprint);
+            requests.addMissing(fingerprint);
         }
     }
 
     /** After a configuration change, asks the peer to resend the flows whose proxy or target was unknown here. */
-    void configured() {
-        requests.differing(flows.unflag(OwnFlowIndex.ALL));
+    void onConfigured() {
+        requests.addDiffering(flows.unflag(OwnFlowIndex.ALL));
     }
 
     boolean lacksFlows() {
@@ -182,14 +182,14 @@ final class ReplicatedFlows {
     }
 
     /** Resends the flows that both this node and the peer claim to own, so that the peer sees the conflict. */
-    void resendContested(long now) {
-        BitSet buckets = requests.settle(now);
+    void resendConflicts(long now) {
+        BitSet buckets = requests.takeConflicts(now);
         owners.outgoing(owner).ifPresent(stream -> stream.resend(buckets));
     }
 
-    BitSet due(long now) {
-        long capacity = shadows.capacity();
-        return requests.due(now, shadows.size() < capacity - capacity / FREE_PART);
+    BitSet dueBuckets(long now) {
+        long capacity = replicas.capacity();
+        return requests.dueBuckets(now, replicas.size() < capacity - capacity / FREE_DIVISOR);
     }
 
     /**
@@ -201,45 +201,45 @@ final class ReplicatedFlows {
      * <li>Otherwise the flow has ended, and the replica is removed. This is the normal case.
      * </ol>
      *
-     * @param all whether every peer has finished reporting its flows. Rule 1 needs these reports, so the cleanup
+     * @param allSynced whether every peer has finished reporting its flows. Rule 1 needs these reports, so the cleanup
      *     is postponed for up to {@link #DROP_NANOS} while some are missing
      */
-    void drop(boolean all, long now) {
-        if (!unreported || !all && now - unreportedSince < DROP_NANOS) {
+    void dropStale(boolean allSynced, long now) {
+        if (!hasUnreported || !allSynced && now - unreportedSince < DROP_NANOS) {
             return;
         }
-        dropUnreported(isOtherTable());
-        shadows.noteTable(owner, table);
+        dropUnreported(hasNewTable());
+        replicas.setTableId(owner, tableId);
     }
 
     private void dropUnreported(boolean takeOver) {
-        Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
-        Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, others);
+        Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
+        Predicate<FlowRecord> ownerless = flow -> !flows.contains(flows.of(flow)) && !reassign(flow, handovers);
         if (takeOver) {
-            shadows.claim(owner, ownerless);
+            replicas.claim(owner, ownerless);
         } else {
-            shadows.removeIf(owner, ownerless);
+            replicas.removeIf(owner, ownerless);
         }
-        handOver(others);
-        unreported = false;
+        handOver(handovers);
+        hasUnreported = false;
     }
 
     /**
      * Whether the peer has lost its flow table, for example in a reboot, and this node has yet to take over the flows
      * that were replicated from that table.
      */
-    private boolean isOtherTable() {
-        return shadows.table(owner).orElse(table) != table;
+    private boolean hasNewTable() {
+        return replicas.tableId(owner).orElse(tableId) != tableId;
     }
 
     /** @param delayMillis the time that the changes spent in transit */
     void apply(List<Change> changes, long delayMillis, long now) {
-        long maxRemembered = maxRemembered();
+        long maxTracked = maxTracked();
         long[] fingerprints = flows.of(MappedList.of(changes, Change::flow));
         List<FlowRecord> open = new ArrayList<>(changes.size());
-        List<FlowRecord> contested = new ArrayList<>();
+        List<FlowRecord> conflicts = new ArrayList<>();
         List<FlowRecord> closed = new ArrayList<>();
-        for (int i : FlowFingerprint.lastOfEach(fingerprints)) { // only the last change of each flow matters
+        for (int i : FlowFingerprint.lastIndices(fingerprints)) { // only the last change of each flow matters
             flows.prefetch(fingerprints, i);
             Change change = changes.get(i);
             boolean isOwn = owners.isOwn(change.flow());
@@ -248,7 +248,7 @@ final class ReplicatedFlows {
                     applySkippedCloseFlags(changes, fingerprints, i, delayMillis, now);
                 }
                 closed.add(change.flow());
-            } else if (flows.size() >= maxRemembered && !flows.contains(fingerprints[i])) {
+            } else if (flows.size() >= maxTracked && !flows.contains(fingerprints[i])) {
                 overfull = true;
                 refused++;
             } else {
@@ -256,13 +256,13 @@ final class ReplicatedFlows {
                 FlowRecord flow = aged(change.flow(), delayMillis, isOwn);
                 open.add(flow);
                 if (isOwn) {
-                    contested.add(flow);
+                    conflicts.add(flow);
                 }
             }
         }
         close(closed, now);
         if (!open.isEmpty()) {
-            put(open, contested, now);
+            put(open, conflicts, now);
         }
     }
 
@@ -291,65 +291,65 @@ final class ReplicatedFlows {
     }
 
     private void close(List<FlowRecord> closed, long now) {
-        List<FlowRecord> gone = new ArrayList<>();
-        Map<NodeId, List<FlowRecord>> others = new TreeMap<>();
+        List<FlowRecord> removed = new ArrayList<>();
+        Map<NodeId, List<FlowRecord>> handovers = new TreeMap<>();
         for (FlowRecord flow : closed) {
             flows.remove(flows.of(flow));
             if (owners.isOwn(flow)) {
-                gone.add(flow);
+                removed.add(flow);
                 if (!flow.closeFlags().isDeleted()) {
                     owners.resend(owner, flow, now);
                 }
-            } else if (!reassign(flow, others)) {
-                gone.add(flow);
+            } else if (!reassign(flow, handovers)) {
+                removed.add(flow);
             }
         }
-        if (!gone.isEmpty()) {
-            shadows.remove(owner, gone);
+        if (!removed.isEmpty()) {
+            replicas.remove(owner, removed);
         }
-        handOver(others);
+        handOver(handovers);
     }
 
     /** Looks for another peer that also has this flow, to become the replica's owner. Returns false if none. */
-    private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> others) {
+    private boolean reassign(FlowRecord flow, Map<NodeId, List<FlowRecord>> handovers) {
         NodeId other = owners.otherOwner(owner, flow).orElse(null);
         if (other == null) {
             owners.requestFromOthers(owner, flow); // this replica may have overwritten another peer's
             return false;
         }
-        List<FlowRecord> batch = others.computeIfAbsent(other, _ -> new ArrayList<>());
+        List<FlowRecord> batch = handovers.computeIfAbsent(other, _ -> new ArrayList<>());
         batch.add(flow);
         if (batch.size() == HAND_OVER_BATCH) {
-            shadows.handOver(owner, other, others.remove(other));
+            replicas.handOver(owner, other, handovers.remove(other));
         }
         return true;
     }
 
-    private void handOver(Map<NodeId, List<FlowRecord>> others) {
-        others.forEach((other, carried) -> shadows.handOver(owner, other, carried));
+    private void handOver(Map<NodeId, List<FlowRecord>> handovers) {
+        handovers.forEach((other, batch) -> replicas.handOver(owner, other, batch));
     }
 
     /**
      * Stores replicas of the peer's open flows.
      *
-     * @param contested the flows in {@code open} that this node also forwards itself
+     * @param conflicts the flows in {@code open} that this node also forwards itself
      */
-    private void put(List<FlowRecord> open, List<FlowRecord> contested, long now) {
-        Result result = shadows.put(owner, open);
+    private void put(List<FlowRecord> open, List<FlowRecord> conflicts, long now) {
+        Result result = replicas.put(owner, open);
         refused += result.refused().size();
         kept += result.kept().size();
         unknown += result.unknown().size();
-        result.refused().forEach(flow -> requests.refused(flows.of(flow), now));
+        result.refused().forEach(flow -> requests.addRefused(flows.of(flow), now));
         flows.flag(flows.of(result.unknown()));
         // result.kept() lists the flows that both this node and the peer claim to own. Schedule an attempt to agree on
         // one owner. The loser's copy becomes a replica, so skip flows that the peer cannot store as replicas.
         result.kept().stream()
-                .filter(flow -> owners.canHold(owner, flow))
-                .forEach(flow -> requests.contested(flows.of(flow), owners.ownBucket(flow), now));
-        if (!contested.isEmpty()) {
+                .filter(flow -> owners.supports(owner, flow))
+                .forEach(flow -> requests.addConflict(flows.of(flow), owners.ownBucket(flow), now));
+        if (!conflicts.isEmpty()) {
             Set<FlowRecord> stillOwn = new HashSet<>(result.kept());
             stillOwn.addAll(result.refused());
-            contested.stream().filter(flow -> !stillOwn.contains(flow)).forEach(flow -> owners.giveUp(flow, now));
+            conflicts.stream().filter(flow -> !stillOwn.contains(flow)).forEach(flow -> owners.release(flow, now));
         }
     }
 }

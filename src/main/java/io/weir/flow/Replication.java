@@ -8,7 +8,7 @@ import java.util.Set;
 public interface Replication {
 
     /** How long other nodes wait before they take over the flows of a peer that has shut down cleanly. */
-    Duration ABSENCE = Duration.ofSeconds(30);
+    Duration LEAVE_GRACE = Duration.ofSeconds(30);
 
     /** The link replaces any earlier link to the same peer. */
     void up(PeerLink link);

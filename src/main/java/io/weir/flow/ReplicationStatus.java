@@ -36,8 +36,8 @@ public record ReplicationStatus(
 
     public static final ReplicationStatus NONE = unshared(0);
 
-    public static ReplicationStatus unshared(long carried) {
-        return new ReplicationStatus(Map.of(), true, 0, 0, 0, carried, Duration.ZERO, Duration.ZERO, 0, 0);
+    public static ReplicationStatus unshared(long flows) {
+        return new ReplicationStatus(Map.of(), true, 0, 0, 0, flows, Duration.ZERO, Duration.ZERO, 0, 0);
     }
 
     /**

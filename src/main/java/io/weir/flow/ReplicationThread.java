@@ -51,18 +51,18 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     private volatile ReplicationStatus status = ReplicationStatus.NONE;
     private volatile long progress;
     private volatile Set<NodeId> incomplete = Set.of();
-    private long published;
+    private long publishedAt;
     private final LogPause warnings = new LogPause(Duration.ofSeconds(10), System::nanoTime);
 
-    private ReplicationThread(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
+    private ReplicationThread(NodeId self, OwnFlows own, Replicas replicas, Duration digestPeriod) {
         long now = System.nanoTime();
-        this.exchange = new FlowExchange(self, own, shadows, new SecureRandom(), digests.toNanos(), now);
+        this.exchange = new FlowExchange(self, own, replicas, new SecureRandom(), digestPeriod.toNanos(), now);
         this.thread = Thread.ofPlatform().daemon().name("weir-replication").unstarted(this::run);
     }
 
-    /** @param digests how often a checksum of all flows is sent to each peer ({@code :push-pull-interval-ms}) */
-    public static ReplicationThread start(NodeId self, OwnFlows own, Shadows shadows, Duration digests) {
-        ReplicationThread replication = new ReplicationThread(self, own, shadows, digests);
+    /** @param digestPeriod how often a checksum of all flows is sent to each peer ({@code :push-pull-interval-ms}) */
+    public static ReplicationThread start(NodeId self, OwnFlows own, Replicas replicas, Duration digestPeriod) {
+        ReplicationThread replication = new ReplicationThread(self, own, replicas, digestPeriod);
         replication.thread.start();
         return replication;
     }
@@ -78,21 +78,21 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
     }
 
     @Override
-    public void opened(FlowRecord flow, long at) {
-        event(now -> exchange.owners.changed(true, flow, at, now));
+    public void opened(FlowRecord flow, long eventTime) {
+        queueEvent(now -> exchange.owners.onChange(true, flow, eventTime, now));
     }
 
     @Override
-    public void closeFlagsChanged(FlowRecord flow, long at) {
-        event(now -> exchange.owners.closeFlagsChanged(flow, at, now));
+    public void closeFlagsChanged(FlowRecord flow, long eventTime) {
+        queueEvent(now -> exchange.owners.closeFlagsChanged(flow, eventTime, now));
     }
 
     @Override
-    public void closed(FlowRecord flow, long at) {
-        event(now -> exchange.owners.changed(false, flow, at, now));
+    public void closed(FlowRecord flow, long eventTime) {
+        queueEvent(now -> exchange.owners.onChange(false, flow, eventTime, now));
     }
 
-    private void event(LongConsumer event) {
+    private void queueEvent(LongConsumer event) {
         if (!events.offer(event)) {
             overflowed = true;
         }
@@ -101,23 +101,23 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void up(PeerLink link) {
-        enqueue(now -> exchange.up(link, now));
+        enqueue(now -> exchange.onLinkUp(link, now));
     }
 
     @Override
     public void down(NodeId peer) {
-        enqueue(_ -> exchange.down(peer));
+        enqueue(_ -> exchange.onLinkDown(peer));
     }
 
     @Override
     public void left(NodeId peer) {
-        enqueue(now -> exchange.left(peer, now));
+        enqueue(now -> exchange.onPeerLeft(peer, now));
     }
 
     @Override
     public void dead(NodeId peer, Set<NodeId> survivors) {
-        Set<NodeId> living = Set.copyOf(survivors);
-        enqueue(now -> exchange.dead(peer, living, now));
+        Set<NodeId> alive = Set.copyOf(survivors);
+        enqueue(now -> exchange.onPeerDead(peer, alive, now));
     }
 
     /** Reports this host's addresses, in order to detect VIP moves. Call this at startup and after each change. */
@@ -132,7 +132,7 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     /** Reports a configuration change. Peers are then asked to resend the flows whose targets were unknown here. */
     public void configured() {
-        enqueue(_ -> exchange.configured());
+        enqueue(_ -> exchange.onConfigured());
     }
 
     /**
@@ -140,13 +140,13 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
      * #status} shows each peer as out of sync until that peer has answered.
      */
     public CompletableFuture<Void> compareNow() {
-        CompletableFuture<Void> begun = new CompletableFuture<>();
+        CompletableFuture<Void> started = new CompletableFuture<>();
         enqueue(now -> {
             exchange.compareNow(now);
             status = exchange.status(now);
-            begun.complete(null);
+            started.complete(null);
         });
-        return begun;
+        return started;
     }
 
     /** Returns each connected peer from which this node is still missing flows. */
@@ -159,9 +159,9 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
      * empty until this node has finished its initial sync to that peer.
      */
     public CompletableFuture<Optional<Long>> unsupportedFlows(NodeId peer) {
-        CompletableFuture<Optional<Long>> answer = new CompletableFuture<>();
-        enqueue(_ -> answer.complete(exchange.unsupportedFlows(peer)));
-        return answer;
+        CompletableFuture<Optional<Long>> result = new CompletableFuture<>();
+        enqueue(_ -> result.complete(exchange.unsupportedFlows(peer)));
+        return result;
     }
 
     private void enqueue(LongConsumer command) {
@@ -171,9 +171,9 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
 
     @Override
     public void frame(NodeId peer, byte[] frame) {
-        LongConsumer arrival = now -> exchange.frame(peer, frame, now);
+        LongConsumer handler = now -> exchange.onFrame(peer, frame, now);
         Interrupts.await(() -> {
-            while (!closed && !frames.offer(arrival, 100, TimeUnit.MILLISECONDS)) {
+            while (!closed && !frames.offer(handler, 100, TimeUnit.MILLISECONDS)) {
                 wake();
             }
         });
@@ -191,8 +191,8 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
             try {
                 runOnce();
                 awaitWork();
-            } catch (RuntimeException failed) {
-                recover(failed);
+            } catch (RuntimeException failure) {
+                recover(failure);
             }
         }
         exchange.close();
@@ -209,20 +209,20 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         batch.clear();
         if (overflowed) {
             overflowed = false;
-            exchange.lost(System.nanoTime());
+            exchange.onEventsLost(System.nanoTime());
         }
         for (int i = 0; i < FRAMES_PER_ITERATION; i++) {
-            LongConsumer arrival = frames.poll();
-            if (arrival != null) {
-                arrival.accept(System.nanoTime());
+            LongConsumer handler = frames.poll();
+            if (handler != null) {
+                handler.accept(System.nanoTime());
             }
         }
         long now = System.nanoTime();
         exchange.tick(now);
-        if (changed || exchange.isInSync() != status.inSync() || now - published >= PUBLISH_NANOS) {
-            published = now;
+        if (changed || exchange.isInSync() != status.inSync() || now - publishedAt >= PUBLISH_NANOS) {
+            publishedAt = now;
             progress = exchange.progress();
-            incomplete = exchange.incomplete();
+            incomplete = exchange.incompletePeers();
             status = exchange.status(now);
         }
     }
@@ -231,14 +231,14 @@ public final class ReplicationThread implements Replication, FlowListener, AutoC
         waiting = true;
         if (!closed && commands.isEmpty() && events.isEmpty() && frames.isEmpty()) {
             long now = System.nanoTime();
-            LockSupport.parkNanos(Math.max(exchange.due(now) - now, 0));
+            LockSupport.parkNanos(Math.max(exchange.nextTickAt(now) - now, 0));
         }
         waiting = false;
     }
 
     /** Schedules all flows to be sent again after an unexpected error, because the peers' copies may be wrong. */
-    private void recover(RuntimeException failed) {
-        warnings.write(_ -> LOG.warn("replication of flows: {}; resending all flows", failed.toString(), failed));
+    private void recover(RuntimeException failure) {
+        warnings.write(_ -> LOG.warn("replication of flows: {}; resending all flows", failure.toString(), failure));
         batch.clear();
         overflowed = true;
         LockSupport.parkNanos(PUBLISH_NANOS); // avoids a busy loop if the error repeats

@@ -13,15 +13,15 @@ final class TableSync implements AutoCloseable {
 
     private static final long STALL_TIMEOUT_NANOS = 5_000_000_000L;
 
-    private final OwnFlows.Walk walk;
+    private final OwnFlows.Scan walk;
     private final OwnFlowIndex index;
     private final List<OutgoingStream> peers;
     private long lastBatchAt;
 
     TableSync(OwnFlows own, OwnFlowIndex index, List<OutgoingStream> peers, long now) {
-        index.begin();
-        peers.forEach(peer -> peer.begin(now));
-        this.walk = own.walk();
+        index.beginScan();
+        peers.forEach(peer -> peer.beginScan(now));
+        this.walk = own.scan();
         this.index = index;
         this.peers = new ArrayList<>(peers);
         this.lastBatchAt = now;
@@ -32,13 +32,13 @@ final class TableSync implements AutoCloseable {
         peers.removeIf(peer -> !peer.isSyncing());
         if (!canStep()) {
             if (now - lastBatchAt >= STALL_TIMEOUT_NANOS) {
-                peers.stream().filter(peer -> !peer.hasRoom()).forEach(peer -> peer.restart(now));
+                peers.stream().filter(peer -> !peer.hasCapacity()).forEach(peer -> peer.restart(now));
             }
             return true;
         }
         lastBatchAt = now;
         List<FlowRecord> batch = new ArrayList<>();
-        boolean more = walk.next(batch::add);
+        boolean hasMore = walk.next(batch::add);
         long[] fingerprints = index.flows().of(batch);
         for (int i = 0; i < fingerprints.length; i++) {
             index.flows().prefetch(fingerprints, i);
@@ -46,14 +46,14 @@ final class TableSync implements AutoCloseable {
         }
         for (OutgoingStream peer : peers) {
             for (int i = 0; i < fingerprints.length; i++) {
-                peer.walked(batch.get(i), fingerprints[i], now);
+                peer.onScanned(batch.get(i), fingerprints[i], now);
             }
         }
-        if (!more) {
-            index.end();
-            peers.forEach(peer -> peer.end(now));
+        if (!hasMore) {
+            index.endScan();
+            peers.forEach(peer -> peer.endScan(now));
         }
-        return more;
+        return hasMore;
     }
 
     boolean hasNoPeers() {
@@ -61,7 +61,7 @@ final class TableSync implements AutoCloseable {
     }
 
     boolean canStep() {
-        return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasRoom());
+        return peers.stream().allMatch(peer -> !peer.isSyncing() || peer.hasCapacity());
     }
 
     @Override

@@ -14,25 +14,25 @@ final class TransitDelay {
 
     private static final long DRIFT_INTERVAL_MILLIS = 10_000;
 
-    private boolean begun;
-    private long fastest;
+    private boolean started;
+    private long baseline;
     private long driftAppliedAt;
-    private int lastSent;
+    private int lastSentAt;
     private long senderClock;
 
     /** Estimates a frame's delay from the low 32 bits of the sender's clock. All times are in milliseconds. */
-    long of(int sent, long now) {
-        if (!begun) {
-            begun = true;
-            lastSent = sent;
-            fastest = now;
+    long estimate(int sentAt, long now) {
+        if (!started) {
+            started = true;
+            lastSentAt = sentAt;
+            baseline = now;
             driftAppliedAt = now;
         }
-        senderClock += sent - lastSent; // the int difference is correct even if the clock has wrapped
-        lastSent = sent;
+        senderClock += sentAt - lastSentAt; // the int difference is correct even if the clock has wrapped
+        lastSentAt = sentAt;
         long steps = (now - driftAppliedAt) / DRIFT_INTERVAL_MILLIS;
         driftAppliedAt += steps * DRIFT_INTERVAL_MILLIS;
-        fastest = Math.min(fastest + steps, now - senderClock);
-        return now - senderClock - fastest;
+        baseline = Math.min(baseline + steps, now - senderClock);
+        return now - senderClock - baseline;
     }
 }

@@ -28,15 +28,15 @@ final class VipMoves {
     static final Duration DELAY = Duration.ofSeconds(3);
 
     private final OwnFlows own;
-    private final Shadows shadows;
+    private final Replicas replicas;
     private final Set<IpAddress> gained = new HashSet<>();
     private Optional<Set<IpAddress>> addresses = Optional.empty();
     private boolean needsProbes;
     private long changedAt;
 
-    VipMoves(OwnFlows own, Shadows shadows) {
+    VipMoves(OwnFlows own, Replicas replicas) {
         this.own = own;
-        this.shadows = shadows;
+        this.replicas = replicas;
     }
 
     /** Updates this host's addresses. Each added or removed address is treated as a VIP that has moved. */
@@ -64,8 +64,8 @@ final class VipMoves {
             return;
         }
         if (!gained.isEmpty()) {
-            for (NodeId owner : shadows.owners()) {
-                shadows.claim(owner, this::hasMovedHere);
+            for (NodeId owner : replicas.owners()) {
+                replicas.claim(owner, this::hasMovedHere);
             }
             gained.clear();
         }

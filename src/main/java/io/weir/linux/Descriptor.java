@@ -12,18 +12,18 @@ public final class Descriptor implements AutoCloseable {
     }
 
     public int number() {
-        int open = number.get();
-        if (open < 0) {
+        int fd = number.get();
+        if (fd < 0) {
             throw new IllegalStateException("the descriptor is closed");
         }
-        return open;
+        return fd;
     }
 
     @Override
     public void close() {
-        int open = number.getAndSet(-1);
-        if (open >= 0) {
-            Libc.CLOSE.callErrno(open);
+        int fd = number.getAndSet(-1);
+        if (fd >= 0) {
+            Libc.CLOSE.callErrno(fd);
         }
     }
 }

@@ -63,9 +63,9 @@ public final class FileChanges implements AutoCloseable {
      * Sets the directories to watch. Missing directories are skipped; to see one appear, watch its parent too. Call
      * this method and {@link #await} from the same thread.
      *
-     * @param written if a process is writing to this file, {@link #await} waits until the process closes it
+     * @param file if a process is writing to this file, {@link #await} waits until the process closes it
      */
-    public void watch(Set<Path> wanted, Path written) {
+    public void watch(Set<Path> wanted, Path file) {
         Map<Integer, Path> watched = new HashMap<>();
         for (Path directory : wanted) {
             int watch = add(directory, MASK);
@@ -76,11 +76,11 @@ public final class FileChanges implements AutoCloseable {
         directories.keySet().removeAll(watched.keySet());
         directories.keySet().forEach(this::remove);
         directories = watched;
-        int last = fileWatch;
-        fileWatch = add(written, MODIFY | CLOSE_WRITE);
-        if (last != fileWatch) {
+        int previous = fileWatch;
+        fileWatch = add(file, MODIFY | CLOSE_WRITE);
+        if (previous != fileWatch) {
             writing = false;
-            remove(last);
+            remove(previous);
         }
     }
 
@@ -124,13 +124,13 @@ public final class FileChanges implements AutoCloseable {
     }
 
     private void addEntries(MemorySegment events, Set<DirectoryEntry> entries) {
-        for (long at = 0; at + EVENT_HEADER_BYTES <= events.byteSize(); ) {
-            int watch = events.get(JAVA_INT_UNALIGNED, at);
-            int mask = events.get(JAVA_INT_UNALIGNED, at + 4);
-            int length = events.get(JAVA_INT_UNALIGNED, at + 12);
+        for (long offset = 0; offset + EVENT_HEADER_BYTES <= events.byteSize(); ) {
+            int watch = events.get(JAVA_INT_UNALIGNED, offset);
+            int mask = events.get(JAVA_INT_UNALIGNED, offset + 4);
+            int length = events.get(JAVA_INT_UNALIGNED, offset + 12);
             String name = length == 0
                     ? ""
-                    : events.asSlice(at + EVENT_HEADER_BYTES, length).getString(0);
+                    : events.asSlice(offset + EVENT_HEADER_BYTES, length).getString(0);
             if ((mask & OVERFLOW) != 0) { // events were lost, so report every directory as changed
                 directories.values().forEach(directory -> entries.add(new DirectoryEntry(directory, "")));
             } else if (watch == fileWatch) {
@@ -138,7 +138,7 @@ public final class FileChanges implements AutoCloseable {
             } else {
                 addEntry(watch, mask, name, entries);
             }
-            at += EVENT_HEADER_BYTES + length;
+            offset += EVENT_HEADER_BYTES + length;
         }
     }
 
@@ -159,7 +159,7 @@ public final class FileChanges implements AutoCloseable {
 
     @Override
     public void close() {
-        poll.end();
+        poll.cancel();
     }
 
     /** Closes the file descriptors. The thread that calls {@link #await} must call this when it is done. */

@@ -12,33 +12,33 @@ public final class InterruptiblePoll {
 
     private static final int EFD_CLOEXEC = 0x80000;
 
-    private static final NativeFunction EVENT = NativeFunction.libc("eventfd", JAVA_INT, JAVA_INT, JAVA_INT);
+    private static final NativeFunction EVENTFD = NativeFunction.libc("eventfd", JAVA_INT, JAVA_INT, JAVA_INT);
     private static final NativeFunction WRITE = NativeFunction.libc("write", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG);
 
     private final Descriptor input;
     private final Descriptor wakeUp;
-    private volatile boolean ended;
+    private volatile boolean cancelled;
     private boolean released;
 
     /** Takes ownership of {@code input}, and closes it if this constructor fails. */
     public InterruptiblePoll(Descriptor input) {
         this.input = input;
         try {
-            this.wakeUp = new Descriptor((int) EVENT.checkErrno("opening an event descriptor", 0, EFD_CLOEXEC));
-        } catch (RuntimeException refused) {
+            this.wakeUp = new Descriptor((int) EVENTFD.checkErrno("opening an event descriptor", 0, EFD_CLOEXEC));
+        } catch (RuntimeException failure) {
             input.close();
-            throw refused;
+            throw failure;
         }
     }
 
-    /** Waits for input or an error. Returns false on timeout or after {@link #end}. A timeout of -1 waits forever. */
+    /** Waits for input or an error. Returns false on timeout or after {@link #cancel}. A timeout of -1 waits forever. */
     public boolean awaitInput(int timeoutMillis) {
-        if (ended) {
+        if (cancelled) {
             return false; // the descriptors may already be closed
         }
-        MemorySegment polls = polls();
-        while (!ended && Libc.POLL.callErrno(polls, 2L, timeoutMillis) != 0) {
-            if (!ended && polls.get(JAVA_SHORT, 6) != 0) {
+        MemorySegment pollFds = pollFds();
+        while (!cancelled && Libc.POLL.callErrno(pollFds, 2L, timeoutMillis) != 0) {
+            if (!cancelled && pollFds.get(JAVA_SHORT, 6) != 0) {
                 return true;
             }
         }
@@ -46,19 +46,19 @@ public final class InterruptiblePoll {
     }
 
     public boolean hasInput() {
-        MemorySegment polls = polls();
-        Libc.POLL.callErrno(polls, 1L, 0);
-        return polls.get(JAVA_SHORT, 6) != 0;
+        MemorySegment pollFds = pollFds();
+        Libc.POLL.callErrno(pollFds, 1L, 0);
+        return pollFds.get(JAVA_SHORT, 6) != 0;
     }
 
     /** Allocates two struct pollfd. Each is two ints: the descriptor, then "events" and "revents" packed together. */
-    private MemorySegment polls() {
+    private MemorySegment pollFds() {
         return NativeFunction.ints(input.number(), Libc.POLLIN, wakeUp.number(), Libc.POLLIN);
     }
 
     /** Wakes up the waiting thread. This is safe even after {@link #release}. */
-    public synchronized void end() {
-        ended = true;
+    public synchronized void cancel() {
+        cancelled = true;
         if (!released) {
             WRITE.callErrno(wakeUp.number(), MemorySegment.ofArray(new long[] {1}), 8L);
         }

@@ -48,7 +48,7 @@ public final class KernelException extends RuntimeException {
 
     /** Returns the name of the BPF program that failed to load; empty for any other failure. */
     public Optional<String> program() {
-        return FAILED_PROGRAM.matcher(log).results().findFirst().map(found -> found.group(1));
+        return FAILED_PROGRAM.matcher(log).results().findFirst().map(match -> match.group(1));
     }
 
     private static String advice(Errno error, String log) {
@@ -63,9 +63,9 @@ public final class KernelException extends RuntimeException {
     private static String message(String operation, int errno, String log) {
         StringBuilder text = new StringBuilder(operation).append(" failed");
         if (errno != 0) {
-            Errno known = Errno.of(errno);
-            String advice = advice(known, log);
-            text.append(": ").append(known.name()).append(advice.isEmpty() ? "" : " (" + advice + ")");
+            Errno error = Errno.of(errno);
+            String advice = advice(error, log);
+            text.append(": ").append(error.name()).append(advice.isEmpty() ? "" : " (" + advice + ")");
         }
         String[] lines = log.strip().split("\n");
         for (int i = Math.max(0, lines.length - LINES_IN_MESSAGE); i < lines.length; i++) {

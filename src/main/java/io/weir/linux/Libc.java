@@ -107,7 +107,7 @@ public final class Libc {
     }
 
     /** The magic number of the file system that a path is in, or -errno. */
-    public static long fileSystem(String path) {
+    public static long fileSystemType(String path) {
         MemorySegment result = NativeFunction.struct(256);
         long error = STATFS.callErrno(path, result);
         return error < 0 ? error : result.get(JAVA_LONG, 0);
@@ -134,8 +134,8 @@ public final class Libc {
     }
 
     /** @throws KernelException if the process does not exist, or this user may not signal it */
-    public static void hangUp(long process) {
-        KILL.checkErrno("sending SIGHUP to process " + process, (int) process, SIGHUP);
+    public static void sendSighup(long pid) {
+        KILL.checkErrno("sending SIGHUP to process " + pid, (int) pid, SIGHUP);
     }
 
     /** Asks adjtimex(2) whether a service such as NTP synchronizes the clock. The call changes nothing. */

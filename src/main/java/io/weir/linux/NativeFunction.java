@@ -19,7 +19,7 @@ import java.util.Set;
 
 /**
  * Calls a function of a C library. A call takes about a microsecond, because the arguments are boxed. Frequent callers
- * use {@link #hot} instead.
+ * use {@link #fastHandle} instead.
  *
  * <p>A pointer argument may be a String or a heap segment. The function then gets a native copy that lasts only for
  * the call, so it must not keep the pointer. A heap segment is copied back afterwards.
@@ -35,7 +35,7 @@ public final class NativeFunction {
     private static final StructLayout STATE = Linker.Option.captureStateLayout();
     private static final long ERRNO = STATE.byteOffset(MemoryLayout.PathElement.groupElement("errno"));
 
-    private static final int WORDS = 7;
+    private static final int MAX_ARGS = 7;
 
     /**
      * The one method handle for all native functions. It declares every argument as a pointer, even integers, because
@@ -44,7 +44,7 @@ public final class NativeFunction {
     private static final MethodHandle CALL = LINKER.downcallHandle(
             FunctionDescriptor.of(JAVA_LONG, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS, ADDRESS),
             Linker.Option.captureCallState("errno"),
-            Linker.Option.firstVariadicArg(WORDS));
+            Linker.Option.firstVariadicArg(MAX_ARGS));
 
     private final String name;
     private final MemorySegment address;
@@ -54,9 +54,9 @@ public final class NativeFunction {
     private record Result(Object value, int errno) {}
 
     public NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
-        if (parameters.length > WORDS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
+        if (parameters.length > MAX_ARGS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
             throw new IllegalArgumentException(
-                    name + " must take at most " + WORDS + " arguments, and return an int, a long or a pointer");
+                    name + " must take at most " + MAX_ARGS + " arguments, and return an int, a long or a pointer");
         }
         this.name = name;
         this.address = address(symbols, name);
@@ -83,7 +83,7 @@ public final class NativeFunction {
      * Returns a fast method handle for a libbpf function that accesses one map entry. Always invoke it as {@code int
      * (int, pointer, pointer, long)}. A C function with fewer parameters ignores the extra arguments.
      */
-    public static MethodHandle hot(String name) {
+    public static MethodHandle fastHandle(String name) {
         return LINKER.downcallHandle(
                 address(Libbpf.SYMBOLS, name), FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_LONG));
     }
@@ -164,8 +164,8 @@ public final class NativeFunction {
         if (arguments.length != parameters.size()) {
             throw new IllegalArgumentException("it takes " + parameters.size() + " arguments, not " + arguments.length);
         }
-        MemorySegment[] words = new MemorySegment[WORDS];
-        for (int i = 0; i < WORDS; i++) {
+        MemorySegment[] words = new MemorySegment[MAX_ARGS];
+        for (int i = 0; i < MAX_ARGS; i++) {
             words[i] = i < arguments.length ? word(parameters.get(i), arguments[i], arena) : MemorySegment.NULL;
         }
         return words;

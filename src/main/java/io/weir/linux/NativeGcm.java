@@ -19,7 +19,7 @@ import java.util.Optional;
 public final class NativeGcm {
 
     /** The shared instance; empty if libcrypto is not installed. The first use of this field loads the library. */
-    public static final Optional<NativeGcm> OF_THIS_HOST = load();
+    public static final Optional<NativeGcm> INSTANCE = load();
 
     private static final int TAG_BYTES = 16;
     private static final int GET_TAG = 0x10;

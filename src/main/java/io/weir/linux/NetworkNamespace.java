@@ -25,8 +25,8 @@ public final class NetworkNamespace {
         thread.join();
         try {
             return task.get();
-        } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof Exception cause ? cause : failed;
+        } catch (ExecutionException failure) {
+            throw failure.getCause() instanceof Exception cause ? cause : failure;
         }
     }
 }

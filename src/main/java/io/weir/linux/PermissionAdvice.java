@@ -52,8 +52,8 @@ public final class PermissionAdvice {
     static boolean hasCapabilities(List<String> status, String userNamespace) {
         long held = effective(status);
         // CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON, which are newer.
-        boolean all = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
-        return all && userNamespace.equals(HOST_USER_NAMESPACE);
+        boolean hasAll = has(held, NET_ADMIN) && (has(held, SYS_ADMIN) || has(held, BPF | PERFMON));
+        return hasAll && userNamespace.equals(HOST_USER_NAMESPACE);
     }
 
     private static long effective(List<String> status) {
@@ -64,7 +64,7 @@ public final class PermissionAdvice {
                 .orElse(0);
     }
 
-    private static boolean has(long held, long wanted) {
-        return (held & wanted) == wanted;
+    private static boolean has(long held, long required) {
+        return (held & required) == required;
     }
 }

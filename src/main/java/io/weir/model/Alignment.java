@@ -26,12 +26,12 @@ public final class Alignment {
             end++;
             positions[after.size() - end] = before.size() - end;
         }
-        Map<Object, Integer> rest = new IdentityHashMap<>(before.size() - end - start);
+        Map<Object, Integer> unmatched = new IdentityHashMap<>(before.size() - end - start);
         for (int i = start; i < before.size() - end; i++) {
-            rest.put(before.get(i), i);
+            unmatched.put(before.get(i), i);
         }
         for (int i = start; i < after.size() - end; i++) {
-            Integer position = rest.remove(after.get(i));
+            Integer position = unmatched.remove(after.get(i));
             positions[i] = position == null ? -1 : position;
         }
         return positions;

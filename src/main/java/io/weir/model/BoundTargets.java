@@ -24,27 +24,27 @@ public final class BoundTargets {
      * Checks two rules for link-local targets. First, two targets must differ in more than just their interface.
      * Second, Weir must be attached to each target's interface, or it would miss the target's replies.
      */
-    static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
+    static void check(List<Proxy> proxies, Settings settings, Consumer<Contradiction> report) {
         Set<String> attached = new HashSet<>(settings.replyInterfaces().orElse(List.of()));
         if (settings.replyInterfaces().isPresent()) {
             proxies.forEach(proxy -> attached.addAll(proxy.listen().interfaces()));
         }
-        Map<Endpoint, Endpoint> first = new HashMap<>();
+        Map<Endpoint, Endpoint> seen = new HashMap<>();
         for (int i = 0; i < proxies.size(); i++) {
             if (!proxies.get(i).hasTarget(BoundTargets::hasZone)) {
                 continue;
             }
-            Stream<Endpoint> bound = proxies.get(i)
+            Stream<Endpoint> zoned = proxies.get(i)
                     .fixedEndpoints()
                     .filter(target -> target.zone().isPresent());
-            for (Endpoint target : bound.distinct().toList()) {
+            for (Endpoint target : zoned.distinct().toList()) {
                 Endpoint withoutZone = new Endpoint(target.address(), Optional.empty(), target.port());
-                if (!first.computeIfAbsent(withoutZone, _ -> target).equals(target)) {
-                    found.accept(new Contradiction.LinkLocal(i, target, Why.ALIKE));
+                if (!seen.computeIfAbsent(withoutZone, _ -> target).equals(target)) {
+                    report.accept(new Contradiction.LinkLocal(i, target, Why.ALIKE));
                 }
                 if (settings.replyInterfaces().isPresent()
                         && target.zone().filter(attached::contains).isEmpty()) {
-                    found.accept(new Contradiction.LinkLocal(i, target, Why.REPLIES_MISSED));
+                    report.accept(new Contradiction.LinkLocal(i, target, Why.REPLIES_MISSED));
                 }
             }
         }

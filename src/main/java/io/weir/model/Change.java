@@ -27,9 +27,9 @@ public record Change(String path, Optional<String> before, Optional<String> afte
         return lineWith(before.isPresent() && after.isPresent() ? UnaryOperator.identity() : Change::bounded);
     }
 
-    private String lineWith(UnaryOperator<String> shown) {
-        return path + ": " + before.map(shown).orElse("none") + " -> "
-                + after.map(shown).orElse("none");
+    private String lineWith(UnaryOperator<String> format) {
+        return path + ": " + before.map(format).orElse("none") + " -> "
+                + after.map(format).orElse("none");
     }
 
     private static String shortened(String text) {
@@ -37,9 +37,9 @@ public record Change(String path, Optional<String> before, Optional<String> afte
     }
 
     private static String bounded(String text) {
-        int more = text.length() - MAX_DETAILED_LENGTH;
-        return more <= 0
+        int excess = text.length() - MAX_DETAILED_LENGTH;
+        return excess <= 0
                 ? text
-                : text.substring(0, MAX_DETAILED_LENGTH) + "… (" + Plural.of(more, "more character") + ")";
+                : text.substring(0, MAX_DETAILED_LENGTH) + "… (" + Plural.of(excess, "more character") + ")";
     }
 }

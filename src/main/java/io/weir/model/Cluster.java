@@ -158,8 +158,8 @@ public record Cluster(
         return copy(address.orElse(DEFAULT.bindAddress), annotated, requireForwardSecrecy);
     }
 
-    Cluster withSeeds(List<Seed> others) {
-        return copy(bindAddress, others, requireForwardSecrecy);
+    Cluster withSeeds(List<Seed> newSeeds) {
+        return copy(bindAddress, newSeeds, requireForwardSecrecy);
     }
 
     private Cluster copy(IpAddress bind, List<Seed> peers, boolean secrecy) {

@@ -27,30 +27,30 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
             return List.of();
         }
         Listen listen = proxy.listen();
-        List<String> found = new ArrayList<>();
+        List<String> errors = new ArrayList<>();
         if (listen.address().isEmpty()) {
-            found.add("in :mode :dsr the targets must have the VIP themselves: write the listener's :address");
+            errors.add("in :mode :dsr the targets must have the VIP themselves: write the listener's :address");
         }
         if (!proxy.sniRoutes().isEmpty()) {
-            found.add(
+            errors.add(
                     "SNI routes must change the targets' replies, which bypass Weir in :mode :dsr: write :mode :full-nat");
         }
         if (proxy.option(ProxyOption.RETRIES) > 0) {
-            found.add(
+            errors.add(
                     "in :mode :dsr a target's refusal goes straight to the client, so Weir cannot retry: leave :retries out");
         }
         if (proxy.option(ProxyOption.LOCAL_CLIENTS)) {
-            found.add(
+            errors.add(
                     "in :mode :dsr a target's replies cannot reach programs on this host, because both have the VIP: leave :local-clients out, or write :mode :full-nat");
         }
         if (proxy.option(ProxyOption.PROXY_PROTOCOL).isPresent()) {
-            found.add(
+            errors.add(
                     "in :mode :dsr targets see the client itself, and can get no PROXY header: leave :proxy-protocol out");
         }
         List<IpAddress> sources = proxy.option(ProxyOption.SOURCE_ADDRESSES).orElse(List.of());
         for (IpAddress vip : listen.addresses()) {
             if (proxy.hasTunnel() && sources.contains(vip)) {
-                found.add("a target drops a tunnel's packets from " + vip
+                errors.add("a target drops a tunnel's packets from " + vip
                         + ", which is its own address too: take it out of :source-addresses");
             }
         }
@@ -58,13 +58,13 @@ public record DirectReturn(Encapsulation encapsulation, int guePort) {
                 .map(Target::destination)
                 .filter(target -> target.port() != 0 && !listen.ports().equals(List.of(PortRange.of(target.port()))))
                 .findFirst()
-                .ifPresent(target -> found.add("in :mode :dsr the port is not translated, but the target "
+                .ifPresent(target -> errors.add("in :mode :dsr the port is not translated, but the target "
                         + target.text() + " has another one than the listener: "
                         + (listen.hasPorts() ? "leave its :port out" : "write :port " + listen.portsText())));
         if (listen.hasPorts() && TargetSource.isUsedBy(proxy)) {
-            found.add(
+            errors.add(
                     "in :mode :dsr the port is not translated, but discovered targets have one port each: listen on one port");
         }
-        return found;
+        return errors;
     }
 }

@@ -78,16 +78,16 @@ public record Endpoint(IpAddress address, Optional<String> zone, int port) imple
         if (!text.endsWith(":" + ANY_PORT)) {
             return parse(text);
         }
-        Endpoint first = parse(text.substring(0, text.length() - ANY_PORT.length()) + 1);
-        return new Endpoint(first.address, first.zone, 0);
+        Endpoint parsed = parse(text.substring(0, text.length() - ANY_PORT.length()) + 1);
+        return new Endpoint(parsed.address, parsed.zone, 0);
     }
 
     public boolean hasPort() {
         return port != 0;
     }
 
-    public Endpoint orPort(int other) {
-        return hasPort() ? this : new Endpoint(address, zone, other);
+    public Endpoint orPort(int fallback) {
+        return hasPort() ? this : new Endpoint(address, zone, fallback);
     }
 
     public String portText() {

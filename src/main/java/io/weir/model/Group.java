@@ -54,23 +54,23 @@ public record Group(List<Target> targets) {
 
     /** Returns a copy that marks these targets as optional. Targets with a fixed IP address are never marked. */
     public Group withOptional(Set<Destination> optional) {
-        Set<Destination> own = targets.stream()
+        Set<Destination> marked = targets.stream()
                 .map(Target::destination)
-                .filter(place -> place instanceof Destination.Named && optional.contains(place))
+                .filter(target -> target instanceof Destination.Named && optional.contains(target))
                 .collect(Collectors.toUnmodifiableSet());
-        return new Group(AnnotatedList.of(targets, own, Set.of()));
+        return new Group(AnnotatedList.of(targets, marked, Set.of()));
     }
 
     /** Returns a copy with a new target list. Targets in both the old and the new list keep their settings. */
-    public Group withTargets(List<Target> others) {
+    public Group withTargets(List<Target> newTargets) {
         Map<Destination, TargetOptions> kept = new HashMap<>(options());
-        kept.keySet().retainAll(others.stream().map(Target::destination).collect(Collectors.toSet()));
-        return new Group(others, kept).withOptional(optional());
+        kept.keySet().retainAll(newTargets.stream().map(Target::destination).collect(Collectors.toSet()));
+        return new Group(newTargets, kept).withOptional(optional());
     }
 
-    boolean hasTarget(Predicate<Target> test) {
+    boolean hasTarget(Predicate<Target> filter) {
         for (int i = 0; i < targets.size(); i++) {
-            if (test.test(targets.get(i))) {
+            if (filter.test(targets.get(i))) {
                 return true;
             }
         }

@@ -12,27 +12,27 @@ import java.util.Set;
  */
 public final class HeapNeed {
 
-    private static final long NODE = 48 << 20;
-    private static final long LISTENER = 1_500;
-    private static final long GROUP = 2_500;
-    private static final long TARGET = 900;
+    private static final long BASE_BYTES = 48 << 20;
+    private static final long LISTENER_BYTES = 1_500;
+    private static final long GROUP_BYTES = 2_500;
+    private static final long TARGET_BYTES = 900;
 
     /** The heap bytes for a target's counters, metrics and state. Each proxy that uses the target adds this cost. */
-    private static final long PROXY_TARGET = 2_500;
+    private static final long STATE_BYTES = 2_500;
 
-    private static final long CHECKED_PROXY_TARGET = 6_500;
+    private static final long CHECKED_STATE_BYTES = 6_500;
 
     /** The extra heap bytes for a target that has its own health check settings, at the peak during a reload. */
-    private static final long OWN_CHECK = 2_500;
+    private static final long CHECK_BYTES = 2_500;
 
     /** The extra heap bytes for each address that a target's host name resolves to. */
-    private static final long ADDRESS = 200;
+    private static final long ADDRESS_BYTES = 200;
 
-    /** The heap bytes that are always reserved for DNS results. They are included in {@link #NODE}. */
-    private static final long NODE_ADDRESSES = 1 << 20;
+    /** The heap bytes that are always reserved for DNS results. They are included in {@link #BASE_BYTES}. */
+    private static final long DNS_BYTES = 1 << 20;
 
     /** The heap bytes for one prefix in :allow or :deny, allowing for two copies during a reload. */
-    private static final long PREFIX = 160;
+    private static final long PREFIX_BYTES = 160;
 
     private HeapNeed() {}
 
@@ -50,13 +50,13 @@ public final class HeapNeed {
         public static AddressRoom of(Desired desired, long limit) {
             Map<String, Long> each = new HashMap<>();
             for (Proxy proxy : desired.proxies()) {
-                long target = proxyTarget(proxy.isChecked(desired.settings()));
-                proxy.names().forEach(name -> each.merge(name.host(), TARGET + ADDRESS, Long::sum));
+                long target = stateBytes(proxy.isChecked(desired.settings()));
+                proxy.names().forEach(name -> each.merge(name.host(), TARGET_BYTES + ADDRESS_BYTES, Long::sum));
                 proxy.names().distinct().forEach(name -> each.merge(name.host(), target, Long::sum));
             }
             return each.isEmpty()
                     ? UNLIMITED
-                    : new AddressRoom(NODE_ADDRESSES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
+                    : new AddressRoom(DNS_BYTES + Math.max(0, limit - HeapNeed.of(desired)), Map.copyOf(each));
         }
 
         public long need(String host, int addresses) {
@@ -70,7 +70,7 @@ public final class HeapNeed {
     }
 
     public static long of(Desired desired) {
-        long bytes = NODE;
+        long bytes = BASE_BYTES;
         for (Proxy proxy : desired.proxies()) {
             bytes += of(proxy, desired.settings());
         }
@@ -79,7 +79,7 @@ public final class HeapNeed {
 
     public static long of(Proxy proxy, Settings settings) {
         Set<Destination> destinations = new HashSet<>();
-        long bytes = proxy.listen().listeners() * LISTENER;
+        long bytes = proxy.listen().listeners() * LISTENER_BYTES;
         for (Group group : proxy.groups().toList()) {
             bytes += configBytes(group);
             for (Target target : group.targets()) {
@@ -87,37 +87,37 @@ public final class HeapNeed {
             }
         }
         int prefixes = Prefixes.size(proxy.option(ProxyOption.ALLOW)) + Prefixes.size(proxy.option(ProxyOption.DENY));
-        return bytes + destinations.size() * proxyTarget(proxy.isChecked(settings)) + prefixes * PREFIX;
+        return bytes + destinations.size() * stateBytes(proxy.isChecked(settings)) + prefixes * PREFIX_BYTES;
     }
 
     /** Returns an upper bound for the heap bytes that one target group adds. */
     public static long of(Group group, Settings settings) {
-        return configBytes(group) + group.targets().size() * proxyTarget(true); // assume that all are health-checked
+        return configBytes(group) + group.targets().size() * stateBytes(true); // assume that all are health-checked
     }
 
-    /** Returns an error message if the configuration plus {@code more} bytes exceeds a heap of {@code limit} bytes. */
-    public static Optional<String> shortage(Desired desired, long more, long limit) {
-        long need = of(desired) + more;
+    /** Returns an error message if the configuration plus {@code extra} bytes exceeds a heap of {@code limit} bytes. */
+    public static Optional<String> shortage(Desired desired, long extra, long limit) {
+        long need = of(desired) + extra;
         return need <= limit
                 ? Optional.empty()
                 : Optional.of("the configuration needs about " + Math.ceilDiv(need, 1 << 20) + " MiB of heap, and "
                         + Heap.ADVICE);
     }
 
-    private static long proxyTarget(boolean isChecked) {
-        return isChecked ? CHECKED_PROXY_TARGET : PROXY_TARGET;
+    private static long stateBytes(boolean isChecked) {
+        return isChecked ? CHECKED_STATE_BYTES : STATE_BYTES;
     }
 
     private static long configBytes(Group group) {
-        long bytes = GROUP;
+        long bytes = GROUP_BYTES;
         for (Target target : group.targets()) {
-            bytes += TARGET + target.healthCheck().map(HeapNeed::configBytes).orElse(0L);
+            bytes += TARGET_BYTES + target.healthCheck().map(HeapNeed::configBytes).orElse(0L);
         }
         return bytes;
     }
 
     private static long configBytes(HealthCheck check) {
-        return OWN_CHECK
+        return CHECK_BYTES
                 + 10L * (check.path().length() + 4L * check.expectedCodes().size());
     }
 }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class HeapShare {
 
-    private final int kibibytes;
+    private final int budgetKib;
     private final Semaphore free;
 
     /** Reserved memory. Close it exactly once. */
@@ -21,16 +21,16 @@ public final class HeapShare {
     }
 
     public HeapShare(long bytes) {
-        this.kibibytes = Math.clamp(bytes >> 10, 1, Integer.MAX_VALUE);
-        this.free = new Semaphore(kibibytes);
+        this.budgetKib = Math.clamp(bytes >> 10, 1, Integer.MAX_VALUE);
+        this.free = new Semaphore(budgetKib);
     }
 
     /** Waits until the bytes can be reserved. Returns empty after a timeout or an interrupt. */
     public Optional<Lease> take(long bytes, Duration timeout) {
-        int wanted = Math.clamp(bytes >> 10, 1, kibibytes);
+        int permits = Math.clamp(bytes >> 10, 1, budgetKib);
         try {
-            return free.tryAcquire(wanted, timeout.toNanos(), TimeUnit.NANOSECONDS)
-                    ? Optional.of(() -> free.release(wanted))
+            return free.tryAcquire(permits, timeout.toNanos(), TimeUnit.NANOSECONDS)
+                    ? Optional.of(() -> free.release(permits))
                     : Optional.empty();
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

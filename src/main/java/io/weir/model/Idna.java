@@ -19,20 +19,20 @@ final class Idna {
 
     private Idna() {}
 
-    static String mapped(String name) {
+    static String normalize(String name) {
         String significant = IGNORED.matcher(name).replaceAll("");
-        String folded = significant.codePoints().mapToObj(Idna::mapped).collect(Collectors.joining());
+        String folded = significant.codePoints().mapToObj(Idna::normalize).collect(Collectors.joining());
         return Normalizer.normalize(folded, Form.NFC).replace('。', '.');
     }
 
-    private static String mapped(int character) {
+    private static String normalize(int character) {
         return switch (character) {
             case 'ß', 'ẞ' -> "ß";
             case 'ς' -> "ς";
             default ->
                 Normalizer.normalize(Character.toString(character), Form.NFKD)
                         .codePoints()
-                        .mapToObj(Idna::folded)
+                        .mapToObj(Idna::foldCase)
                         .collect(Collectors.joining());
         };
     }
@@ -41,7 +41,7 @@ final class Idna {
      * Approximates Unicode case folding: converts to upper case, then to lower case. Unicode requires two exceptions:
      * the dotless ı stays unchanged, and Cherokee letters fold to upper case.
      */
-    private static String folded(int character) {
+    private static String foldCase(int character) {
         if (character == 'ı') {
             return "ı";
         }

@@ -49,7 +49,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             return parseDottedQuad(text);
         }
         if (!HEX_GROUPS.matcher(text).matches()) {
-            throw noAddress(text);
+            throw parseError(text);
         }
         IpAddress address;
         try {
@@ -67,7 +67,7 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
     public static Optional<IpAddress> tryParse(String text) {
         try {
             return Optional.of(parse(text));
-        } catch (IllegalArgumentException noAddress) {
+        } catch (IllegalArgumentException invalid) {
             return Optional.empty();
         }
     }
@@ -138,9 +138,9 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
         int rest = number;
         do {
             // Compute rest / 10 by multiplication, because the JVM's C1 compiler would emit a slow division.
-            int tenth = (int) (rest * 0xcccccccdL >>> 35);
-            text[--start] = (byte) ('0' + rest - 10 * tenth);
-            rest = tenth;
+            int quotient = (int) (rest * 0xcccccccdL >>> 35);
+            text[--start] = (byte) ('0' + rest - 10 * quotient);
+            rest = quotient;
         } while (rest != 0);
         text[--start] = (byte) separator;
         return start;
@@ -197,19 +197,19 @@ public record IpAddress(Family family, long high, long low) implements Comparabl
             } else if (next >= '0' && next <= '9' && octet != 0) { // no digit may follow a leading zero
                 octet = 10 * Math.max(octet, 0) + (next - '0');
             } else {
-                throw noAddress(text);
+                throw parseError(text);
             }
             if (octet > 255) {
-                throw noAddress(text);
+                throw parseError(text);
             }
         }
         if (octets != 4) {
-            throw noAddress(text);
+            throw parseError(text);
         }
         return new IpAddress(Family.V4, 0, bits);
     }
 
-    private static IllegalArgumentException noAddress(String text) {
+    private static IllegalArgumentException parseError(String text) {
         return new IllegalArgumentException("'" + text + "' is no IP address");
     }
 

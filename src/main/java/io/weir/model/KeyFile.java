@@ -33,18 +33,18 @@ public final class KeyFile {
      * have entered the secret key itself by mistake.
      */
     public static String name(Path file) {
-        Path folder = file.getParent();
-        boolean isName = Files.exists(file)
-                || folder != null && Files.isDirectory(folder)
+        Path parent = file.getParent();
+        boolean isPath = Files.exists(file)
+                || parent != null && Files.isDirectory(parent)
                 || file.toString().matches(".*\\.[A-Za-z]{1,8}");
-        return isName ? file.toString() : "(its name is not shown: it could be the key itself)";
+        return isPath ? file.toString() : "(its name is not shown: it could be the key itself)";
     }
 
-    public static String reason(Exception failed) {
-        return switch (failed) {
+    public static String reason(Exception failure) {
+        return switch (failure) {
             case NoSuchFileException _ -> "it does not exist";
             case AccessDeniedException _ -> "permission denied";
-            default -> String.valueOf(failed.getMessage());
+            default -> String.valueOf(failure.getMessage());
         };
     }
 

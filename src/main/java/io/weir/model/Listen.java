@@ -47,7 +47,7 @@ public record Listen(
     }
 
     /** Extra fields of Listen, attached to its interface list. New record components would break the public API. */
-    private record Hidden(List<IpAddress> furtherAddresses, boolean isLocal) {
+    private record Hidden(List<IpAddress> extraVips, boolean isLocal) {
         static final Hidden NONE = new Hidden(List.of(), false);
     }
 
@@ -56,16 +56,16 @@ public record Listen(
     }
 
     public List<IpAddress> addresses() {
-        List<IpAddress> further = hidden().furtherAddresses();
-        return further.isEmpty()
+        List<IpAddress> extra = hidden().extraVips();
+        return extra.isEmpty()
                 ? address.map(List::of).orElse(List.of())
-                : Stream.concat(address.stream(), further.stream()).toList();
+                : Stream.concat(address.stream(), extra.stream()).toList();
     }
 
     /** The address family of the VIPs; empty if there are none, or if their families differ. */
     public Optional<IpAddress.Family> family() {
         Optional<IpAddress.Family> first = address.map(IpAddress::family);
-        for (IpAddress other : hidden().furtherAddresses()) {
+        for (IpAddress other : hidden().extraVips()) {
             if (other.family() != first.orElse(null)) {
                 return Optional.empty();
             }
@@ -79,15 +79,15 @@ public record Listen(
     }
 
     public Listen withInterfaces(List<String> names) {
-        Hidden hidden = new Hidden(hidden().furtherAddresses(), isLocal());
+        Hidden hidden = new Hidden(hidden().extraVips(), isLocal());
         return new Listen(AnnotatedList.of(names, hidden, Hidden.NONE), ports, address, protocols);
     }
 
     /** Returns a copy with these VIPs. An empty list means every address of this host. */
     public Listen withAddresses(List<IpAddress> vips) {
-        List<IpAddress> further =
+        List<IpAddress> extra =
                 vips.size() < 2 ? List.of() : vips.stream().distinct().skip(1).toList();
-        List<String> annotated = AnnotatedList.of(interfaces, new Hidden(further, vips.isEmpty()), Hidden.NONE);
+        List<String> annotated = AnnotatedList.of(interfaces, new Hidden(extra, vips.isEmpty()), Hidden.NONE);
         return new Listen(
                 annotated, ports, vips.isEmpty() ? Optional.empty() : Optional.of(vips.getFirst()), protocols);
     }
@@ -102,17 +102,17 @@ public record Listen(
         if (!interfaces.isEmpty()) {
             return interfaces;
         }
-        Set<String> found = new TreeSet<>();
+        Set<String> names = new TreeSet<>();
         for (IpAddress vip : addresses()) {
-            List<String> onLink = named(networks, network -> network.contains(vip) && !network.equals(Cidr.of(vip)));
-            found.addAll(onLink.isEmpty() ? named(networks, _ -> true) : onLink);
+            List<String> onLink = namesOf(networks, network -> network.contains(vip) && !network.equals(Cidr.of(vip)));
+            names.addAll(onLink.isEmpty() ? namesOf(networks, _ -> true) : onLink);
         }
-        return address.isEmpty() ? named(networks, _ -> true) : List.copyOf(found);
+        return address.isEmpty() ? namesOf(networks, _ -> true) : List.copyOf(names);
     }
 
-    private static List<String> named(Map<String, Set<Cidr>> networks, Predicate<Cidr> wanted) {
+    private static List<String> namesOf(Map<String, Set<Cidr>> networks, Predicate<Cidr> filter) {
         return networks.entrySet().stream()
-                .filter(link -> link.getValue().stream().anyMatch(wanted))
+                .filter(link -> link.getValue().stream().anyMatch(filter))
                 .map(Map.Entry::getKey)
                 .sorted()
                 .toList();

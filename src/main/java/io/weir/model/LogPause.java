@@ -7,14 +7,14 @@ import java.util.function.LongSupplier;
 /** Rate-limits a log message that remote clients can trigger, so that they cannot fill the disk. */
 public final class LogPause {
 
-    private final long pause;
+    private final long interval;
     private final LongSupplier nanoClock;
     private boolean isFirst = true;
-    private long last;
+    private long lastLoggedAt;
     private long suppressed;
 
-    public LogPause(Duration pause, LongSupplier nanoClock) {
-        this.pause = pause.toNanos();
+    public LogPause(Duration interval, LongSupplier nanoClock) {
+        this.interval = interval.toNanos();
         this.nanoClock = nanoClock;
     }
 
@@ -24,13 +24,13 @@ public final class LogPause {
      */
     public synchronized void write(Consumer<String> writer) {
         long now = nanoClock.getAsLong();
-        if (!isFirst && now - last < pause) {
+        if (!isFirst && now - lastLoggedAt < interval) {
             suppressed++;
             return;
         }
         writer.accept(suppressed == 0 ? "" : "; " + suppressed + " more since the last such line");
         isFirst = false;
-        last = now;
+        lastLoggedAt = now;
         suppressed = 0;
     }
 }

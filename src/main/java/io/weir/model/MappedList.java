@@ -8,30 +8,30 @@ import java.util.function.Function;
 public final class MappedList<S, T> extends AbstractList<T> {
 
     private final List<S> sources;
-    private final Function<S, T> view;
+    private final Function<S, T> mapper;
 
-    private MappedList(List<S> sources, Function<S, T> view) {
+    private MappedList(List<S> sources, Function<S, T> mapper) {
         this.sources = sources;
-        this.view = view;
+        this.mapper = mapper;
     }
 
-    /** Returns a list that applies {@code view} to each element on access. {@code sources} must be immutable. */
-    public static <S, T> List<T> of(List<S> sources, Function<S, T> view) {
-        return new MappedList<>(sources, view);
+    /** Returns a list that applies {@code mapper} to each element on access. {@code sources} must be immutable. */
+    public static <S, T> List<T> of(List<S> sources, Function<S, T> mapper) {
+        return new MappedList<>(sources, mapper);
     }
 
     /** A cheap test for whether two lists have equal elements at this index. False means "different or unknown". */
-    public static boolean haveSameItem(List<?> one, List<?> other, int index) {
-        return one instanceof MappedList<?, ?> first
+    public static boolean haveSameItem(List<?> list, List<?> other, int index) {
+        return list instanceof MappedList<?, ?> first
                 && other instanceof MappedList<?, ?> second
-                && first.view == second.view
+                && first.mapper == second.mapper
                 && index < Math.min(first.size(), second.size())
                 && first.sources.get(index).equals(second.sources.get(index));
     }
 
     @Override
     public T get(int index) {
-        return view.apply(sources.get(index));
+        return mapper.apply(sources.get(index));
     }
 
     @Override

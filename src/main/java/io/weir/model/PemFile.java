@@ -40,28 +40,28 @@ public final class PemFile {
 
     /** Returns all certificates in file order. A binary (DER) file is accepted too. */
     public List<X509Certificate> certificates() throws CertificateException {
-        List<X509Certificate> found = new ArrayList<>();
+        List<X509Certificate> chain = new ArrayList<>();
         Matcher blocks = CERTIFICATE.matcher(text);
         while (blocks.find()) {
-            addAll(found, decoded(blocks.group(2)));
+            addAll(chain, decode(blocks.group(2)));
         }
-        if (found.isEmpty() && !text.contains("-----BEGIN ") && bytes.length > 0 && bytes[0] == 0x30) {
-            addAll(found, bytes);
+        if (chain.isEmpty() && !text.contains("-----BEGIN ") && bytes.length > 0 && bytes[0] == 0x30) {
+            addAll(chain, bytes);
         }
-        return List.copyOf(found);
+        return List.copyOf(chain);
     }
 
-    private static void addAll(List<X509Certificate> found, byte[] encoded) throws CertificateException {
+    private static void addAll(List<X509Certificate> chain, byte[] encoded) throws CertificateException {
         CertificateFactory.getInstance("X.509")
                 .generateCertificates(new ByteArrayInputStream(encoded))
-                .forEach(certificate -> found.add((X509Certificate) certificate));
+                .forEach(certificate -> chain.add((X509Certificate) certificate));
     }
 
-    private static byte[] decoded(String base64) throws CertificateException {
+    private static byte[] decode(String base64) throws CertificateException {
         try {
             return Base64.getMimeDecoder().decode(base64);
-        } catch (IllegalArgumentException cut) {
-            throw new CertificateException("a part of it is missing", cut);
+        } catch (IllegalArgumentException truncated) {
+            throw new CertificateException("a part of it is missing", truncated);
         }
     }
 

@@ -16,8 +16,8 @@ import java.util.Set;
 public final class PoolRules {
     private final Settings settings;
     private final Map<Integer, Proxy> groups = new HashMap<>();
-    private final Set<List<Optional<Prefixes>>> lists = new HashSet<>();
-    private int prefixes;
+    private final Set<List<Optional<Prefixes>>> seenLists = new HashSet<>();
+    private int prefixCount;
 
     /** A violated rule. {@code key} is the configuration key of the proxy option that violates the rule. */
     public record Violation(String key, String text) {}
@@ -34,17 +34,17 @@ public final class PoolRules {
 
     /** Checks one proxy against the settings and against the proxies that were checked before. */
     public List<Violation> violations(Proxy proxy) {
-        List<Violation> found = new ArrayList<>();
-        DirectReturn.obstacles(proxy).forEach(text -> found.add(new Violation("mode", text)));
+        List<Violation> errors = new ArrayList<>();
+        DirectReturn.obstacles(proxy).forEach(text -> errors.add(new Violation("mode", text)));
         proxy.option(ProxyOption.STORED_PERSISTENCE)
                 .flatMap(stored -> persistence(proxy, stored))
-                .ifPresent(text -> found.add(new Violation("session-persistence", text)));
+                .ifPresent(text -> errors.add(new Violation("session-persistence", text)));
         proxy.option(ProxyOption.NOTIFY)
                 .flatMap(this::unknownCommand)
-                .ifPresent(text -> found.add(new Violation("notify", text)));
-        unknownCheckCommand(proxy).ifPresent(text -> found.add(new Violation("health-check", text)));
-        tooManyPrefixes(proxy).ifPresent(found::add);
-        return found;
+                .ifPresent(text -> errors.add(new Violation("notify", text)));
+        unknownCheckCommand(proxy).ifPresent(text -> errors.add(new Violation("health-check", text)));
+        tooManyPrefixes(proxy).ifPresent(errors::add);
+        return errors;
     }
 
     /** Returns an error message if the {@code :address-hook} names an unknown command, or is combined with BGP. */
@@ -69,10 +69,10 @@ public final class PoolRules {
     }
 
     private Optional<String> unknownCheckCommand(Proxy proxy) {
-        Optional<String> ofProxy = unknownCommand(proxy.healthDefaults(settings));
-        if (ofProxy.isPresent()
+        Optional<String> proxyError = unknownCommand(proxy.healthDefaults(settings));
+        if (proxyError.isPresent()
                 || !proxy.hasTarget(target -> target.healthCheck().isPresent())) {
-            return ofProxy;
+            return proxyError;
         }
         return proxy.targets()
                 .flatMap(target -> target.healthCheck().flatMap(this::unknownCommand).stream())
@@ -95,15 +95,15 @@ public final class PoolRules {
     /** Enforces {@link Prefixes#MAX}. If several proxies have the same allow and deny lists, the lists count once. */
     private Optional<Violation> tooManyPrefixes(Proxy proxy) {
         List<Optional<Prefixes>> pair = List.of(proxy.option(ProxyOption.ALLOW), proxy.option(ProxyOption.DENY));
-        if ((pair.getFirst().isEmpty() && pair.getLast().isEmpty()) || !lists.add(pair)) {
+        if ((pair.getFirst().isEmpty() && pair.getLast().isEmpty()) || !seenLists.add(pair)) {
             return Optional.empty();
         }
-        int own = Prefixes.size(pair.getFirst()) + Prefixes.size(pair.getLast());
-        prefixes += own;
-        if (own == 0 || prefixes <= Prefixes.MAX) {
+        int added = Prefixes.size(pair.getFirst()) + Prefixes.size(pair.getLast());
+        prefixCount += added;
+        if (added == 0 || prefixCount <= Prefixes.MAX) {
             return Optional.empty();
         }
-        String text = "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixes;
+        String text = "all proxies together can have " + Prefixes.MAX + " prefixes, not " + prefixCount;
         return Optional.of(new Violation(pair.getLast().isPresent() ? "deny" : "allow", text));
     }
 }

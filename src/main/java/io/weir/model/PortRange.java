@@ -24,11 +24,11 @@ public record PortRange(int first, int last) implements Comparable<PortRange> {
 
     /** Parses the format of {@link #toString}: {@code 80} or {@code 10000-10100}. */
     public static PortRange parse(String text) {
-        String[] ends = text.strip().split("\\s*-\\s*", 3);
-        if (ends.length > 2 || !ends[0].matches("[0-9]{1,9}") || !ends[ends.length - 1].matches("[0-9]{1,9}")) {
+        String[] bounds = text.strip().split("\\s*-\\s*", 3);
+        if (bounds.length > 2 || !bounds[0].matches("[0-9]{1,9}") || !bounds[bounds.length - 1].matches("[0-9]{1,9}")) {
             throw new IllegalArgumentException("'" + text + "' is not a port range; write \"10000-10100\"");
         }
-        return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[ends.length - 1]));
+        return new PortRange(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[bounds.length - 1]));
     }
 
     public boolean isOnePort() {

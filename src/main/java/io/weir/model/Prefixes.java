@@ -48,8 +48,8 @@ public final class Prefixes {
         return sum;
     }
 
-    private static long mix(long sum, long more) {
-        long product = (sum ^ more) * 0x9E3779B97F4A7C15L;
+    private static long mix(long sum, long value) {
+        long product = (sum ^ value) * 0x9E3779B97F4A7C15L;
         return (product ^ product >>> 32) * 0xBF58476D1CE4E5B9L + 1;
     }
 

@@ -27,29 +27,29 @@ final class Punycode {
         if (basic > 0) {
             encoded.append('-');
         }
-        int[] others = Arrays.stream(points)
+        int[] nonAscii = Arrays.stream(points)
                 .filter(point -> point >= INITIAL_N)
                 .distinct()
                 .sorted()
                 .toArray();
-        int placed = basic;
-        int reached = INITIAL_N;
+        int handled = basic;
+        int codePoint = INITIAL_N;
         int bias = INITIAL_BIAS;
         long delta = 0;
-        for (int next : others) {
-            delta += (long) (next - reached) * (placed + 1);
+        for (int next : nonAscii) {
+            delta += (long) (next - codePoint) * (handled + 1);
             for (int point : points) {
                 if (point < next) {
                     delta++;
                 } else if (point == next) {
                     appendNumber(encoded, delta, bias);
-                    placed++;
-                    bias = bias(delta / (placed == basic + 1 ? DAMP : 2), placed);
+                    handled++;
+                    bias = adaptBias(delta / (handled == basic + 1 ? DAMP : 2), handled);
                     delta = 0;
                 }
             }
             delta++;
-            reached = next + 1;
+            codePoint = next + 1;
         }
         return encoded.toString();
     }
@@ -69,8 +69,8 @@ final class Punycode {
     }
 
     /** The bias adaptation function of RFC 3492, section 3.4. */
-    private static int bias(long damped, int placed) {
-        long delta = damped + damped / placed;
+    private static int adaptBias(long damped, int handled) {
+        long delta = damped + damped / handled;
         int bias = 0;
         while (delta > (BASE - T_MIN) * T_MAX / 2) {
             delta /= BASE - T_MIN;

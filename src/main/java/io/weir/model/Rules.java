@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Checks that the parts of a configuration are consistent. It is used for files, the Java API and the admin API. */
 public final class Rules {
 
-    private final Consumer<Contradiction> found;
+    private final Consumer<Contradiction> report;
     private final Map<String, Integer> names = new HashMap<>();
     private final Map<Listener, Integer> listeners = new HashMap<>();
     private final Map<Listener, DisjointPorts<Integer>> ranges = new HashMap<>();
@@ -32,12 +32,12 @@ public final class Rules {
     private boolean hasTunnel;
     private boolean crossesFamilies;
 
-    private Rules(Consumer<Contradiction> found) {
-        this.found = found;
+    private Rules(Consumer<Contradiction> report) {
+        this.report = report;
     }
 
     /**
-     * Validates the proxies, and reports each contradiction to {@code found}.
+     * Validates the proxies, and reports each contradiction to {@code report}.
      *
      * @param before returns a proxy's last valid version, so that validation can skip the unchanged parts. Conflicts
      *     between proxies are still detected
@@ -46,15 +46,15 @@ public final class Rules {
             List<Proxy> proxies,
             Settings settings,
             Function<Proxy, Optional<Proxy>> before,
-            Consumer<Contradiction> found) {
-        Rules rules = new Rules(found);
-        List<Optional<Proxy>> known = proxies.stream().map(before).toList();
-        boolean listenAsBefore = true; // if no listener has changed, the conflict check can be skipped
-        for (int i = 0; i < proxies.size() && listenAsBefore; i++) {
-            Optional<Proxy> last = known.get(i);
-            listenAsBefore = last.isPresent() && hasSameListeners(last.get(), proxies.get(i));
+            Consumer<Contradiction> report) {
+        Rules rules = new Rules(report);
+        List<Optional<Proxy>> previous = proxies.stream().map(before).toList();
+        boolean sameListeners = true; // if no listener has changed, the conflict check can be skipped
+        for (int i = 0; i < proxies.size() && sameListeners; i++) {
+            Optional<Proxy> old = previous.get(i);
+            sameListeners = old.isPresent() && hasSameListeners(old.get(), proxies.get(i));
         }
-        List<String> named = listenAsBefore
+        List<String> allNames = sameListeners
                 ? List.of()
                 : Stream.concat(Stream.of("*"), proxies.stream().flatMap(proxy -> proxy.listen().interfaces().stream()))
                         .distinct()
@@ -64,51 +64,51 @@ public final class Rules {
             rules.index = i;
             Integer first = rules.names.putIfAbsent(proxy.name(), i);
             if (first != null) {
-                found.accept(new Contradiction.NameTaken(i, first, proxy.name()));
+                report.accept(new Contradiction.NameTaken(i, first, proxy.name()));
             }
-            if (!listenAsBefore) {
+            if (!sameListeners) {
                 // A listener without :interfaces may use any interface, so look for conflicts on all interfaces.
-                List<String> own = proxy.listen().interfaces();
-                rules.listeners(proxy.listen(), proxy.withLoopback(own.isEmpty() ? named : own));
+                List<String> listed = proxy.listen().interfaces();
+                rules.checkPorts(proxy.listen(), proxy.withLoopback(listed.isEmpty() ? allNames : listed));
             }
-            if (known.get(i).isEmpty() || known.get(i).get() != proxy) {
-                rules.parts(proxy, known.get(i).filter(last -> hasSameClients(last, proxy)));
+            if (previous.get(i).isEmpty() || previous.get(i).get() != proxy) {
+                rules.checkProxy(proxy, previous.get(i).filter(old -> hasSameClients(old, proxy)));
             }
         }
-        BoundTargets.check(proxies, settings, found);
-        checkHealthPorts(proxies, settings, found);
+        BoundTargets.check(proxies, settings, report);
+        checkHealthPorts(proxies, settings, report);
     }
 
-    private static boolean hasSameListeners(Proxy one, Proxy other) {
-        return one == other
-                || (one.listen().equals(other.listen())
-                        && one.option(ProxyOption.LOCAL_CLIENTS).equals(other.option(ProxyOption.LOCAL_CLIENTS)));
+    private static boolean hasSameListeners(Proxy proxy, Proxy other) {
+        return proxy == other
+                || (proxy.listen().equals(other.listen())
+                        && proxy.option(ProxyOption.LOCAL_CLIENTS).equals(other.option(ProxyOption.LOCAL_CLIENTS)));
     }
 
-    private static boolean hasSameClients(Proxy one, Proxy other) {
-        return one.listen().addresses().equals(other.listen().addresses())
-                && one.hasTunnel() == other.hasTunnel()
-                && one.crossesFamilies() == other.crossesFamilies()
-                && one.listen().hasPorts() == other.listen().hasPorts();
+    private static boolean hasSameClients(Proxy proxy, Proxy other) {
+        return proxy.listen().addresses().equals(other.listen().addresses())
+                && proxy.hasTunnel() == other.hasTunnel()
+                && proxy.crossesFamilies() == other.crossesFamilies()
+                && proxy.listen().hasPorts() == other.listen().hasPorts();
     }
 
-    private void parts(Proxy proxy, Optional<Proxy> known) {
+    private void checkProxy(Proxy proxy, Optional<Proxy> previous) {
         hasPorts = proxy.listen().hasPorts();
         hasTunnel = proxy.hasTunnel();
         crossesFamilies = proxy.crossesFamilies();
-        if (known.filter(last -> last.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
+        if (previous.filter(old -> old.defaultGroup() == proxy.defaultGroup()).isEmpty()) {
             List<IpAddress> vips = proxy.listen().addresses();
             List<Family> clients =
                     vips.stream().map(IpAddress::family).distinct().toList();
-            group(new GroupPlace.Default(), proxy.defaultGroup(), clients);
+            checkGroup(new GroupPlace.Default(), proxy.defaultGroup(), clients);
         }
         Optional<Family> vip = proxy.listen().family();
-        sourceRoutes(proxy.sourceRoutes(), known.map(Proxy::sourceRoutes).orElse(List.of()), vip);
-        sniRoutes(proxy.sniRoutes(), known.map(Proxy::sniRoutes).orElse(List.of()), vip);
+        checkSourceRoutes(proxy.sourceRoutes(), previous.map(Proxy::sourceRoutes).orElse(List.of()), vip);
+        checkSniRoutes(proxy.sniRoutes(), previous.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 
     /** Reports port conflicts between proxies. A single port may lie inside a port range, and takes precedence. */
-    private void listeners(Listen listen, List<String> interfaces) {
+    private void checkPorts(Listen listen, List<String> interfaces) {
         Set<Integer> reported = new HashSet<>();
         List<Place> places = listen.address().isPresent()
                 ? listen.addresses().stream().<Place>map(Place.Vip::new).toList()
@@ -119,7 +119,7 @@ public final class Rules {
                     Listener listener = new Listener(place, ports, protocol);
                     int first = register(listener).orElse(index);
                     if (first != index && reported.add(first)) {
-                        found.accept(new Contradiction.ListenerTaken(index, first, listener));
+                        report.accept(new Contradiction.ListenerTaken(index, first, listener));
                     }
                 }
             }
@@ -131,73 +131,73 @@ public final class Rules {
         if (listener.ports().isOnePort()) {
             return Optional.ofNullable(listeners.putIfAbsent(listener, index));
         }
-        Listener place = new Listener(listener.place(), 1, listener.protocol());
-        return ranges.computeIfAbsent(place, _ -> new DisjointPorts<>()).add(listener.ports(), index);
+        Listener key = new Listener(listener.place(), 1, listener.protocol());
+        return ranges.computeIfAbsent(key, _ -> new DisjointPorts<>()).add(listener.ports(), index);
     }
 
-    private void sourceRoutes(List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
-        int[] known = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
-        Set<Source> fresh = new HashSet<>();
-        for (int i = 0; i < known.length; i++) {
-            if (known[i] < 0) {
-                fresh.add(routes.get(i).source());
+    private void checkSourceRoutes(List<SourceRoute> routes, List<SourceRoute> lastValid, Optional<Family> vip) {
+        int[] oldIndex = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
+        Set<Source> added = new HashSet<>();
+        for (int i = 0; i < oldIndex.length; i++) {
+            if (oldIndex[i] < 0) {
+                added.add(routes.get(i).source());
             }
         }
         Map<Source, Integer> sources = new HashMap<>();
-        for (int i = 0; i < routes.size() && !fresh.isEmpty(); i++) {
+        for (int i = 0; i < routes.size() && !added.isEmpty(); i++) {
             SourceRoute route = routes.get(i);
-            if (!fresh.contains(route.source())) {
+            if (!added.contains(route.source())) {
                 continue; // unchanged routes were already checked against each other
             }
             Optional<Family> clients = route.source() instanceof Source.Prefix(Cidr cidr)
                     ? Optional.of(cidr.address().family())
                     : vip;
             if (vip.isPresent() && !clients.equals(vip)) {
-                found.accept(
+                report.accept(
                         new Contradiction.RouteUnreachable(index, i, route.source(), clients.orElseThrow(), vip.get()));
                 continue;
             }
             Integer first = sources.putIfAbsent(route.source(), i);
             if (first != null) {
-                found.accept(new Contradiction.SourceTaken(index, i, first, route.source()));
+                report.accept(new Contradiction.SourceTaken(index, i, first, route.source()));
             }
-            if (known[i] < 0) {
+            if (oldIndex[i] < 0) {
                 List<Family> families = clients.map(List::of).orElse(List.of());
-                group(new GroupPlace.OfSourceRoute(i), route.group(), families);
+                checkGroup(new GroupPlace.OfSourceRoute(i), route.group(), families);
             }
         }
     }
 
-    private void sniRoutes(List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
-        int[] known = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
+    private void checkSniRoutes(List<SniRoute> routes, List<SniRoute> lastValid, Optional<Family> vip) {
+        int[] oldIndex = Alignment.of(lastValid, routes); // each route's old index, or -1 for a new route
         List<Family> families = vip.map(List::of).orElse(List.of());
         Map<String, Integer> hostnames = new HashMap<>();
         for (int i = 0; i < routes.size(); i++) {
             SniRoute route = routes.get(i);
             Integer first = hostnames.putIfAbsent(route.hostname(), i);
             if (first != null) {
-                found.accept(new Contradiction.SniNameTaken(index, i, first, route.hostname()));
+                report.accept(new Contradiction.SniNameTaken(index, i, first, route.hostname()));
             }
-            if (known[i] < 0) {
-                group(new GroupPlace.OfSniRoute(i), route.group(), families);
+            if (oldIndex[i] < 0) {
+                checkGroup(new GroupPlace.OfSniRoute(i), route.group(), families);
             }
         }
     }
 
-    private void group(GroupPlace place, Group group, List<Family> clients) {
+    private void checkGroup(GroupPlace place, Group group, List<Family> clients) {
         if (group.targets().size() > 1 && hasDuplicates(group)) {
-            found.accept(new Contradiction.TargetTwice(index, place));
+            report.accept(new Contradiction.TargetTwice(index, place));
         }
         if (!hasPorts) { // a target may omit its port only if the proxy listens on several ports
             for (Target target : group.targets()) {
                 if (omitsPort(target)) {
-                    found.accept(new NoPort(index, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
+                    report.accept(new NoPort(index, target.destination(), NoPort.Why.ONE_LISTENER_PORT));
                 }
             }
         }
         for (Family family : clients) {
             if (!crossesFamilies && (!hasTunnel || clients.size() > 1) && !mayServe(group, family)) {
-                found.accept(new Contradiction.FamilyUnserved(index, place, family));
+                report.accept(new Contradiction.FamilyUnserved(index, place, family));
             }
         }
     }
@@ -229,7 +229,7 @@ public final class Rules {
     }
 
     /** Reports each health check that has no port to connect to: neither the check nor its target sets one. */
-    private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> found) {
+    private static void checkHealthPorts(List<Proxy> proxies, Settings settings, Consumer<Contradiction> report) {
         for (int i = 0; i < proxies.size(); i++) {
             int number = i;
             Proxy proxy = proxies.get(i);
@@ -237,7 +237,7 @@ public final class Rules {
                 proxy.targets()
                         .filter(Rules::omitsPort)
                         .filter(target -> lacksPort(target.healthCheck().orElse(proxy.healthDefaults(settings))))
-                        .forEach(target -> found.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
+                        .forEach(target -> report.accept(new NoPort(number, target.destination(), NoPort.Why.CHECKED)));
             }
         }
     }

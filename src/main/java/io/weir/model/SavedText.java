@@ -10,7 +10,7 @@ import java.util.Arrays;
 /** Decodes a text file as editors save it: in UTF-8 or UTF-16, with or without a byte-order mark. */
 public final class SavedText {
 
-    private static final char MARK = '\ufeff';
+    private static final char BOM = '\ufeff';
     private static final char REPLACEMENT = '\ufffd';
 
     private SavedText() {}
@@ -42,7 +42,7 @@ public final class SavedText {
         if (text.indexOf(REPLACEMENT) >= 0) { // U+FFFD usually means that the decoder found invalid bytes
             requireValid(bytes);
         }
-        return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
+        return !text.isEmpty() && text.charAt(0) == BOM ? text.substring(1) : text;
     }
 
     private static void requireValid(byte[] bytes) throws NoTextException {

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Normalizes the configured name of an SNI route to the form that clients send (RFC 6066, section 3). */
-record ServerName(String typed) {
+record ServerName(String input) {
 
     private static final int MAX_LENGTH = Destination.MAX_HOST_LENGTH;
     private static final int MAX_LABEL = 63;
@@ -16,7 +16,7 @@ record ServerName(String typed) {
     private static final Pattern ADDRESS =
             Pattern.compile("[0-9]+(\\.[0-9]+){3}([:/][0-9]+)?|\\[?[0-9a-f]*:[0-9a-f]*:.*");
     private static final Pattern WITH_PORT = Pattern.compile("[^:]+:[0-9]+");
-    private static final Pattern SEVERAL = Pattern.compile("[,;]|\\.\\w+ +[\\w*-]+\\.");
+    private static final Pattern NAME_LIST = Pattern.compile("[,;]|\\.\\w+ +[\\w*-]+\\.");
     private static final Pattern NUMBER = Pattern.compile("[0-9]+");
 
     /**
@@ -35,13 +35,13 @@ record ServerName(String typed) {
     /** @throws IllegalArgumentException if the text is not a valid server name */
     String normalised() {
         // Refuse huge input early. Allow 4 times the maximum length, because Unicode normalization can shorten a name.
-        refuseIf(typed.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
-        String mapped = (isAscii(typed) ? typed.toLowerCase(Locale.ROOT) : Idna.mapped(typed)).strip();
+        refuseIf(input.length() > 4 * MAX_LENGTH, "is too long; write at most " + MAX_LENGTH + " characters");
+        String mapped = (isAscii(input) ? input.toLowerCase(Locale.ROOT) : Idna.normalize(input)).strip();
         String name = mapped.endsWith(".") ? mapped.substring(0, mapped.length() - 1) : mapped;
         refuseCommonMistakes(name);
         String wildcard = name.startsWith("*.") ? "*." : "";
         String[] labels = name.substring(wildcard.length()).split("\\.", -1);
-        String encoded = Arrays.stream(labels).map(this::label).collect(Collectors.joining(".", wildcard, ""));
+        String encoded = Arrays.stream(labels).map(this::encodeLabel).collect(Collectors.joining(".", wildcard, ""));
         refuseIf(NUMBER.matcher(labels[labels.length - 1]).matches(), "ends in a number; write a DNS name");
         refuseIf(
                 encoded.length() > MAX_LENGTH,
@@ -57,11 +57,11 @@ record ServerName(String typed) {
                 "is an IP address, for which clients send no name; write a DNS name, or use the default target");
         refuseIf(name.contains("/"), "is a URL; write its host name alone, without scheme, port and path");
         refuseIf(WITH_PORT.matcher(name).matches(), "has a port; write the name alone: the port is the listener's");
-        refuseIf(SEVERAL.matcher(name).find(), "is not one name; write a route for each");
+        refuseIf(NAME_LIST.matcher(name).find(), "is not one name; write a route for each");
         refuseIf(name.startsWith("."), "begins with a dot; write *. in front for the names one label below");
     }
 
-    private String label(String label) {
+    private String encodeLabel(String label) {
         refuseIf(
                 label.contains("*"),
                 "is not a valid host name; write a DNS name as a string, *. may be its first label");
@@ -70,14 +70,14 @@ record ServerName(String typed) {
         refuseIf(
                 label.startsWith("-") || label.endsWith("-"),
                 "has a hyphen at an end of a label; write a letter or a digit there");
-        String encoded = isAscii(label) ? label : international(label);
+        String encoded = isAscii(label) ? label : toPunycode(label);
         refuseIf(
                 encoded.length() > MAX_LABEL,
                 "has a label of " + encoded.length() + " characters in ASCII; write at most " + MAX_LABEL);
         return encoded;
     }
 
-    private String international(String label) {
+    private String toPunycode(String label) {
         refuseCharacter(STRAY_JOINER.matcher(label));
         refuseCharacter(LEADING_MARK.matcher(label));
         refuseIf(label.startsWith("xn--"), "is partly encoded; write each label in Unicode or as xn--…");
@@ -106,7 +106,7 @@ record ServerName(String typed) {
     }
 
     private IllegalArgumentException refusal(String problem) {
-        String quoted = typed.length() > MAX_QUOTED ? typed.substring(0, MAX_QUOTED) + "…" : typed;
+        String quoted = input.length() > MAX_QUOTED ? input.substring(0, MAX_QUOTED) + "…" : input;
         return new AdvisingException("'" + quoted + "' " + problem);
     }
 }

@@ -109,39 +109,39 @@ public record Settings(
     }
 
     public Settings withStatsEnabled(boolean enabled) {
-        return changed(copy -> copy.statsEnabled = enabled);
+        return copyWith(copy -> copy.statsEnabled = enabled);
     }
 
     public Settings withTimeouts(Timeouts other) {
-        return changed(copy -> copy.timeouts = other);
+        return copyWith(copy -> copy.timeouts = other);
     }
 
     public Settings withMaxConnections(int connections) {
-        return changed(copy -> copy.maxConnections = connections);
+        return copyWith(copy -> copy.maxConnections = connections);
     }
 
     public Settings withXdpMode(XdpMode mode) {
-        return changed(copy -> copy.xdpMode = mode);
+        return copyWith(copy -> copy.xdpMode = mode);
     }
 
     public Settings withReplyInterfaces(Optional<List<String>> names) {
-        return changed(copy -> copy.replyInterfaces = names);
+        return copyWith(copy -> copy.replyInterfaces = names);
     }
 
-    public Settings withRouteLocalnet(Optional<Boolean> set) {
-        return changed(copy -> copy.routeLocalnet = set);
+    public Settings withRouteLocalnet(Optional<Boolean> enabled) {
+        return copyWith(copy -> copy.routeLocalnet = enabled);
     }
 
     public Settings withPinPath(Path path) {
-        return changed(copy -> copy.pinPath = path);
+        return copyWith(copy -> copy.pinPath = path);
     }
 
     public Settings withOnStop(OnStop action) {
-        return changed(copy -> copy.onStop = action);
+        return copyWith(copy -> copy.onStop = action);
     }
 
     public Settings withControl(ControlPlane other) {
-        return changed(copy -> copy.control = other);
+        return copyWith(copy -> copy.control = other);
     }
 
     /** Settings stored in an {@link AnnotatedList}, because new record components would break the public API. */
@@ -167,7 +167,7 @@ public record Settings(
     /** @throws IllegalArgumentException if an address is unusable or listed twice, or if there are too many */
     public Settings withSourceAddresses(List<IpAddress> addresses) {
         ProxyOption.checkSourceAddresses(addresses);
-        return changed(copy -> copy.sourceAddresses = List.copyOf(addresses));
+        return copyWith(copy -> copy.sourceAddresses = List.copyOf(addresses));
     }
 
     /**
@@ -181,7 +181,7 @@ public record Settings(
     /** @throws IllegalArgumentException if a prefix is unroutable, too large, a single address, or listed twice */
     public Settings withSourceNetworks(List<Cidr> networks) {
         SourceNetworks.check(networks);
-        return changed(copy -> copy.sourceNetworks = List.copyOf(networks));
+        return copyWith(copy -> copy.sourceNetworks = List.copyOf(networks));
     }
 
     public boolean isInSourceNetwork(IpAddress address) {
@@ -193,7 +193,7 @@ public record Settings(
     }
 
     public Settings withBgp(Bgp other) {
-        return changed(copy -> copy.bgp = other);
+        return copyWith(copy -> copy.bgp = other);
     }
 
     /** Returns the command lines that health checks, notifications and the address hook may run, keyed by name. */
@@ -202,7 +202,7 @@ public record Settings(
     }
 
     public Settings withCommands(Map<String, List<String>> other) {
-        return changed(copy -> copy.commands = Map.copyOf(other));
+        return copyWith(copy -> copy.commands = Map.copyOf(other));
     }
 
     /** Whether the cluster replicates the proxies and the cluster-wide settings as numbered versions (revisions). */
@@ -210,8 +210,8 @@ public record Settings(
         return hidden().revisions();
     }
 
-    public Settings withRevisions(boolean kept) {
-        return changed(copy -> copy.revisions = kept);
+    public Settings withRevisions(boolean enabled) {
+        return copyWith(copy -> copy.revisions = enabled);
     }
 
     /** Returns the name of the command that makes a cloud route VIPs and NAT addresses to the VRRP master. */
@@ -220,11 +220,11 @@ public record Settings(
     }
 
     public Settings withAddressHook(Optional<String> name) {
-        return changed(copy -> copy.addressHook = name);
+        return copyWith(copy -> copy.addressHook = name);
     }
 
     public Settings withGuards(Guards other) {
-        return changed(copy -> copy.guards = other);
+        return copyWith(copy -> copy.guards = other);
     }
 
     /** A mutable copy of all fields, so that each {@code with} method need only set what it changes. */
@@ -251,7 +251,7 @@ public record Settings(
         }
     }
 
-    private Settings changed(Consumer<Copy> change) {
+    private Settings copyWith(Consumer<Copy> change) {
         Copy copy = new Copy();
         change.accept(copy);
         Cluster cluster = copy.control.cluster();

@@ -42,9 +42,9 @@ public final class SourceNetworks {
         Set<Cidr> seen = new HashSet<>();
         for (Cidr network : networks) {
             IpAddress address = network.address();
-            int shortest = address.family() == IpAddress.Family.V4 ? MIN_PREFIX_V4 : MIN_PREFIX_V6;
-            if (network.prefixLength() < shortest || network.equals(Cidr.of(address))) {
-                throw new IllegalArgumentException("the prefix length of a source network is " + shortest + " to "
+            int minLength = address.family() == IpAddress.Family.V4 ? MIN_PREFIX_V4 : MIN_PREFIX_V6;
+            if (network.prefixLength() < minLength || network.equals(Cidr.of(address))) {
+                throw new IllegalArgumentException("the prefix length of a source network is " + minLength + " to "
                         + (address.family().bits() - 1) + ", not " + network.prefixLength());
             }
             if (address.isLoopback() || address.isUnspecified() || address.isMulticast() || address.isLinkLocal()) {

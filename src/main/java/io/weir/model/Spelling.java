@@ -24,14 +24,14 @@ public final class Spelling {
         return candidates.stream()
                 .min(Comparator.comparing((String candidate) -> !("-" + candidate + "-").contains("-" + compared + "-")
                                 && !parts(candidate).equals(parts(compared)))
-                        .thenComparing(candidate -> edits(compared, candidate)))
+                        .thenComparing(candidate -> distance(compared, candidate)))
                 .orElseThrow();
     }
 
     /** Returns the candidate that differs from {@code word} by a single typo, if any. */
     public static Optional<String> mistyped(String word, Collection<String> candidates) {
         return Optional.of(nearest(word, candidates))
-                .filter(near -> word.length() <= MAX_COMPARED && edits(word, near) == 1);
+                .filter(match -> word.length() <= MAX_COMPARED && distance(word, match) == 1);
     }
 
     /** Splits a key at hyphens, and normalizes synonyms: for example, "pct" and "ratio" both become "rate". */
@@ -48,7 +48,7 @@ public final class Spelling {
     }
 
     /** Counts insertions, deletions, substitutions and swaps of adjacent characters (optimal string alignment). */
-    static int edits(String from, String to) {
+    static int distance(String from, String to) {
         int[][] cost = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {
             for (int j = 0; j <= to.length(); j++) {

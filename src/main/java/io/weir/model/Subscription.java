@@ -16,32 +16,32 @@ import java.util.function.Consumer;
  */
 public final class Subscription<E> implements AutoCloseable {
 
-    private final BlockingQueue<E> waiting;
+    private final BlockingQueue<E> queue;
     private final AtomicLong lost = new AtomicLong();
-    private final Consumer<Subscription<E>> end;
+    private final Consumer<Subscription<E>> onClose;
     private volatile boolean closed;
 
-    Subscription(int capacity, Consumer<Subscription<E>> end) {
-        this.waiting = new LinkedBlockingQueue<>(capacity);
-        this.end = end;
+    Subscription(int capacity, Consumer<Subscription<E>> onClose) {
+        this.queue = new LinkedBlockingQueue<>(capacity);
+        this.onClose = onClose;
     }
 
     void offer(E event) {
-        if (!closed && !waiting.offer(event)) {
+        if (!closed && !queue.offer(event)) {
             lost.incrementAndGet();
         }
     }
 
     /** Waits for the next event. Returns empty if no event arrives before the timeout. */
     public Optional<E> next(Duration timeout) throws InterruptedException {
-        return Optional.ofNullable(waiting.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
+        return Optional.ofNullable(queue.poll(timeout.toNanos(), TimeUnit.NANOSECONDS));
     }
 
     /** Removes and returns up to {@code limit} queued events, without blocking. */
     public List<E> take(int limit) {
-        List<E> taken = new ArrayList<>();
-        waiting.drainTo(taken, limit);
-        return taken;
+        List<E> events = new ArrayList<>();
+        queue.drainTo(events, limit);
+        return events;
     }
 
     /** The number of events that were dropped because the queue was full. */
@@ -57,6 +57,6 @@ public final class Subscription<E> implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        end.accept(this);
+        onClose.accept(this);
     }
 }

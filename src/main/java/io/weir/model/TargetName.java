@@ -25,7 +25,7 @@ public record TargetName(String text) {
     public static Endpoint address(String text) {
         try {
             return Endpoint.withoutPort(text.replaceFirst(BRACKETED, "$1"));
-        } catch (IllegalArgumentException hasMore) {
+        } catch (IllegalArgumentException notBareAddress) {
             return Endpoint.parseTarget(text);
         }
     }

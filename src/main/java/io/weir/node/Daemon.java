@@ -17,7 +17,7 @@ import io.weir.model.Outage.Kind;
 import io.weir.model.Settings;
 import io.weir.node.host.HeapWatch;
 import io.weir.node.host.HostAddresses;
-import io.weir.node.host.HostObstacles;
+import io.weir.node.host.HostProblems;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.SourceUses;
 import io.weir.node.host.SystemdNotifier;
@@ -29,7 +29,7 @@ import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
 import io.weir.node.reload.ManagementServers;
-import io.weir.node.reload.OwnFile;
+import io.weir.node.reload.RevisionMerger;
 import io.weir.node.reload.Reload;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.ReloadRequests;
@@ -72,13 +72,13 @@ public final class Daemon implements Configurations, AutoCloseable {
         this.readiness = new VipReadiness(node, settings.pinPath());
         this.rebalancer = new Rebalancer(
                 new Rebalancer.NodeParts(node.engine, node.dataplane, node.dataplane.loads(), node.counts, this::role));
-        UnaryOperator<ConfigSource.Wanted> completion = revisions().isPresent()
-                ? new OwnFile(revisions().get(), node.operations::replaceOwn, request.desired())
+        UnaryOperator<ConfigSource.Proposal> merger = revisions().isPresent()
+                ? new RevisionMerger(revisions().get(), node.operations::replaceLocal, request.desired())
                 : UnaryOperator.identity();
-        this.source = request.file().map(file -> new ConfigSource(file, request.statistics(), completion));
+        this.source = request.file().map(file -> new ConfigSource(file, request.statistics(), merger));
         this.record = new ReloadRecord(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
-                admin -> AdminServer.start(admin, managedNode()), page -> MetricsServer.start(page, node.metrics()));
+                admin -> AdminServer.start(admin, managedNode()), metrics -> MetricsServer.start(metrics, node.metrics()));
         this.reload = new Reload(
                 node.operations,
                 node.probes::unresolved,
@@ -87,27 +87,27 @@ public final class Daemon implements Configurations, AutoCloseable {
                 servers,
                 node.reloads(),
                 record,
-                this::reloadEnded);
+                this::afterReload);
         this.requests = new ReloadRequests(this::reload);
-        this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::fileChanged));
-        source.ifPresent(_ -> reload.unsaved().read(request.desired()));
+        this.watch = request.file().filter(_ -> request.watch()).map(file -> new ConfigWatch(file, this::onFileChange));
+        source.ifPresent(_ -> reload.unsaved().setBaseline(request.desired()));
         try {
             servers.start(settings.control());
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             node.undoStart();
-            throw failed;
+            throw e;
         }
         readiness.start();
         HeapWatch.start(scheduler);
         record.recordConfiguration(configuration().orElseThrow());
-        record.recordOwnFile(request.desired());
+        record.recordNodeFile(request.desired());
         saveClientListsForRestart();
-        LineFile problems = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
+        LineFile problemFile = RuntimeFile.CONFIG_PROBLEMS.of(settings.pinPath());
         node.outages.addSingle(Kind.CONFIG_UNSAVED, reload.unsaved()::warning);
-        node.outages.afterPoll(outages -> recordConfigProblems(outages, problems));
+        node.outages.afterPoll(outages -> recordConfigProblems(outages, problemFile));
         Thread.ofVirtual()
                 .name("weir-obstacles")
-                .start(() -> HostObstacles.atStart(node.status()).forEach(LOG::warn));
+                .start(() -> HostProblems.atStart(node.status()).forEach(LOG::warn));
         watch.ifPresent(ConfigWatch::start);
         source.filter(_ -> request.watch()).ifPresent(this::reloadIfChanged);
     }
@@ -117,7 +117,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         node.probes.awaitFirstChecks();
         systemd = SystemdNotifier.ofThisProcess(
                 () -> SystemdNotifier.summary(node.status()),
-                () -> node.engine.now() - node.engine.lastTurn() < ENGINE_STALL_MS);
+                () -> node.engine.now() - node.engine.lastRunMs() < ENGINE_STALL_MS);
     }
 
     private void saveClientListsForRestart() {
@@ -141,7 +141,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         }
     }
 
-    private void reloadEnded() {
+    private void afterReload() {
         saveClientListsForRestart();
         node.outages.poll();
         systemd.ifPresent(SystemdNotifier::refresh);
@@ -152,7 +152,7 @@ public final class Daemon implements Configurations, AutoCloseable {
         return new Rebalancer.NodeRole(node.vipRoles(), readiness.isOn(), members);
     }
 
-    private void fileChanged() {
+    private void onFileChange() {
         requests.request("the file has changed");
     }
 
@@ -160,16 +160,16 @@ public final class Daemon implements Configurations, AutoCloseable {
      * Requests a reload if the configuration file itself was edited during startup. A changed ".checksum" is ignored,
      * because it only means that a separate access list file was edited.
      */
-    private void reloadIfChanged(ConfigSource from) {
+    private void reloadIfChanged(ConfigSource config) {
         try {
-            if (reload.preview(from.read()).stream()
+            if (reload.preview(config.read()).stream()
                     .allMatch(change -> change.path().endsWith(".checksum"))) {
                 return;
             }
-        } catch (ConfigException invalid) {
-            LOG.debug("the file has errors; the reload will report them", invalid);
+        } catch (ConfigException e) {
+            LOG.debug("the file has errors; the reload will report them", e);
         }
-        fileChanged();
+        onFileChange();
     }
 
     private ManagedNode managedNode() {
@@ -185,16 +185,16 @@ public final class Daemon implements Configurations, AutoCloseable {
                 node.diagnosis,
                 node.cluster(),
                 node.engine::subscribe,
-                source.map(from -> new AdminReload(reload, from)),
+                source.map(config -> new AdminReload(reload, config)),
                 this,
                 node::vipRoles,
-                node.shared::rolesOf,
+                node.sharedConfig::rolesOf,
                 readiness::bgp,
                 readiness,
-                () -> HostObstacles.of(node.status()),
+                () -> HostProblems.of(node.status()),
                 () -> SourceUses.of(node.status()),
                 node.outages::all,
-                node.probes::firstChecks,
+                node.probes::startupBlocker,
                 HostAddresses::isLocalCaller,
                 node.refusedCalls,
                 Version.text());
@@ -202,22 +202,22 @@ public final class Daemon implements Configurations, AutoCloseable {
 
     @Override
     public Optional<RevisionService> revisions() {
-        return node.shared.revisions();
+        return node.sharedConfig.revisions();
     }
 
     @Override
-    public Map<String, Optional<List<Change>>> toPeers() {
-        return node.shared.differences();
+    public Map<String, Optional<List<Change>>> diffToPeers() {
+        return node.sharedConfig.differences();
     }
 
     @Override
-    public Optional<List<Change>> toFile() {
-        return reload.unsaved().toFile();
+    public Optional<List<Change>> diffToFile() {
+        return reload.unsaved().diffToFile();
     }
 
     @Override
     public String invite() {
-        return node.shared.invite(source.orElseThrow().file());
+        return node.sharedConfig.invite(source.orElseThrow().file());
     }
 
     public Optional<Desired> configuration() {
@@ -234,8 +234,8 @@ public final class Daemon implements Configurations, AutoCloseable {
         }
         try {
             reload.run(trigger, source.get()::read);
-        } catch (RuntimeException refused) {
-            LOG.debug("the reload was refused", refused);
+        } catch (RuntimeException e) {
+            LOG.debug("the reload was refused", e);
         }
     }
 

@@ -86,14 +86,14 @@ public final class Node implements AutoCloseable {
     final TargetProbes probes;
     final FlowStatistics statistics;
     final Diagnosis diagnosis;
-    final VipWatch vips;
-    final SharedConfiguration shared;
+    final VipWatch vipWatch;
+    final SharedConfiguration sharedConfig;
     final NodeOperations operations;
     final ForwardingOff forwarding = new ForwardingOff();
     final RefusedCalls refusedCalls = new RefusedCalls();
     final OutageWatch outages = new OutageWatch(System::nanoTime);
 
-    private final PinLock pins;
+    private final PinLock pinLock;
     private final OpenResources resources;
     private final Connections connections;
     private final Metrics metrics;
@@ -103,46 +103,46 @@ public final class Node implements AutoCloseable {
     public static Node startEmbedded(Desired desired) {
         Node node = start(desired, Optional.empty());
         node.probes.awaitFirstChecks();
-        node.clusterService.ifPresent(peers -> peers.reportOutWhen(() -> false));
+        node.clusterService.ifPresent(peers -> peers.setOutOfService(() -> false));
         return node;
     }
 
     /**
      * Starts a node without waiting for the first health checks. A failed start leaves this host as it was.
      *
-     * @param own the local configuration. With {@code :revisions true}, the node takes its proxies from its stored copy
+     * @param localConfig the local configuration. With {@code :revisions true}, the node takes its proxies from its stored copy
      *     of the cluster-wide configuration instead
      * @param file the file that the configuration was read from
      */
-    public static Node start(Desired own, Optional<Path> file) {
-        RunConditions.require(own);
-        PinLock pins = PinLock.acquire(own.settings().pinPath());
+    public static Node start(Desired localConfig, Optional<Path> file) {
+        RunConditions.require(localConfig);
+        PinLock pinLock = PinLock.acquire(localConfig.settings().pinPath());
         OpenResources resources = new OpenResources();
         try {
-            return new Node(own, file, pins, resources);
-        } catch (RuntimeException failed) {
+            return new Node(localConfig, file, pinLock, resources);
+        } catch (RuntimeException e) {
             try {
-                stop(resources, pins, !pins.isAdopted());
-            } catch (RuntimeException also) {
-                failed.addSuppressed(also);
+                stop(resources, pinLock, !pinLock.isAdopted());
+            } catch (RuntimeException suppressed) {
+                e.addSuppressed(suppressed);
             }
-            throw failed;
+            throw e;
         }
     }
 
     /** @param resources collects everything that is opened, so that the caller can close it if the start fails */
-    private Node(Desired own, Optional<Path> file, PinLock pins, OpenResources resources) {
-        this.pins = pins;
+    private Node(Desired localConfig, Optional<Path> file, PinLock pinLock, OpenResources resources) {
+        this.pinLock = pinLock;
         this.resources = resources;
 
         // 1. Remove stale runtime files, and choose the initial configuration.
-        ReadyFile.removeUnlessAttached(own.settings().pinPath());
-        if (!pins.isAdopted() || !own.settings().revisions()) {
-            RuntimeFile.RUNNING_REVISION.of(own.settings().pinPath()).remove();
+        ReadyFile.removeUnlessAttached(localConfig.settings().pinPath());
+        if (!pinLock.isAdopted() || !localConfig.settings().revisions()) {
+            RuntimeFile.RUNNING_REVISION.of(localConfig.settings().pinPath()).remove();
         }
         Optional<StoredRevisions> stored =
-                own.settings().revisions() ? Optional.of(StoredRevisions.of(own, file)) : Optional.empty();
-        Desired desired = stored.map(StoredRevisions::desired).orElse(own);
+                localConfig.settings().revisions() ? Optional.of(StoredRevisions.of(localConfig, file)) : Optional.empty();
+        Desired desired = stored.map(StoredRevisions::desired).orElse(localConfig);
         Set<String> optionalHosts = stored.map(StoredRevisions::optionalHosts).orElse(Set.of());
         Settings settings = desired.settings();
         Path pinPath = settings.pinPath();
@@ -150,14 +150,14 @@ public final class Node implements AutoCloseable {
         // 2. Open the cluster port and the data path, and start the engine that writes to the data path.
         this.clusterService = ClusterService.of(settings).map(cluster -> resources.add(cluster, ClusterService::close));
         this.dataplane = resources.add(
-                KernelDataplane.open(settings, ObjectFiles.shipped(), HostListeners.interfaces(desired)),
+                KernelDataplane.open(settings, ObjectFiles.bundled(), HostListeners.interfaces(desired)),
                 KernelDataplane::close);
         this.counts = dataplane.counters();
         Optional<SharedFacts> facts = clusterService.map(ClusterService::facts);
         Outbox peers = facts.map(Outbox.class::cast).orElse(Outbox.NONE);
         this.engine = resources.add(new Engine(dataplane, dataplane, dataplane, peers), Engine::close);
         this.stateStore =
-                resources.add(new StateStore(pinPath, file, pins.isAdopted(), engine, facts), StateStore::close);
+                resources.add(new StateStore(pinPath, file, pinLock.isAdopted(), engine, facts), StateStore::close);
         Optional<Image> inherited = stateStore.isInherited() ? Optional.of(dataplane.read()) : Optional.empty();
         engine.start();
         Scheduler scheduler = resources.add(new Scheduler(), Scheduler::close);
@@ -166,26 +166,26 @@ public final class Node implements AutoCloseable {
         // 3. Connect the sources of events: the host's network, health checks, flows and keepalived.
         HostWatch network = watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
-        Path listings = StateDirectory.file("discovered", pinPath);
-        this.discovery = new Discovery(this::discovered, resolver, file, listings, engine::now, Discovery.fileReader());
+        Path cacheFile = StateDirectory.file("discovered", pinPath);
+        this.discovery = new Discovery(this::onDiscovered, resolver, file, cacheFile, engine::now, Discovery.fileReader());
         DsrCheckRoutes dsrRoutes = new DsrCheckRoutes(dataplane.checks());
         this.probes = new TargetProbes(engine, resolver, settings.control().dnsCache(), discovery, dsrRoutes::put);
         resources.add(probes, TargetProbes::close);
         network.onRouteChange(probes::checkUnreachableTargets);
-        SnapshotLookup names = new SnapshotLookup(engine);
+        SnapshotLookup lookup = new SnapshotLookup(engine);
         Optional<FlowStream.Observer> replication =
                 clusterService.flatMap(cluster -> cluster.replicate(dataplane, engine, resources));
         FailureLog failures = resources.add(
-                new FailureLog(resources.add(dataplane.failures(names), KernelFailures::close)), FailureLog::close);
+                new FailureLog(resources.add(dataplane.failures(lookup), KernelFailures::close)), FailureLog::close);
         this.statistics = resources.add(
-                new FlowStatistics(dataplane.events(), names, failures, replication), FlowStatistics::close);
+                new FlowStatistics(dataplane.events(), lookup, failures, replication), FlowStatistics::close);
         EndpointProbes.start(scheduler, statistics.stream());
-        this.connections = new TrackedConnections(dataplane, names);
-        KernelInspection inspection = resources.add(dataplane.inspection(names), KernelInspection::close);
+        this.connections = new TrackedConnections(dataplane, lookup);
+        KernelInspection inspection = resources.add(dataplane.inspection(lookup), KernelInspection::close);
         this.diagnosis = new Diagnosis(engine::snapshot, inspection, failures, counts);
         PoolServices pools = resources.add(new PoolServices(engine, dataplane, clusterService), PoolServices::close);
-        this.vips = resources.add(
-                new VipWatch(RuntimeFile.ROLES.of(pinPath), new InferredRoles(), engine::announce), VipWatch::close);
+        this.vipWatch = resources.add(
+                new VipWatch(RuntimeFile.ROLES.of(pinPath), new InferredRoles(), engine::publish), VipWatch::close);
         this.metrics = new Metrics(
                 engine::snapshot,
                 counts,
@@ -193,7 +193,7 @@ public final class Node implements AutoCloseable {
                 statistics.latencies(),
                 () -> cluster().status(),
                 new NodeMetrics(
-                        Version.text(), probes::isResolved, reloads, vips::roles, refusedCalls::counts, outages::all));
+                        Version.text(), probes::isResolved, reloads, vipWatch::roles, refusedCalls::counts, outages::all));
 
         // 4. Resolve the host names, restore the state of the previous process, and apply the configuration.
         dataplane.awaitPrograms();
@@ -207,10 +207,10 @@ public final class Node implements AutoCloseable {
         statistics.start();
 
         // 5. Join the cluster.
-        stored.ifPresent(revisions -> revisions.storeFirst(own));
-        this.shared = new SharedConfiguration(
-                stored, clusterService, local, probes::unresolved, vips::roles, discovery, counts, resources);
-        this.operations = new NodeOperations(local, shared.revisions(), this::applySettings);
+        stored.ifPresent(revisions -> revisions.storeFirst(localConfig));
+        this.sharedConfig = new SharedConfiguration(
+                stored, clusterService, local, probes::unresolved, vipWatch::roles, discovery, counts, resources);
+        this.operations = new NodeOperations(local, sharedConfig.revisions(), this::applySettings);
         clusterService.ifPresent(cluster -> {
             cluster.start(engine, probes, dataplane, scheduler);
             // Resources close in reverse order. Add the cluster again, so that it closes before the engine it uses.
@@ -220,7 +220,7 @@ public final class Node implements AutoCloseable {
         // 6. Start the tasks that need an active configuration.
         stateStore.start();
         pools.start();
-        NodeOutages.connect(this, pinPath, pins.isAdopted());
+        NodeOutages.register(this, pinPath, pinLock.isAdopted());
         // Polling must stop first at shutdown. So give it its own scheduler: the resource added last closes first.
         resources.add(new Scheduler(), Scheduler::close).every("outages", OutageWatch.INTERVAL, outages::poll);
     }
@@ -230,8 +230,8 @@ public final class Node implements AutoCloseable {
         resources.add(nextHops, NextHopWatch::close);
         ServerMacs serverMacs = new ServerMacs(dataplane::writeServerMacs);
         Consumer<Set<Endpoint>> onChange = targets -> {
-            nextHops.changed(targets);
-            dataplane.reviewSourcePorts();
+            nextHops.requestScan(targets);
+            dataplane.refreshSourcePorts();
             serverMacs.update(engine.snapshot());
             clusterService.ifPresent(ClusterService::networkChanged);
         };
@@ -243,14 +243,14 @@ public final class Node implements AutoCloseable {
                 .start(fixedTargets);
     }
 
-    private void discovered(Event.Discovered lists) {
-        engine.report(lists);
-        statistics.latencies().keep(engine.snapshot().targets().values());
+    private void onDiscovered(Event.Discovered event) {
+        engine.report(event);
+        statistics.latencies().retainTargets(engine.snapshot().targets().values());
     }
 
     private void applySettings(Settings settings) {
-        statistics.accessLog(settings.control().accessLog());
-        vips.listen(settings.control().vrrpNotifyFifo());
+        statistics.configureAccessLog(settings.control().accessLog());
+        vipWatch.listen(settings.control().vrrpNotifyFifo());
     }
 
     private void requireListening() {
@@ -287,7 +287,7 @@ public final class Node implements AutoCloseable {
     }
 
     public Map<String, VipRole> vipRoles() {
-        return vips.roles();
+        return vipWatch.roles();
     }
 
     public Metrics metrics() {
@@ -309,21 +309,21 @@ public final class Node implements AutoCloseable {
     @Override
     public void close() {
         if (closed.compareAndSet(false, true)) {
-            stop(resources, pins, detachesOnStop());
+            stop(resources, pinLock, detachesOnStop());
         }
     }
 
     void undoStart() {
         if (closed.compareAndSet(false, true)) {
-            stop(resources, pins, !pins.isAdopted());
+            stop(resources, pinLock, !pinLock.isAdopted());
         }
     }
 
-    private static void stop(OpenResources resources, PinLock pins, boolean detach) {
+    private static void stop(OpenResources resources, PinLock pinLock, boolean detach) {
         try {
             resources.close();
         } finally {
-            pins.release(detach);
+            pinLock.release(detach);
         }
     }
 

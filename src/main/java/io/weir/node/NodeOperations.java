@@ -27,32 +27,32 @@ final class NodeOperations extends EngineOperations {
 
     @Override
     public void apply(Desired desired) {
-        revisions.ifPresentOrElse(service -> revise(service, desired), () -> super.apply(desired));
+        revisions.ifPresentOrElse(service -> submitRevision(service, desired), () -> super.apply(desired));
         applySettings.accept(desired.settings());
     }
 
     @Override
     public void replace(Desired desired) {
-        revisions.ifPresentOrElse(service -> revise(service, desired), () -> super.replace(desired));
+        revisions.ifPresentOrElse(service -> submitRevision(service, desired), () -> super.replace(desired));
         applySettings.accept(desired.settings());
     }
 
-    private void revise(RevisionService service, Desired desired) {
-        service.change(_ -> trial(desired));
+    private void submitRevision(RevisionService service, Desired desired) {
+        service.change(_ -> dryRun(desired));
         if (!status().settings().equals(Optional.of(desired.settings()))) {
-            service.replaceOwn(desired);
+            service.replaceLocal(desired);
         }
     }
 
     /** Applies the per-node settings from a reloaded file. The cluster-wide configuration stays unchanged. */
-    void replaceOwn(Desired desired) {
-        revisions.orElseThrow().replaceOwn(desired);
+    void replaceLocal(Desired desired) {
+        revisions.orElseThrow().replaceLocal(desired);
         applySettings.accept(desired.settings());
     }
 
     @Override
     protected void submit(Event.NamesResolved names, Event.Command command) {
         revisions.ifPresentOrElse(
-                service -> service.change(_ -> outcome(names, command)), () -> super.submit(names, command));
+                service -> service.change(_ -> simulate(names, command)), () -> super.submit(names, command));
     }
 }

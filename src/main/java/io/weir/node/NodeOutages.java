@@ -31,11 +31,11 @@ final class NodeOutages {
 
     private NodeOutages() {}
 
-    static void connect(Node node, Path pinPath, boolean isAdopted) {
+    static void register(Node node, Path pinPath, boolean isAdopted) {
         OutageWatch watch = node.outages;
-        VipWatch vips = node.vips;
+        VipWatch vips = node.vipWatch;
         MissingVips missing = new MissingVips(
-                HeldVips::hasVrrpSocket, UnansweredAddresses::ask, RuntimeFile.HELD_VIPS.of(pinPath), isAdopted);
+                HeldVips::hasVrrpSocket, UnansweredAddresses::probe, RuntimeFile.HELD_VIPS.of(pinPath), isAdopted);
         BackupTraffic backup = new BackupTraffic(node.counts);
         PortShortage ports = new PortShortage(node.counts);
         FailingProxies failing =
@@ -55,20 +55,20 @@ final class NodeOutages {
                 () -> node.dataplane.delayedBindingRefusal().flatMap(reason -> sniRefusal(node.status(), reason)));
         watch.addSingle(Kind.NO_SOURCE_PORT, () -> ports.find(node.status(), System.nanoTime() / 1_000_000));
         watch.add(Kind.CONNECTIONS_FAIL, () -> failing.find(node.status(), vips.roles(), host.get(), Instant.now()));
-        watch.addSingle(Kind.ROLE_UNKNOWN, () -> vips.trouble().or(missing::staleRoles));
+        watch.addSingle(Kind.ROLE_UNKNOWN, () -> vips.problem().or(missing::staleRoles));
         watch.add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()));
         node.clusterService.ifPresent(cluster -> watch.add(Kind.HEALTH_DISPUTED, cluster.facts()::disagreements));
-        Supplier<Optional<String>> revisionError = () -> node.shared.revisions().flatMap(RevisionService::storageError);
+        Supplier<Optional<String>> revisionError = () -> node.sharedConfig.revisions().flatMap(RevisionService::storageError);
         watch.addSingle(
                 Kind.STATE_NOT_STORED,
-                () -> node.stateStore.trouble().or(revisionError).or(node.discovery::storageError));
+                () -> node.stateStore.problem().or(revisionError).or(node.discovery::storageError));
         watch.add(Kind.DISCOVERY_FAILED, node.discovery::outages);
         watch.addSingle(Kind.ACCESS_LOG_LOSS, () -> {
             Optional<String> loss = node.statistics.accessLogProblem();
             return loss.map(reason -> "lines of the access log are being lost: " + reason);
         });
         watch.addSingle(Kind.RELOAD_FAILED, node.reloads()::failure);
-        node.shared.addOutages(watch);
+        node.sharedConfig.addOutages(watch);
     }
 
     private static Optional<String> sniRefusal(Snapshot status, String refusal) {
@@ -92,8 +92,8 @@ final class NodeOutages {
                                 + " is dead: start it, or open its port in the firewall; if it is gone for good, run 'weir cluster forget "
                                 + peer.node() + "'"))
                 .toList();
-        Optional<String> alone = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
-        return alone.map(reason -> List.of(new Outage(Kind.PEER_DEAD, "", reason)))
+        Optional<String> isolation = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
+        return isolation.map(reason -> List.of(new Outage(Kind.PEER_DEAD, "", reason)))
                 .orElse(dead);
     }
 }

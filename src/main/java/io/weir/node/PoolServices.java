@@ -17,10 +17,10 @@ import java.util.Optional;
 /** Background tasks for targets: session persistence, connection resets and {@code :notify} programs. */
 final class PoolServices implements AutoCloseable {
 
-    private static final long ROUND_MS = 500;
+    private static final long SCAN_INTERVAL_MS = 500;
 
     /** How often to scan the session persistence table for expired entries while no proxy uses it. */
-    private static final long IDLE_ROUND_MS = 60_000;
+    private static final long IDLE_SCAN_INTERVAL_MS = 60_000;
 
     /** The minimum pause after a scan of the persistence table, as a multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 10;
@@ -30,46 +30,46 @@ final class PoolServices implements AutoCloseable {
     private final PersistenceExchange exchange;
     private final Scheduler scheduler = new Scheduler();
     private final ProcessReaper reaper = new ProcessReaper();
-    private final long started;
-    private long lastRound;
+    private final long startMs;
+    private long lastScanMs;
     private long minPauseMs;
 
     private boolean isPersistenceUsed;
 
-    private long examinedGeneration = -1;
+    private long lastGeneration = -1;
 
     PoolServices(Engine engine, KernelDataplane dataplane, Optional<ClusterService> cluster) {
         this.engine = engine;
         this.dataplane = dataplane;
         this.exchange = new PersistenceExchange(dataplane.persistence());
-        this.started = engine.now();
-        this.lastRound = started;
+        this.startMs = engine.now();
+        this.lastScanMs = startMs;
         cluster.ifPresent(peers -> peers.membership().sharePersistence(exchange));
     }
 
     /** Call this after the first configuration has been applied. */
     void start() {
-        scheduler.loop("notify", new HealthNotifier(engine, started, reaper)::notifyChanges);
+        scheduler.loop("notify", new HealthNotifier(engine, startMs, reaper)::notifyChanges);
         scheduler.loop("resets", new ConnectionResets(engine, dataplane, dataplane.counters())::awaitAndReset);
         scheduler.every("persistence", Duration.ofMillis(100), this::tick);
     }
 
     private void tick() {
         Snapshot snapshot = engine.snapshot();
-        if (snapshot.generation() != examinedGeneration) {
-            examinedGeneration = snapshot.generation();
+        if (snapshot.generation() != lastGeneration) {
+            lastGeneration = snapshot.generation();
             isPersistenceUsed = snapshot.proxies().stream()
                     .anyMatch(status -> status.proxy()
                             .option(ProxyOption.STORED_PERSISTENCE)
                             .isPresent());
         }
         long now = engine.now();
-        if (now - lastRound < Math.max(minPauseMs, isPersistenceUsed ? ROUND_MS : IDLE_ROUND_MS)) {
+        if (now - lastScanMs < Math.max(minPauseMs, isPersistenceUsed ? SCAN_INTERVAL_MS : IDLE_SCAN_INTERVAL_MS)) {
             exchange.flush();
             return;
         }
-        lastRound = now;
-        exchange.round(engine::now);
+        lastScanMs = now;
+        exchange.runRound(engine::now);
         minPauseMs = PAUSE_FACTOR * (engine.now() - now);
     }
 

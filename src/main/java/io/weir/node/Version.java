@@ -10,10 +10,10 @@ public final class Version implements IVersionProvider {
 
     /** Returns the version, such as {@code 1.0.0}. Debian packages of development builds append the commit time. */
     public static String text() {
-        return Objects.requireNonNullElseGet(System.getProperty("weir.package.version"), Version::built);
+        return Objects.requireNonNullElseGet(System.getProperty("weir.package.version"), Version::buildVersion);
     }
 
-    private static String built() {
+    private static String buildVersion() {
         try (InputStream resource = Version.class.getResourceAsStream("/io/weir/version")) {
             return resource == null
                     ? "unknown"

@@ -59,20 +59,20 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
     private final Announcer announcer;
     private final AddressHook hook;
     private final Scheduler scheduler = new Scheduler();
-    private volatile Optional<ReadyFile> ready = Optional.empty();
+    private volatile Optional<ReadyFile> readyFile = Optional.empty();
 
     private volatile boolean isStandby;
 
     /** True while this node switches to standby. It tells the peers not to hand their VIPs to this node. */
-    private volatile boolean isLeaving;
+    private volatile boolean isEnteringStandby;
 
     VipReadiness(Node node, Path pinPath) {
         this.node = node;
         this.pinPath = pinPath;
         this.file = StandbyFile.of(pinPath);
         this.isStandby = file.exists();
-        this.announcer = new Announcer(pinPath, node::status, this::unready);
-        MasterAddresses owned = new MasterAddresses(
+        this.announcer = new Announcer(pinPath, node::status, this::notReadyReason);
+        MasterAddresses masterAddresses = new MasterAddresses(
                 node::vipRoles,
                 HeldVips::hasVrrpSocket,
                 HostAddresses::read,
@@ -80,10 +80,10 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
                 System.currentTimeMillis());
         this.hook = new AddressHook(
                 () -> node.status().desired().filter(_ -> !isStandby),
-                owned,
+                masterAddresses,
                 pinPath,
                 moved -> node.clusterService.ifPresent(peers -> peers.addressesRouted(moved)));
-        node.clusterService.ifPresent(peers -> peers.reportOutWhen(this::isOut));
+        node.clusterService.ifPresent(peers -> peers.setOutOfService(this::isOutOfService));
         node.metrics().addBgp(announcer::status);
         node.outages.addSingle(Outage.Kind.ADDRESS_HOOK_FAILED, hook::failure);
         node.outages.add(Outage.Kind.BGP_DOWN, () -> bgp().outages());
@@ -93,21 +93,21 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     synchronized void start() {
         VipFile.start(scheduler, pinPath, node::status, this::nodeAddresses);
-        ready = Optional.of(new ReadyFile(pinPath, node::status, this::startupObstacle, this::vipObstacle));
+        readyFile = Optional.of(new ReadyFile(pinPath, node::status, this::startupBlocker, this::vipBlocker));
         scheduler.every("bgp", Announcer.INTERVAL, announcer::poll);
         scheduler.loop("address-hook", hook::callIfDue);
         node.outages.poll();
     }
 
-    private Optional<String> startupObstacle() {
-        return node.clusterService.flatMap(ClusterService::behind).or(node.probes::firstChecks);
+    private Optional<String> startupBlocker() {
+        return node.clusterService.flatMap(ClusterService::syncBlocker).or(node.probes::startupBlocker);
     }
 
-    private Optional<String> vipObstacle() {
+    private Optional<String> vipBlocker() {
         if (isStandby) {
             return Optional.of(StandbyFile.REASON);
         }
-        return node.forwarding.totalFailure().or(() -> node.shared.revisions().flatMap(RevisionService::vipObstacle));
+        return node.forwarding.totalFailure().or(() -> node.sharedConfig.revisions().flatMap(RevisionService::vipBlocker));
     }
 
     private ControlPlane control() {
@@ -127,14 +127,14 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         return announcer.status();
     }
 
-    private Optional<String> unready() {
-        return ready.map(ReadyFile::reason).orElse(Optional.of("this node is starting"));
+    private Optional<String> notReadyReason() {
+        return readyFile.map(ReadyFile::reason).orElse(Optional.of("this node is starting"));
     }
 
-    private boolean isOut() {
+    private boolean isOutOfService() {
         Collection<VipRole> roles = node.vipRoles().values();
-        return isLeaving
-                || unready().isPresent()
+        return isEnteringStandby
+                || notReadyReason().isPresent()
                 || roles.stream().anyMatch(role -> role instanceof VipRole.Fault || role instanceof VipRole.Stopped)
                 || (control().vrrpNotifyFifo().isPresent() && !HeldVips.hasVrrpSocket())
                 || !bgp().vips().stream().allMatch(bgp()::isExported)
@@ -153,33 +153,33 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     @Override
     public synchronized Optional<String> begin(boolean force) {
-        isLeaving = !force && !isStandby;
+        isEnteringStandby = !force && !isStandby;
         try {
-            Optional<String> obstacle = isLeaving ? standbyObstacle() : Optional.empty();
-            if (obstacle.isPresent()) {
+            Optional<String> blocker = isEnteringStandby ? standbyBlocker() : Optional.empty();
+            if (blocker.isPresent()) {
                 throw new RefusedException(
                         RefusedException.Reason.NOT_NOW,
-                        "this node cannot enter standby, because " + obstacle.get() + "; use --force to override");
+                        "this node cannot enter standby, because " + blocker.get() + "; use --force to override");
             }
-            set(true, force);
+            setStandby(true, force);
         } finally {
-            isLeaving = false;
+            isEnteringStandby = false;
         }
-        return await(this::stillServes);
+        return awaitCleared(this::handoverBlocker);
     }
 
-    private Optional<String> standbyObstacle() {
+    private Optional<String> standbyBlocker() {
         if (node.clusterService.isEmpty()) {
             return Optional.of("it has no :cluster, so no other node holds its connections");
         }
         ClusterService cluster = node.clusterService.orElseThrow();
-        Supplier<Optional<String>> alone =
+        Supplier<Optional<String>> noPeer =
                 () -> Optional.of("no other node can take the VIPs: start one, or see 'weir status' there")
                         .filter(_ -> !cluster.hasPeerInService());
-        return alone.get().or(() -> await(cluster::takeoverObstacle)).or(alone);
+        return noPeer.get().or(() -> awaitCleared(cluster::takeoverBlocker)).or(noPeer);
     }
 
-    private Optional<String> stillServes() {
+    private Optional<String> handoverBlocker() {
         BgpStatus bgp = bgp();
         boolean hasVrrpSocket = HeldVips.hasVrrpSocket();
         if (hasVrrpSocket && hasVips()) {
@@ -209,53 +209,53 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
 
     @Override
     public synchronized void end() {
-        set(false, false);
+        setStandby(false, false);
     }
 
     private void store(boolean standby, boolean force) throws IOException {
         try {
             file.set(standby);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (!force) {
-                throw failed;
+                throw e;
             }
             file.setUntilReboot();
             LOG.warn(
                     "the standby ends with the next reboot, because {} cannot be written: {}",
                     file.path(),
-                    failed.getMessage());
+                    e.getMessage());
         }
     }
 
-    private void set(boolean standby, boolean force) {
+    private void setStandby(boolean standby, boolean force) {
         try {
             store(standby, force);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW,
-                    "nothing has changed, because " + file.path() + " cannot be written: " + failed.getMessage());
+                    "nothing has changed, because " + file.path() + " cannot be written: " + e.getMessage());
         }
         isStandby = standby;
-        ready.ifPresent(ReadyFile::update);
+        readyFile.ifPresent(ReadyFile::update);
         node.outages.poll();
     }
 
-    private static Optional<String> await(Supplier<Optional<String>> obstacle) {
+    private static Optional<String> awaitCleared(Supplier<Optional<String>> blocker) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        Optional<String> last = obstacle.get();
-        while (last.isPresent()
+        Optional<String> reason = blocker.get();
+        while (reason.isPresent()
                 && System.nanoTime() - deadline < 0
                 && Interrupts.await(() -> Thread.sleep(POLL_INTERVAL))) {
-            last = obstacle.get();
+            reason = blocker.get();
         }
-        return last;
+        return reason;
     }
 
     /** Stops updating the readiness. This host keeps its VIPs, unless Weir detaches the data path on stop. */
     @Override
     public void close() {
         scheduler.close();
-        ready.ifPresent(ReadyFile::close);
+        readyFile.ifPresent(ReadyFile::close);
         if (node.detachesOnStop()) {
             new Announcements(pinPath).withdraw();
             RuntimeFile.READY.of(pinPath).remove();

@@ -12,9 +12,9 @@ final class Apportionment {
      * largest remainders. On a tie the earlier weight wins. Uses only integer arithmetic.
      *
      * @param weights non-negative weights with a nonzero sum
-     * @param whole the number to split, which is the sum of the results
+     * @param total the number to split, which is the sum of the results
      */
-    static int[] of(int[] weights, int whole) {
+    static int[] of(int[] weights, int total) {
         long sum = 0;
         boolean hasNegative = false;
         for (int weight : weights) {
@@ -26,16 +26,16 @@ final class Apportionment {
         }
         int[] shares = new int[weights.length];
         long[] remainders = new long[weights.length];
-        int left = whole;
+        int remaining = total;
         for (int i = 0; i < weights.length; i++) {
-            long scaled = (long) weights[i] * whole;
+            long scaled = (long) weights[i] * total;
             shares[i] = (int) (scaled / sum);
             remainders[i] = scaled % sum;
-            left -= shares[i];
+            remaining -= shares[i];
         }
         // Distribute the units that were lost by rounding down. An entry with weight 0 never gets one.
-        if (left > 0) {
-            addLeftover(shares, remainders, left);
+        if (remaining > 0) {
+            addLeftover(shares, remainders, remaining);
         }
         return shares;
     }
@@ -44,17 +44,17 @@ final class Apportionment {
         long[] sorted = remainders.clone();
         Arrays.sort(sorted);
         long threshold = sorted[sorted.length - units];
-        int left = units;
+        int remaining = units;
         for (int i = 0; i < shares.length; i++) {
             if (remainders[i] > threshold) {
                 shares[i]++;
-                left--;
+                remaining--;
             }
         }
-        for (int i = 0; left > 0; i++) {
+        for (int i = 0; remaining > 0; i++) {
             if (remainders[i] == threshold) {
                 shares[i]++;
-                left--;
+                remaining--;
             }
         }
     }

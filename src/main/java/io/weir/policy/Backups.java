@@ -17,16 +17,16 @@ import java.util.function.Predicate;
 public record Backups(int minTargets, UseBackups use) {
 
     /** @param position the target's position in the group; targets resolved from one host name share a position */
-    public record Member(Candidate candidate, UnhealthyOrigin doubt, boolean isBackup, int position) {
+    public record Member(Candidate candidate, UnhealthyOrigin origin, boolean isBackup, int position) {
         private int rank() {
             return (isBackup ? BACKUP : PRIMARY) + (candidate.has(Cause.FAILED_OVER) ? REPLACED : 0);
         }
 
-        private Candidate admitted() {
+        private Candidate asActive() {
             return candidate.without(Cause.FAILED_OVER);
         }
 
-        private Candidate standingBy() {
+        private Candidate asStandby() {
             return rank() == BACKUP ? candidate.excluded(Exclusion.BACKUP) : candidate;
         }
 
@@ -35,7 +35,7 @@ public record Backups(int minTargets, UseBackups use) {
          * healthy: with {@code :failback false}, a mistaken switch to a backup would be permanent.
          */
         private boolean canServe() {
-            return (doubt == UnhealthyOrigin.NONE ? admitted() : admitted().without(Cause.UNHEALTHY)).isSound();
+            return (origin == UnhealthyOrigin.NONE ? asActive() : asActive().without(Cause.UNHEALTHY)).isAvailable();
         }
     }
 
@@ -43,13 +43,13 @@ public record Backups(int minTargets, UseBackups use) {
     private static final int BACKUP = 1;
     private static final int REPLACED = 2;
 
-    public List<Candidate> applied(List<Member> members) {
+    public List<Candidate> apply(List<Member> members) {
         if (members.stream().allMatch(member -> member.rank() == PRIMARY)) {
             return members.stream().map(Member::candidate).toList();
         }
         Predicate<Member> isActivated = activated(members);
         return members.stream()
-                .map(member -> isActivated.test(member) ? member.admitted() : member.standingBy())
+                .map(member -> isActivated.test(member) ? member.asActive() : member.asStandby())
                 .toList();
     }
 
@@ -60,15 +60,15 @@ public record Backups(int minTargets, UseBackups use) {
                 .count();
         Predicate<Member> isUsable = members.stream().anyMatch(Member::canServe)
                 ? member -> member.rank() != PRIMARY && member.canServe()
-                : member -> !member.admitted().isFirmlyOut();
+                : member -> !member.asActive().isHardExcluded();
         Optional<Member> first = members.stream()
                 .filter(isUsable)
                 .min(Comparator.comparing(Member::rank).thenComparing(Member::position));
         if (primaries >= minTargets || first.isEmpty()) {
             return _ -> false;
         }
-        boolean isAlone = first.get().isBackup() && use == UseBackups.FIRST;
+        boolean isFirstOnly = first.get().isBackup() && use == UseBackups.FIRST;
         return member -> member.rank() == first.get().rank()
-                && (!isAlone || member.position() == first.get().position());
+                && (!isFirstOnly || member.position() == first.get().position());
     }
 }

@@ -55,8 +55,8 @@ public record Candidate(
                 : new Candidate(weight, addresses, exclusions, halfOpenShare, recoveryPercent, connectionsFactor);
     }
 
-    public Candidate excluded(Exclusion more) {
-        return withExclusions(Stream.concat(exclusions.stream(), Stream.of(more)));
+    public Candidate excluded(Exclusion exclusion) {
+        return withExclusions(Stream.concat(exclusions.stream(), Stream.of(exclusion)));
     }
 
     Candidate without(Cause cause) {
@@ -95,8 +95,8 @@ public record Candidate(
     }
 
     /** Whether the target stays excluded even if all other targets fail. */
-    boolean isFirmlyOut() {
-        return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isFirm());
+    boolean isHardExcluded() {
+        return exclusions.stream().anyMatch(exclusion -> exclusion.cause().isHard());
     }
 
     boolean has(Cause cause) {
@@ -108,17 +108,17 @@ public record Candidate(
         return has(Cause.BACKUP) || has(Cause.NO_WEIGHT);
     }
 
-    boolean isSound() {
+    boolean isAvailable() {
         return exclusions.isEmpty() && halfOpenShare.isEmpty();
     }
 
-    double configured() {
+    double weightPerAddress() {
         return (double) weight / among;
     }
 
-    private static void require(boolean condition, String rule, Number found) {
+    private static void require(boolean condition, String rule, Number actual) {
         if (!condition) {
-            throw new IllegalArgumentException(rule + ", not " + found);
+            throw new IllegalArgumentException(rule + ", not " + actual);
         }
     }
 }

@@ -19,19 +19,19 @@ public enum Cause {
     BACKUP(true, "backup, standing by", "standing by"),
     NO_WEIGHT(true, "weight 0", "weightless");
 
-    private final boolean firm;
+    private final boolean hard;
     private final String text;
     private final String adjective;
 
-    Cause(boolean firm, String text, String adjective) {
-        this.firm = firm;
+    Cause(boolean hard, String text, String adjective) {
+        this.hard = hard;
         this.text = text;
         this.adjective = adjective;
     }
 
     /** Whether this cause excludes a target even when all other targets have failed. */
-    boolean isFirm() {
-        return firm;
+    boolean isHard() {
+        return hard;
     }
 
     /** The cause as shown to the operator, such as "circuit open". */

@@ -135,12 +135,12 @@ public sealed interface Circuit {
             ErrorWindow before, Sample sample, CircuitBreaker breaker, long now) {
         ErrorWindow window = before.plus(sample, breaker.window(), now);
         Sample total = window.total();
-        boolean rateCounts = total.concluded() >= breaker.minRequests();
-        boolean tooMany = total.errors() >= breaker.errorThreshold()
-                && (!rateCounts || total.errorRate() >= breaker.errorRateThreshold());
+        boolean rateApplies = total.concluded() >= breaker.minRequests();
+        boolean isOverThreshold = total.errors() >= breaker.errorThreshold()
+                && (!rateApplies || total.errorRate() >= breaker.errorRateThreshold());
         // Open the circuit only if this sample has an error. The error rate alone is not enough, because it also rises
         // when old successes expire from the window.
-        if (!tooMany || sample.errors() == 0) {
+        if (!isOverThreshold || sample.errors() == 0) {
             return Transition.stayed(new Closed(window));
         }
         String why = Plural.of(total.errors(), "error") + " in " + Plural.of(total.concluded(), "connection")
@@ -159,7 +159,7 @@ public sealed interface Circuit {
         if (trial.passedAt().isEmpty() && hasElapsed(trial.filledAt(), Math.max(SHORTEST_VERDICT_MS, resetMs), now)) {
             return open(false, "its trial connections timed out without a result", now);
         }
-        if (trial.filledAt().isEmpty() && !trial.isOutstanding() && now >= trial.fullAt(stepMs(breaker)) + resetMs) {
+        if (trial.filledAt().isEmpty() && !trial.hasPending() && now >= trial.fullWeightAt(stepMs(breaker)) + resetMs) {
             return Transition.to(CLOSED, "no trial connection failed");
         }
         return Transition.stayed(new HalfOpen(trial, usual));

@@ -43,7 +43,7 @@ public sealed interface Drain {
             }
         }
 
-        Course counted(Event.Counted counted) {
+        Course withCount(Event.Counted counted) {
             return new Course(since, timeout, initial, counted.connections(), counted.uncounted());
         }
 
@@ -100,7 +100,7 @@ public sealed interface Drain {
     default Transition<Drain> on(Event event, long now) {
         return switch (event) {
             case Event.Start start -> onStart(start, now);
-            case Event.Counted counted -> onCounted(course().counted(counted), now);
+            case Event.Counted counted -> onCounted(course().withCount(counted), now);
             case Event.Undrain() ->
                 this instanceof Cancelled
                         ? Transition.refused(this, "it is not drained")
@@ -135,9 +135,9 @@ public sealed interface Drain {
             return Transition.to(new Completed(counted, now), "all connections have ended");
         }
         if (this instanceof Draining && !isFailover() && now >= counted.deadline()) {
-            String left = Plural.of(counted.current(), "connection was", "connections were") + " left after ";
+            String prefix = Plural.of(counted.current(), "connection was", "connections were") + " left after ";
             return Transition.to(
-                    new TimedOut(counted, now), left + counted.timeout().toMillis() + " ms");
+                    new TimedOut(counted, now), prefix + counted.timeout().toMillis() + " ms");
         }
         return Transition.stayed(this instanceof Cancelled ? this : withCourse(counted));
     }

@@ -52,8 +52,8 @@ public record HealthTrack(HealthCheck check, Status status, int successes, int f
 
     /** Applies new check settings. Enabling or disabling the check resets the status; other changes keep it. */
     public HealthTrack under(HealthCheck other) {
-        boolean checkedBoth = check.type() != HealthCheck.Type.NONE && other.type() != HealthCheck.Type.NONE;
-        return checkedBoth ? new HealthTrack(other, status, successes, failures, since) : of(other);
+        boolean bothEnabled = check.type() != HealthCheck.Type.NONE && other.type() != HealthCheck.Type.NONE;
+        return bothEnabled ? new HealthTrack(other, status, successes, failures, since) : of(other);
     }
 
     /** Whether the target is healthy or has no check result yet. */

@@ -15,24 +15,24 @@ import java.util.Optional;
 public record HybridClock(HybridTime time) {
 
     /** A peer's clock counts as wrong if it is more than this far ahead of the local wall clock. */
-    public static final long TOLERATED_MS = 60_000;
+    public static final long MAX_SKEW_MS = 60_000;
 
     public static HybridClock of(NodeId node) {
         return new HybridClock(new HybridTime(0, 0, node));
     }
 
     /** Returns the clock advanced to the wall time, or by one logical tick if the wall time is not ahead. */
-    public HybridClock ticked(long wall) {
-        return wall > time.millis()
-                ? new HybridClock(new HybridTime(Math.min(wall, HybridTime.LATEST), 0, time.node()))
+    public HybridClock tick(long wallMs) {
+        return wallMs > time.millis()
+                ? new HybridClock(new HybridTime(Math.min(wallMs, HybridTime.MAX_MILLIS), 0, time.node()))
                 : new HybridClock(time.next(time.node()));
     }
 
     /** Advances the clock to a timestamp that a peer has sent. */
-    public HybridClock heard(HybridTime other, long wall) {
+    public HybridClock observe(HybridTime other, long wallMs) {
         boolean isLater =
                 other.millis() > time.millis() || other.millis() == time.millis() && other.counter() > time.counter();
-        return isLater && !isAhead(other, wall)
+        return isLater && !isAhead(other, wallMs)
                 ? new HybridClock(new HybridTime(other.millis(), other.counter(), time.node()))
                 : this;
     }
@@ -45,7 +45,7 @@ public record HybridClock(HybridTime time) {
     }
 
     /** Whether a peer's timestamp is so far in the future that the peer's clock or the local clock must be wrong. */
-    public static boolean isAhead(HybridTime other, long wall) {
-        return other.millis() - TOLERATED_MS > wall;
+    public static boolean isAhead(HybridTime other, long wallMs) {
+        return other.millis() - MAX_SKEW_MS > wallMs;
     }
 }

@@ -7,29 +7,29 @@ import java.util.Comparator;
  * A timestamp of a hybrid logical clock. It is close to the wall clock, and is later than every timestamp that the
  * issuing node has seen.
  *
- * @param millis milliseconds since 1970, 0 to {@link #LATEST}
+ * @param millis milliseconds since 1970, 0 to {@link #MAX_MILLIS}
  * @param counter orders timestamps within a millisecond
  * @param node the node that issued the timestamp
  */
 public record HybridTime(long millis, int counter, NodeId node) implements Comparable<HybridTime> {
 
     /** The largest valid time, in the year 6429. */
-    public static final long LATEST = (1L << 47) - 1;
+    public static final long MAX_MILLIS = (1L << 47) - 1;
 
     private static final Comparator<HybridTime> ORDER = Comparator.comparingLong(HybridTime::millis)
             .thenComparingInt(HybridTime::counter)
             .thenComparing(HybridTime::node);
 
     public HybridTime {
-        if (millis < 0 || millis > LATEST || counter < 0) {
+        if (millis < 0 || millis > MAX_MILLIS || counter < 0) {
             throw new IllegalArgumentException("invalid timestamp: " + millis + " ms, counter " + counter);
         }
     }
 
-    HybridTime next(NodeId by) {
+    HybridTime next(NodeId issuer) {
         return counter == Integer.MAX_VALUE
-                ? new HybridTime(millis + 1, 0, by)
-                : new HybridTime(millis, counter + 1, by);
+                ? new HybridTime(millis + 1, 0, issuer)
+                : new HybridTime(millis, counter + 1, issuer);
     }
 
     @Override
@@ -37,7 +37,7 @@ public record HybridTime(long millis, int counter, NodeId node) implements Compa
         return ORDER.compare(this, other);
     }
 
-    static HybridTime max(HybridTime one, HybridTime other) {
-        return one.compareTo(other) >= 0 ? one : other;
+    static HybridTime max(HybridTime first, HybridTime second) {
+        return first.compareTo(second) >= 0 ? first : second;
     }
 }

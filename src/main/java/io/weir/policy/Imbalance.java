@@ -11,18 +11,18 @@ import java.util.stream.IntStream;
  * Compares the open connections of a group's targets with their weights, for {@code weir rebalance}. All arrays are in
  * the order of {@code loads}.
  *
- * @param absent the number of clients that were reset and are expected to reconnect
+ * @param reconnecting the number of clients that were reset and are expected to reconnect
  */
-public record Imbalance(List<Load> loads, int absent) {
+public record Imbalance(List<Load> loads, int reconnecting) {
 
     /** A rebalance tolerates this much imbalance, because hashing alone makes loads differ by a few percent. */
     public static final int TOLERANCE_PERCENT = 5;
 
     /**
      * @param weight the effective weight, above 0
-     * @param room how many more connections the target's connection limit allows
+     * @param headroom how many more connections the target's connection limit allows
      */
-    public record Load(int weight, int open, int room) {}
+    public record Load(int weight, int open, int headroom) {}
 
     /**
      * Returns each target's share: how many connections it should have according to its weight. A share is capped at
@@ -30,21 +30,21 @@ public record Imbalance(List<Load> loads, int absent) {
      */
     public int[] shares() {
         int[] shares = new int[loads.size()];
-        int left = absent + loads.stream().mapToInt(Load::open).sum();
+        int remaining = reconnecting + loads.stream().mapToInt(Load::open).sum();
         // Put the busiest targets first: ties then round their shares up, so fewer connections have to move.
         List<Integer> unlimited =
                 new ArrayList<>(IntStream.range(0, shares.length).boxed().toList());
         unlimited.sort(Comparator.comparing(i -> -loads.get(i).open()));
-        for (int before = 0; !unlimited.isEmpty() && unlimited.size() != before; ) {
-            before = unlimited.size();
+        for (int lastSize = 0; !unlimited.isEmpty() && unlimited.size() != lastSize; ) {
+            lastSize = unlimited.size();
             int[] parts = Apportionment.of(
-                    unlimited.stream().mapToInt(i -> loads.get(i).weight()).toArray(), left);
+                    unlimited.stream().mapToInt(i -> loads.get(i).weight()).toArray(), remaining);
             for (int n = parts.length - 1; n >= 0; n--) {
                 int i = unlimited.get(n);
                 Load load = loads.get(i);
-                shares[i] = load.open() + Math.min(parts[n] - load.open(), load.room());
+                shares[i] = load.open() + Math.min(parts[n] - load.open(), load.headroom());
                 if (shares[i] < parts[n]) {
-                    left -= shares[i];
+                    remaining -= shares[i];
                     unlimited.remove(n);
                 }
             }
@@ -77,7 +77,7 @@ public record Imbalance(List<Load> loads, int absent) {
      * @param isLeastConnections if false, a target's weight is the number of connections that it lacks. If true, its
      *     normal weight is enough, because the least-connections algorithm already favours the least loaded targets
      */
-    public int[] steering(boolean isLeastConnections) {
+    public int[] steeringWeights(boolean isLeastConnections) {
         int[] surplus = surplus();
         int[] weights = new int[surplus.length];
         for (int i = 0; i < weights.length; i++) {
@@ -88,8 +88,8 @@ public record Imbalance(List<Load> loads, int absent) {
         return weights;
     }
 
-    public static int[] limited(int[] wanted, int most) {
-        return IntStream.of(wanted).sum() <= most ? wanted : Apportionment.of(wanted, most);
+    public static int[] capTotal(int[] counts, int maxTotal) {
+        return IntStream.of(counts).sum() <= maxTotal ? counts : Apportionment.of(counts, maxTotal);
     }
 
     /**
@@ -97,7 +97,7 @@ public record Imbalance(List<Load> loads, int absent) {
      * Otherwise the data path would treat it as out of service: the target would lose its UDP flows and pending
      * handshakes, and could not serve as a fallback for other targets.
      *
-     * @param steering the temporary weights from {@link #steering}; at least one must be positive
+     * @param steering the temporary weights from {@link #steeringWeights}; at least one must be positive
      */
     public static int[] slots(int[] steering, int size) {
         return IntStream.of(Apportionment.of(steering, size - steering.length))

@@ -17,13 +17,13 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
     public static final LeastConnections START = new LeastConnections(Map.of());
 
     private static final double STEP = 0.25;
-    private static final double POWER = 2;
+    private static final double EXPONENT = 2;
 
     /** Limits each target's weight factor to between 1/4 and 4 times the mean, so that none is flooded or starved. */
-    private static final double FURTHEST = Math.log(4);
+    private static final double MAX_LOG_FACTOR = Math.log(4);
 
     /** Weight changes below two percent are skipped, because each change rebuilds the Maglev table. */
-    private static final double SMALLEST_CHANGE = Math.log(1.02);
+    private static final double MIN_LOG_CHANGE = Math.log(1.02);
 
     public record Load(double weight, long connections) {}
 
@@ -52,13 +52,13 @@ public record LeastConnections(Map<Endpoint, Double> levels) {
         double mean = mean(logarithms);
         Map<Endpoint, Double> next = new TreeMap<>();
         logarithms.forEach((endpoint, logarithm) ->
-                next.put(endpoint, (1 - STEP) * Math.log(level(endpoint)) - STEP * POWER * (logarithm - mean)));
-        double middle = mean(next);
-        next.replaceAll((endpoint, level) -> Math.clamp(level - middle, -FURTHEST, FURTHEST));
+                next.put(endpoint, (1 - STEP) * Math.log(level(endpoint)) - STEP * EXPONENT * (logarithm - mean)));
+        double meanLevel = mean(next);
+        next.replaceAll((endpoint, level) -> Math.clamp(level - meanLevel, -MAX_LOG_FACTOR, MAX_LOG_FACTOR));
         boolean hasChanged = !next.keySet().equals(levels.keySet())
                 || next.entrySet().stream()
                         .anyMatch(entry ->
-                                Math.abs(entry.getValue() - Math.log(level(entry.getKey()))) >= SMALLEST_CHANGE);
+                                Math.abs(entry.getValue() - Math.log(level(entry.getKey()))) >= MIN_LOG_CHANGE);
         next.replaceAll((endpoint, level) -> Math.exp(level));
         return hasChanged ? new LeastConnections(next) : this;
     }

@@ -36,13 +36,13 @@ public final class Maglev {
      */
     public static String[] hosts(List<Endpoint> targets) {
         String[] names = new String[targets.size()];
-        Map<String, Integer> before = new HashMap<>();
+        Map<String, Integer> occurrences = new HashMap<>();
         IntStream.range(0, names.length)
                 .boxed()
                 .sorted(Comparator.comparing(i -> targets.get(i).port()))
                 .forEach(i -> {
                     String host = targets.get(i).scopedAddress();
-                    int number = before.merge(host, 1, Integer::sum);
+                    int number = occurrences.merge(host, 1, Integer::sum);
                     names[i] = number == 1 ? host : host + "#" + number;
                 });
         return names;
@@ -67,12 +67,12 @@ public final class Maglev {
                 weighted.add(i);
             }
         }
-        weighted.sort((one, other) -> names[one].compareTo(names[other]));
+        weighted.sort((a, b) -> names[a].compareTo(names[b]));
         int[] order = new int[weighted.size()];
         int[] orderedWeights = new int[order.length];
-        for (int place = 0; place < order.length; place++) {
-            order[place] = weighted.get(place);
-            orderedWeights[place] = weights[order[place]];
+        for (int rank = 0; rank < order.length; rank++) {
+            order[rank] = weighted.get(rank);
+            orderedWeights[rank] = weights[order[rank]];
         }
         int[] quotas = Apportionment.of(orderedWeights, size);
         return new TableFiller(size, names, order).fill(quotas, order);
@@ -91,7 +91,7 @@ public final class Maglev {
          * Lists the remaining free slots once the table is nearly full, when probing for them becomes slow. Any array
          * length gives the same table. A length proportional to the square root of the table size is fastest.
          */
-        private final int[] last;
+        private final int[] freeSlots;
 
         TableFiller(int size, String[] names, int[] order) {
             this.size = size;
@@ -99,11 +99,11 @@ public final class Maglev {
             this.skip = new int[order.length];
             this.slots = new int[size];
             this.taken = new long[(size + 63) / 64];
-            this.last = new int[(int) Math.sqrt(size / 5.0)];
-            for (int place = 0; place < order.length; place++) {
-                long hash = hash(names[order[place]]);
-                next[place] = (int) Long.remainderUnsigned(hash, size);
-                skip[place] =
+            this.freeSlots = new int[(int) Math.sqrt(size / 5.0)];
+            for (int rank = 0; rank < order.length; rank++) {
+                long hash = hash(names[order[rank]]);
+                next[rank] = (int) Long.remainderUnsigned(hash, size);
+                skip[rank] =
                         size == 1 ? 0 : (int) Long.remainderUnsigned(mix(hash + 0x9E3779B97F4A7C15L), size - 1) + 1;
             }
         }
@@ -112,35 +112,35 @@ public final class Maglev {
             int rounds = Math.min(MAX_ROUNDS, Arrays.stream(quotas).max().orElseThrow());
             // Spread each target's quota of slots evenly over the rounds. For example, a quota of 10 in 4 rounds is
             // taken as 2, 3, 2, 3. The inner loop divides by repeated subtraction, which is faster here.
-            int[] carried = new int[quotas.length];
-            int left = size;
+            int[] carry = new int[quotas.length];
+            int free = size;
             for (int round = 0; round < rounds; round++) {
-                for (int place = 0; place < quotas.length; place++) {
-                    int due = carried[place] + quotas[place];
+                for (int rank = 0; rank < quotas.length; rank++) {
+                    int due = carry[rank] + quotas[rank];
                     while (due >= rounds) {
                         due -= rounds;
-                        slots[left > last.length ? nextFree(place) : nearestFree(place, left)] = order[place];
-                        left--;
+                        slots[free > freeSlots.length ? nextFree(rank) : nearestFree(rank, free)] = order[rank];
+                        free--;
                     }
-                    carried[place] = due;
+                    carry[rank] = due;
                 }
             }
             return slots;
         }
 
-        private int nextFree(int place) {
-            int slot = next[place];
+        private int nextFree(int rank) {
+            int slot = next[rank];
 
             long[] bits = taken;
-            int back = skip[place] - size;
+            int wrappedSkip = skip[rank] - size;
             while ((bits[slot >> 6] >>> slot & 1) != 0) {
                 // Compute (slot + skip) % size without a branch. The CPU would often mispredict a branch here.
-                slot += back;
+                slot += wrappedSkip;
                 slot += slot >> 31 & size;
             }
             bits[slot >> 6] |= 1L << slot;
-            int after = slot + back;
-            next[place] = after + (after >> 31 & size);
+            int after = slot + wrappedSkip;
+            next[rank] = after + (after >> 31 & size);
             return slot;
         }
 
@@ -148,32 +148,32 @@ public final class Maglev {
          * A faster {@link #nextFree} for a nearly full table. It calculates which free slot the probe sequence would
          * reach first. Reaching a slot takes {@code (slot - next) / skip} probes, modulo the table size.
          */
-        private int nearestFree(int place, int left) {
-            if (left == last.length) {
+        private int nearestFree(int rank, int free) {
+            if (free == freeSlots.length) {
                 listFreeSlots();
             }
-            long inverse = inverse(skip[place], size);
+            long inverse = inverse(skip[rank], size);
             int nearest = 0;
-            long fewest = size;
-            for (int i = 0; i < left; i++) {
-                long steps = (last[i] - next[place] + size) * inverse % size;
-                if (steps < fewest) {
-                    fewest = steps;
+            long minSteps = size;
+            for (int i = 0; i < free; i++) {
+                long steps = (freeSlots[i] - next[rank] + size) * inverse % size;
+                if (steps < minSteps) {
+                    minSteps = steps;
                     nearest = i;
                 }
             }
-            int slot = last[nearest];
-            last[nearest] = last[left - 1];
-            next[place] = (slot + skip[place]) % size;
+            int slot = freeSlots[nearest];
+            freeSlots[nearest] = freeSlots[free - 1];
+            next[rank] = (slot + skip[rank]) % size;
             return slot;
         }
 
         private void listFreeSlots() {
             BitSet filled = BitSet.valueOf(taken);
             int slot = -1;
-            for (int i = 0; i < last.length; i++) {
+            for (int i = 0; i < freeSlots.length; i++) {
                 slot = filled.nextClearBit(slot + 1);
-                last[i] = slot;
+                freeSlots[i] = slot;
             }
         }
 

@@ -27,7 +27,7 @@ public final class Recovery {
         if (step.isZero()) {
             return STEPS;
         }
-        long passed = Math.max(0, now - since) / step.toMillis();
-        return 1 + (int) Math.min(STEPS - 1, passed);
+        long elapsedSteps = Math.max(0, now - since) / step.toMillis();
+        return 1 + (int) Math.min(STEPS - 1, elapsedSteps);
     }
 }

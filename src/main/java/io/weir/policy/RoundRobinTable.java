@@ -17,7 +17,7 @@ public final class RoundRobinTable {
      * The minimum number of table slots per target. Each target needs 2 entries in the group's member list, and that
      * list has only one entry per 16 table slots. See {@code bpf/select/members.h}.
      */
-    private static final int SLOTS_FOR_MEMBER = 32;
+    private static final int SLOTS_PER_MEMBER = 32;
 
     private static final int MEMBERS_FOR_COUNTS = 4;
 
@@ -27,16 +27,16 @@ public final class RoundRobinTable {
      * Returns the possible table sizes, best first. The best size holds a whole number of round-robin cycles, so that
      * no target is skipped or repeated when the table wraps around.
      *
-     * @param usual the sizes that {@link TableSize} allows for the group
+     * @param defaults the sizes that {@link TableSize} allows for the group
      */
-    public static List<Integer> sizes(int[] weights, List<Integer> usual) {
-        int divisor = divisor(weights);
-        long round = Arrays.stream(weights).asLongStream().sum() / divisor;
-        if (round == 0 || round > usual.getFirst() || usual.getFirst() == 1) {
-            return usual;
+    public static List<Integer> sizes(int[] weights, List<Integer> defaults) {
+        int divisor = gcd(weights);
+        long cycle = Arrays.stream(weights).asLongStream().sum() / divisor;
+        if (cycle == 0 || cycle > defaults.getFirst() || defaults.getFirst() == 1) {
+            return defaults;
         }
-        long size = round * Math.ceilDiv((long) SLOTS_FOR_MEMBER * (weights.length + MEMBERS_FOR_COUNTS), round);
-        return Stream.concat(Stream.of((int) size), usual.stream()).toList();
+        long size = cycle * Math.ceilDiv((long) SLOTS_PER_MEMBER * (weights.length + MEMBERS_FOR_COUNTS), cycle);
+        return Stream.concat(Stream.of((int) size), defaults.stream()).toList();
     }
 
     /**
@@ -45,25 +45,25 @@ public final class RoundRobinTable {
      * @return for each slot, the position of its target in {@code weights}
      */
     public static int[] slots(int[] weights, int size) {
-        record Turn(double time, int position, int number) {}
+        record Entry(double time, int position, int number) {}
         int[] quotas = Apportionment.of(weights, size);
-        int divisor = divisor(quotas);
+        int divisor = gcd(quotas);
         double[] phases = phases(weights);
-        PriorityQueue<Turn> next =
-                new PriorityQueue<>(Comparator.comparingDouble(Turn::time).thenComparingInt(Turn::position));
+        PriorityQueue<Entry> queue =
+                new PriorityQueue<>(Comparator.comparingDouble(Entry::time).thenComparingInt(Entry::position));
         BiConsumer<Integer, Integer> schedule = (position, number) -> {
             if (number < quotas[position] / divisor) {
-                next.add(new Turn((number + phases[position]) / quotas[position], position, number));
+                queue.add(new Entry((number + phases[position]) / quotas[position], position, number));
             }
         };
         IntStream.range(0, quotas.length).forEach(position -> schedule.accept(position, 0));
-        int[] round = new int[size / divisor];
-        for (int slot = 0; slot < round.length; slot++) {
-            Turn turn = next.remove();
-            round[slot] = turn.position();
-            schedule.accept(turn.position(), turn.number() + 1);
+        int[] cycle = new int[size / divisor];
+        for (int slot = 0; slot < cycle.length; slot++) {
+            Entry entry = queue.remove();
+            cycle[slot] = entry.position();
+            schedule.accept(entry.position(), entry.number() + 1);
         }
-        return IntStream.range(0, size).map(slot -> round[slot % round.length]).toArray();
+        return IntStream.range(0, size).map(slot -> cycle[slot % cycle.length]).toArray();
     }
 
     /**
@@ -74,21 +74,21 @@ public final class RoundRobinTable {
         double[] phases = new double[weights.length];
         Map<Integer, List<Integer>> byWeight =
                 IntStream.range(0, weights.length).boxed().collect(Collectors.groupingBy(i -> weights[i]));
-        for (List<Integer> equal : byWeight.values()) {
-            IntStream.range(0, equal.size()).forEach(k -> phases[equal.get(k)] = (k + 0.5) / equal.size());
+        for (List<Integer> sameWeight : byWeight.values()) {
+            IntStream.range(0, sameWeight.size()).forEach(k -> phases[sameWeight.get(k)] = (k + 0.5) / sameWeight.size());
         }
         return phases;
     }
 
-    public static int divisor(int[] numbers) {
+    public static int gcd(int[] numbers) {
         int divisor = 0;
         for (int number : numbers) {
-            divisor = divisor(divisor, number);
+            divisor = gcd(divisor, number);
         }
         return Math.max(1, divisor);
     }
 
-    private static int divisor(int one, int other) {
-        return other == 0 ? one : divisor(other, one % other);
+    private static int gcd(int a, int b) {
+        return b == 0 ? a : gcd(b, a % b);
     }
 }

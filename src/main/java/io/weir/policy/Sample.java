@@ -37,8 +37,8 @@ public record Sample(long started, long concluded, long errors) {
         return new Sample(syns, handshakes + failed, failed + earlyResets);
     }
 
-    Sample plus(Sample more) {
-        return new Sample(started + more.started, concluded + more.concluded, errors + more.errors);
+    Sample plus(Sample other) {
+        return new Sample(started + other.started, concluded + other.concluded, errors + other.errors);
     }
 
     /**

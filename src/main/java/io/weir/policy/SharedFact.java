@@ -32,29 +32,29 @@ public sealed interface SharedFact {
     /**
      * The result of a node's health checks. When two results are merged, the later one wins.
      *
-     * @param upheld false if "healthy" is only an assumption, for example because the sender has stopped checking. Any
+     * @param verified false if "healthy" is only an assumption, for example because the sender has stopped checking. Any
      *     node that finds the target unhealthy overrides such a result
-     * @param byHand whether an operator set the result. It stays in force until the checks change the target's status.
+     * @param manual whether an operator set the result. It stays in force until the checks change the target's status.
      */
-    record Health(boolean healthy, String error, boolean upheld, boolean byHand, HybridTime at) implements SharedFact {
+    record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at) implements SharedFact {
 
         private static final Comparator<Health> ORDER = Comparator.comparing(Health::at)
                 .thenComparing(Health::healthy)
                 .thenComparing(Health::error)
-                .thenComparing(Health::upheld)
-                .thenComparing(Health::byHand);
+                .thenComparing(Health::verified)
+                .thenComparing(Health::manual);
 
         public Health(boolean healthy, String error, HybridTime at) {
             this(healthy, error, true, at);
         }
 
         /** Creates a result that comes from a health check rather than from an operator. */
-        public Health(boolean healthy, String error, boolean upheld, HybridTime at) {
-            this(healthy, error, upheld, false, at);
+        public Health(boolean healthy, String error, boolean verified, HybridTime at) {
+            this(healthy, error, verified, false, at);
         }
 
-        public Health saidByHand() {
-            return new Health(healthy, error, upheld, true, at);
+        public Health asManual() {
+            return new Health(healthy, error, verified, true, at);
         }
 
         @Override
@@ -71,13 +71,13 @@ public sealed interface SharedFact {
      * @param epoch a counter that starts at 1 and increases each time the circuit closes
      * @param held whether the operator opened the circuit, in which case only the operator can close it
      */
-    record Circuit(long epoch, boolean open, boolean held, String why, HybridTime at) implements SharedFact {
+    record Circuit(long epoch, boolean open, boolean held, String reason, HybridTime at) implements SharedFact {
 
         private static final Comparator<Circuit> ORDER = Comparator.comparingLong(Circuit::epoch)
                 .thenComparing(Circuit::open)
                 .thenComparing(Circuit::held)
                 .thenComparing(Circuit::at)
-                .thenComparing(Circuit::why);
+                .thenComparing(Circuit::reason);
 
         public Circuit {
             if (epoch < 1 || held && !open) {
@@ -98,22 +98,22 @@ public sealed interface SharedFact {
      * <p>A drain is identified by its start time. A cancellation names the drain that it cancels, so it cannot end a
      * newer drain from another node. The target is drained unless the latest drain has been cancelled.
      *
-     * @param began the start time of the latest known drain, by the clock of the node that started it
+     * @param startedAt the start time of the latest known drain, by the clock of the node that started it
      * @param timeout the timeout of that drain
-     * @param undone the start time of the latest cancelled drain; empty if no drain was cancelled
+     * @param cancelled the start time of the latest cancelled drain; empty if no drain was cancelled
      */
-    record Drain(HybridTime began, Duration timeout, Optional<HybridTime> undone) implements SharedFact {
+    record Drain(HybridTime startedAt, Duration timeout, Optional<HybridTime> cancelled) implements SharedFact {
 
         private static final Comparator<Drain> ORDER =
-                Comparator.comparing(Drain::began).thenComparing(Drain::timeout);
+                Comparator.comparing(Drain::startedAt).thenComparing(Drain::timeout);
 
         public boolean isDrained() {
-            return undone.map(last -> began.compareTo(last) > 0).orElse(true);
+            return cancelled.map(last -> startedAt.compareTo(last) > 0).orElse(true);
         }
 
         @Override
         public HybridTime at() {
-            return undone.map(last -> HybridTime.max(began, last)).orElse(began);
+            return cancelled.map(last -> HybridTime.max(startedAt, last)).orElse(startedAt);
         }
 
         @Override
@@ -124,8 +124,8 @@ public sealed interface SharedFact {
         private Drain merged(Drain other) {
             Drain later = later(this, other, ORDER);
             Optional<HybridTime> last =
-                    Stream.concat(undone.stream(), other.undone.stream()).reduce(HybridTime::max);
-            return new Drain(later.began, later.timeout, last);
+                    Stream.concat(cancelled.stream(), other.cancelled.stream()).reduce(HybridTime::max);
+            return new Drain(later.startedAt, later.timeout, last);
         }
     }
 
@@ -143,17 +143,17 @@ public sealed interface SharedFact {
     }
 
     /** Merges two facts about the same target. Throws {@link IllegalArgumentException} if their kinds differ. */
-    static SharedFact merge(SharedFact one, SharedFact other) {
-        return switch (one) {
+    static SharedFact merge(SharedFact first, SharedFact other) {
+        return switch (first) {
             case Health health when other instanceof Health that -> later(health, that, Health.ORDER);
             case Circuit circuit when other instanceof Circuit that -> later(circuit, that, Circuit.ORDER);
             case Drain drain when other instanceof Drain that -> drain.merged(that);
             case Forced forced when other instanceof Forced that -> later(forced, that, Forced.ORDER);
-            default -> throw new IllegalArgumentException(one.kind() + " is not merged with " + other.kind());
+            default -> throw new IllegalArgumentException(first.kind() + " is not merged with " + other.kind());
         };
     }
 
-    private static <F> F later(F one, F other, Comparator<F> order) {
-        return order.compare(one, other) >= 0 ? one : other;
+    private static <F> F later(F first, F other, Comparator<F> order) {
+        return order.compare(first, other) >= 0 ? first : other;
     }
 }

@@ -12,7 +12,7 @@ public final class TableSize {
     private static final List<Integer> SIZES =
             List.of(251, 1021, 4099, 8209, 16411, 32771, 65537, 131101, 262147, 524309, 655373);
 
-    private static final int USUAL_MINIMUM = 4099;
+    private static final int PREFERRED_MIN = 4099;
 
     /** The lowest-weight target should get this many table slots, so that its share is accurate to within 0.5 %. */
     private static final int SLOTS_PER_SHARE = 100;
@@ -53,12 +53,12 @@ public final class TableSize {
             total += weight;
             smallest = weight == 0 ? smallest : Math.min(smallest, weight);
         }
-        long wanted = Math.max(
-                Math.max(USUAL_MINIMUM, (long) SLOTS_PER_SHARE * weights.length),
+        long needed = Math.max(
+                Math.max(PREFERRED_MIN, (long) SLOTS_PER_SHARE * weights.length),
                 Math.ceilDiv(SLOTS_PER_SHARE * total, smallest));
         int largest = weights.length > MANY_TARGETS ? LARGEST_FOR_MANY : SIZES.getLast();
         for (int size : SIZES) {
-            if (size >= wanted) {
+            if (size >= needed) {
                 return Math.min(size, largest);
             }
         }

@@ -14,31 +14,31 @@ import java.util.OptionalLong;
 public record Trial(long since, double firstShare, Sample seen, OptionalLong filledAt, OptionalLong passedAt) {
 
     /** A target on trial keeps at least this fraction of its weight, so that it still gets a Maglev table slot. */
-    private static final double SMALLEST_SHARE = 0.01;
+    private static final double MIN_SHARE = 0.01;
 
-    private static final double LARGEST_FIRST_SHARE = 0.25;
+    private static final double MAX_FIRST_SHARE = 0.25;
 
     /**
      * Starts sending a few trial connections to a target whose circuit breaker has become half-open.
      *
-     * @param usual how many connections the target normally gets during the circuit breaker's window
-     * @param wanted how many trial connections to send
+     * @param normalLoad how many connections the target normally gets during the circuit breaker's window
+     * @param required how many trial connections to send
      */
-    static Trial start(long usual, int wanted, long now) {
-        double share = (double) wanted / Math.max(1, usual);
-        double first = Math.clamp(share, SMALLEST_SHARE, LARGEST_FIRST_SHARE);
+    static Trial start(long normalLoad, int required, long now) {
+        double share = (double) required / Math.max(1, normalLoad);
+        double first = Math.clamp(share, MIN_SHARE, MAX_FIRST_SHARE);
         return new Trial(now, first, Sample.NONE, OptionalLong.empty(), OptionalLong.empty());
     }
 
-    Trial plus(Sample sample, int wanted, long now) {
-        Sample all = seen.plus(sample);
-        long succeeded = all.concluded() - all.errors();
-        OptionalLong filled = filledAt.isEmpty() && all.started() >= wanted ? OptionalLong.of(now) : filledAt;
-        OptionalLong passed = passedAt.isEmpty() && succeeded >= wanted ? OptionalLong.of(now) : passedAt;
-        return new Trial(since, firstShare, all, filled, passed);
+    Trial plus(Sample sample, int required, long now) {
+        Sample total = seen.plus(sample);
+        long succeeded = total.concluded() - total.errors();
+        OptionalLong filled = filledAt.isEmpty() && total.started() >= required ? OptionalLong.of(now) : filledAt;
+        OptionalLong passed = passedAt.isEmpty() && succeeded >= required ? OptionalLong.of(now) : passedAt;
+        return new Trial(since, firstShare, total, filled, passed);
     }
 
-    boolean isOutstanding() {
+    boolean hasPending() {
         return seen.started() > seen.concluded();
     }
 
@@ -51,11 +51,11 @@ public record Trial(long since, double firstShare, Sample seen, OptionalLong fil
         return filledAt.isPresent() ? 0 : Math.min(1, firstShare * (1L << doublings));
     }
 
-    long fullAt(long stepMs) {
-        int needed = 0;
-        while (firstShare * (1L << needed) < 1) {
-            needed++;
+    long fullWeightAt(long stepMs) {
+        int doublings = 0;
+        while (firstShare * (1L << doublings) < 1) {
+            doublings++;
         }
-        return since + needed * stepMs;
+        return since + doublings * stepMs;
     }
 }

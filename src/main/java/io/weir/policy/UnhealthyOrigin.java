@@ -20,21 +20,21 @@ public enum UnhealthyOrigin {
      * If a group has no healthy target, falls back to targets that may still work. The first choice is targets that
      * only a peer reports as failed. The second choice is targets that have not been checked yet.
      *
-     * @param doubts why each candidate counts as unhealthy, in the order of the candidates
+     * @param origins why each candidate counts as unhealthy, in the order of the candidates
      * @param whenNoTarget REJECT rules out the second choice, as an unchecked target could be a standby database
      */
     public static List<Candidate> readmitted(
-            List<Candidate> candidates, List<UnhealthyOrigin> doubts, WhenNoTarget whenNoTarget) {
-        List<Candidate> group = REPORTED.readmit(candidates, doubts);
-        return whenNoTarget == WhenNoTarget.REJECT ? group : UNCHECKED.readmit(group, doubts);
+            List<Candidate> candidates, List<UnhealthyOrigin> origins, WhenNoTarget whenNoTarget) {
+        List<Candidate> group = REPORTED.readmit(candidates, origins);
+        return whenNoTarget == WhenNoTarget.REJECT ? group : UNCHECKED.readmit(group, origins);
     }
 
-    private List<Candidate> readmit(List<Candidate> candidates, List<UnhealthyOrigin> doubts) {
-        if (!doubts.contains(this) || candidates.stream().anyMatch(Candidate::isSound)) {
+    private List<Candidate> readmit(List<Candidate> candidates, List<UnhealthyOrigin> origins) {
+        if (!origins.contains(this) || candidates.stream().anyMatch(Candidate::isAvailable)) {
             return candidates;
         }
         return IntStream.range(0, candidates.size())
-                .mapToObj(i -> doubts.get(i) == this ? candidates.get(i).without(Cause.UNHEALTHY) : candidates.get(i))
+                .mapToObj(i -> origins.get(i) == this ? candidates.get(i).without(Cause.UNHEALTHY) : candidates.get(i))
                 .toList();
     }
 }

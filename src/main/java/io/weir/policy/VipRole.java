@@ -53,8 +53,8 @@ public sealed interface VipRole {
         }
     }
 
-    static VipRole first(Told told, long now) {
-        return switch (told) {
+    static VipRole first(Told reported, long now) {
+        return switch (reported) {
             case MASTER -> new Master(now);
             case BACKUP -> new Backup(now);
             case FAULT -> new Fault(now);
@@ -62,8 +62,8 @@ public sealed interface VipRole {
         };
     }
 
-    default Transition<VipRole> on(Told told, long now) {
-        VipRole next = first(told, now);
+    default Transition<VipRole> on(Told reported, long now) {
+        VipRole next = first(reported, now);
         return next.getClass() == getClass() ? Transition.stayed(this) : Transition.to(next, "was " + word());
     }
 

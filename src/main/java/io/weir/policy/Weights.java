@@ -118,33 +118,33 @@ public final class Weights {
      * Rounding uses the largest remainder method, and the earlier target wins a tie.
      *
      * <p>If every target is excluded or half-open, the configured weights apply as a last resort. This keeps half-open
-     * targets from getting all the traffic. A target that is {@link Candidate#isFirmlyOut} still gets 0.
+     * targets from getting all the traffic. A target that is {@link Candidate#isHardExcluded} still gets 0.
      *
      * @param whenNoTarget with {@link WhenNoTarget#REJECT}, an excluded target is never used as a last resort. If no
      *     target is left, clients are rejected and can try elsewhere
      */
     public static List<Effective> effective(List<Candidate> candidates, WhenNoTarget whenNoTarget) {
         boolean rejects = whenNoTarget == WhenNoTarget.REJECT;
-        boolean anySound = candidates.stream().anyMatch(Candidate::isSound);
+        boolean anyAvailable = candidates.stream().anyMatch(Candidate::isAvailable);
         double[] exact = new double[candidates.size()];
         // Do not replace this with +=, which rounds differently. All Weir versions must compute the same weights.
         DoubleSummaryStatistics configured = new DoubleSummaryStatistics();
         for (int i = 0; i < exact.length; i++) {
             Candidate candidate = candidates.get(i);
-            exact[i] = anySound ? share(candidate) : lastResortShare(candidate, rejects);
+            exact[i] = anyAvailable ? share(candidate) : lastResortShare(candidate, rejects);
             if (!candidate.isSpare()) {
-                configured.accept(candidate.configured());
+                configured.accept(candidate.weightPerAddress());
             }
         }
         int[] parts = parts(exact);
         boolean anyLeft = Arrays.stream(parts).anyMatch(part -> part > 0);
-        int whole = (int) Math.round(configured.getSum());
-        int[] shares = anyLeft ? shares(parts, whole) : parts;
+        int total = (int) Math.round(configured.getSum());
+        int[] shares = anyLeft ? shares(parts, total) : parts;
         Reason healthyReason = healthyReason(candidates);
         List<Effective> result = new ArrayList<>(parts.length);
         for (int i = 0; i < parts.length; i++) {
             Candidate candidate = candidates.get(i);
-            Reason reason = anySound || isUnusable(candidate, rejects)
+            Reason reason = anyAvailable || isUnusable(candidate, rejects)
                     ? reason(candidate, anyLeft, whenNoTarget, healthyReason)
                     : new Reason.AllFailed(candidate.cause().orElseThrow());
             result.add(new Effective(shares[i], parts[i], reason));
@@ -156,19 +156,19 @@ public final class Weights {
      * Scales the weights so that they add up to {@code total}. Exception: for up to 8 targets and a total below 100,
      * each weight is rounded separately to keep equal weights equal. So scaling [1 1] to 3 gives [2 2], not [2 1].
      */
-    private static int[] shares(int[] parts, int whole) {
-        if (whole >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
-            return Apportionment.of(parts, whole);
+    private static int[] shares(int[] parts, int total) {
+        if (total >= 100 || parts.length > Group.MAX_PERCENT_TARGETS) {
+            return Apportionment.of(parts, total);
         }
         double sum = Arrays.stream(parts).asDoubleStream().sum();
         return Arrays.stream(parts)
-                .map(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(whole * (part / sum))))
+                .map(part -> part == 0 ? 0 : (int) Math.max(1, Math.round(total * (part / sum))))
                 .toArray();
     }
 
     private static double share(Candidate candidate) {
         return candidate.exclusions().isEmpty()
-                ? candidate.configured()
+                ? candidate.weightPerAddress()
                         * (candidate.recoveryPercent() / 100.0)
                         * candidate.halfOpenShare().orElse(1)
                         * candidate.connectionsFactor()
@@ -176,11 +176,11 @@ public final class Weights {
     }
 
     private static double lastResortShare(Candidate candidate, boolean rejects) {
-        return isUnusable(candidate, rejects) ? 0 : candidate.configured();
+        return isUnusable(candidate, rejects) ? 0 : candidate.weightPerAddress();
     }
 
     private static boolean isUnusable(Candidate candidate, boolean rejects) {
-        return rejects ? !candidate.exclusions().isEmpty() : candidate.isFirmlyOut();
+        return rejects ? !candidate.exclusions().isEmpty() : candidate.isHardExcluded();
     }
 
     /**
@@ -189,13 +189,13 @@ public final class Weights {
      */
     private static int[] parts(double[] exact) {
         // Do not replace this with a plain sum: it rounds differently, and all Weir versions must get equal weights.
-        DoubleSummaryStatistics all = new DoubleSummaryStatistics();
+        DoubleSummaryStatistics stats = new DoubleSummaryStatistics();
         boolean areIntegers = true;
         for (double share : exact) {
-            all.accept(share);
+            stats.accept(share);
             areIntegers &= share == (long) share;
         }
-        double scale = areIntegers && all.getSum() <= SCALED_SUM ? 1 : SCALED_SUM / all.getSum();
+        double scale = areIntegers && stats.getSum() <= SCALED_SUM ? 1 : SCALED_SUM / stats.getSum();
         int[] parts = new int[exact.length];
         for (int i = 0; i < parts.length; i++) {
             parts[i] = exact[i] == 0 ? 0 : (int) Math.max(1, Math.round(exact[i] * scale));

@@ -54,11 +54,11 @@ final class CheckConnection implements AutoCloseable {
     private final Tls tls;
     private final DsrCheckRouter dsrRouter;
     private final Probe probe;
-    private final long start = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final Future<?> deadline;
-    private volatile Optional<DatagramSocket> datagrams = Optional.empty();
+    private volatile Optional<DatagramSocket> udpSocket = Optional.empty();
     private volatile boolean expired;
-    private volatile boolean abandoned;
+    private volatile boolean cancelled;
     private Phase phase = Phase.CONNECT;
     private Optional<InetSocketAddress> destination = Optional.empty();
 
@@ -75,14 +75,14 @@ final class CheckConnection implements AutoCloseable {
     }
 
     /** Cancels the check because the node is stopping. */
-    void abandon() {
-        abandoned = true;
+    void cancel() {
+        cancelled = true;
         closeSocket();
     }
 
-    Socket stream() throws IOException {
+    Socket openStream() throws IOException {
         ClientPath path = probe.clientPath();
-        if (path.detour().orElse(null) instanceof ClientPath.Detour(var listen, var directReturn)) {
+        if (path.dsrRoute().orElse(null) instanceof ClientPath.DsrRoute(var listen, var directReturn)) {
             socket.bind(new InetSocketAddress(0));
             dsrRouter.put(socket.getLocalPort(), probe.place(), listen, directReturn);
         }
@@ -110,22 +110,22 @@ final class CheckConnection implements AutoCloseable {
     void halfOpen() throws IOException {
         socket.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
         socket.setSoLinger(true, 0);
-        stream();
+        openStream();
     }
 
-    SendExpect dialogue() throws IOException {
-        Socket stream = stream();
-        return dialogue(stream.getInputStream(), stream.getOutputStream());
+    SendExpect sendExpect() throws IOException {
+        Socket stream = openStream();
+        return sendExpect(stream.getInputStream(), stream.getOutputStream());
     }
 
-    SendExpect dialogue(InputStream in, OutputStream out) {
+    SendExpect sendExpect(InputStream in, OutputStream out) {
         return new SendExpect(out::write, in::read, this::hasExpired);
     }
 
     /** Opens a UDP socket to the target's own address. The VIP is not used, even in direct server return. */
-    SendExpect datagrams() throws IOException {
+    SendExpect openUdp() throws IOException {
         DatagramSocket udp = new DatagramSocket();
-        datagrams = Optional.of(udp);
+        udpSocket = Optional.of(udp);
         if (socket.isClosed()) { // the check timed out before the UDP socket was created
             udp.close();
         }
@@ -143,7 +143,7 @@ final class CheckConnection implements AutoCloseable {
     }
 
     boolean isConnecting() {
-        return phase == Phase.CONNECT && datagrams.isEmpty();
+        return phase == Phase.CONNECT && udpSocket.isEmpty();
     }
 
     boolean hasExpired() {
@@ -158,32 +158,32 @@ final class CheckConnection implements AutoCloseable {
         return new CheckResult.Failed(error, elapsed(), message);
     }
 
-    CheckResult roleResult(boolean isPrimary, CheckOptions.Role wanted) {
+    CheckResult roleResult(boolean isPrimary, CheckOptions.Role expected) {
         String message = isPrimary ? "it is the primary" : "it is a replica";
-        boolean hasRole = isPrimary == (wanted == CheckOptions.Role.PRIMARY);
+        boolean hasRole = isPrimary == (expected == CheckOptions.Role.PRIMARY);
         return hasRole ? passed(message) : failed(CheckError.BAD_RESPONSE, message);
     }
 
     /** @throws NoInterfaceException if the target has a link-local address and its interface does not exist */
-    static InetSocketAddress address(Endpoint place) throws IOException {
-        Optional<String> zone = place.zone();
+    static InetSocketAddress address(Endpoint endpoint) throws IOException {
+        Optional<String> zone = endpoint.zone();
         if (zone.isEmpty()) {
-            return new InetSocketAddress(place.address().toInetAddress(), place.port());
+            return new InetSocketAddress(endpoint.address().toInetAddress(), endpoint.port());
         }
         NetworkInterface link = NetworkInterface.getByName(zone.get());
         if (link == null) {
             throw new NoInterfaceException("this host has no interface " + zone.get());
         }
         return new InetSocketAddress(
-                Inet6Address.getByAddress(null, place.address().bytes(), link.getIndex()), place.port());
+                Inet6Address.getByAddress(null, endpoint.address().bytes(), link.getIndex()), endpoint.port());
     }
 
     private Duration elapsed() {
-        return Duration.ofNanos(System.nanoTime() - start);
+        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     CheckResult failureResult(IOException failure) {
-        if (abandoned) {
+        if (cancelled) {
             return Check.CANCELLED;
         }
         long timeoutMs = probe.check().timeout().toMillis();
@@ -203,10 +203,10 @@ final class CheckConnection implements AutoCloseable {
     }
 
     private void closeSocket() {
-        datagrams.ifPresent(DatagramSocket::close);
+        udpSocket.ifPresent(DatagramSocket::close);
         try {
             socket.close();
-        } catch (IOException alreadyGone) {
+        } catch (IOException ignored) {
             // the socket is already closed
         }
     }
@@ -225,8 +225,8 @@ final class CheckConnection implements AutoCloseable {
         IpAddress to = IpAddress.of(socket.getInetAddress());
         boolean isV4 = to.family() == IpAddress.Family.V4;
         if (version == ProxyProtocol.V1) {
-            String ends = from + " " + to + " " + socket.getLocalPort() + " " + socket.getPort();
-            return ("PROXY TCP" + (isV4 ? 4 : 6) + " " + ends + "\r\n").getBytes(StandardCharsets.US_ASCII);
+            String tuple = from + " " + to + " " + socket.getLocalPort() + " " + socket.getPort();
+            return ("PROXY TCP" + (isV4 ? 4 : 6) + " " + tuple + "\r\n").getBytes(StandardCharsets.US_ASCII);
         }
         int length = 2 * to.bytes().length + 4;
         return ByteBuffer.allocate(V2_SIGNATURE.length + 4 + length)

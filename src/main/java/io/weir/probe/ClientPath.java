@@ -10,12 +10,12 @@ import java.util.Optional;
  * The settings that let a health check reach a target in the same way as client traffic.
  *
  * @param header the PROXY protocol header to send first, if any
- * @param detour the VIP and the encapsulation for direct server return; empty in other modes
+ * @param dsrRoute the VIP and the encapsulation for direct server return; empty in other modes
  * @param proxy the proxy's name, which is passed to external check commands
  */
-record ClientPath(Optional<ProxyProtocol> header, Optional<Detour> detour, String proxy) {
+record ClientPath(Optional<ProxyProtocol> header, Optional<DsrRoute> dsrRoute, String proxy) {
 
-    record Detour(Listen listen, DirectReturn directReturn) {
+    record DsrRoute(Listen listen, DirectReturn directReturn) {
 
         String missingVipText() {
             return "it answers at its own address, but not at the VIP "

@@ -11,8 +11,8 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         String name = probe.check().options().command().orElse("");
-        List<String> words = commands.get(name);
-        if (words == null) {
+        List<String> argv = commands.get(name);
+        if (argv == null) {
             return new CheckResult.NotMade("the command \"" + name + "\" runs only for configured targets");
         }
         Map<String, String> environment = Program.environment(probe.clientPath().proxy(), probe.place());
@@ -20,7 +20,7 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
         probe.name().ifPresent(host -> environment.put("WEIR_HOST", host));
         try {
             Program.Outcome outcome =
-                    Program.run(words, environment, probe.check().timeout(), reaper);
+                    Program.run(argv, environment, probe.check().timeout(), reaper);
             if (reaper.isClosed()) { // the node is shutting down, and may itself have killed the check program
                 return CANCELLED;
             }
@@ -28,9 +28,9 @@ record CommandCheck(Map<String, List<String>> commands, ProcessReaper reaper) im
             return outcome.isSuccess()
                     ? connection.passed(outcome.text())
                     : connection.failed(error, "command " + name + ": " + outcome.text());
-        } catch (IOException unstarted) {
-            return new CheckResult.NotMade("the command \"" + name + "\" does not start: " + unstarted.getMessage());
-        } catch (InterruptedException stopping) {
+        } catch (IOException e) {
+            return new CheckResult.NotMade("the command \"" + name + "\" does not start: " + e.getMessage());
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return CANCELLED;
         }

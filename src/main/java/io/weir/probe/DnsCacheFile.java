@@ -47,21 +47,21 @@ final class DnsCacheFile {
                 LOG.warn("{}: {} left out", file.path(), Plural.of(damaged, "damaged line was", "damaged lines were"));
             }
 
-        } catch (IOException unreadable) {
-            LOG.warn("cannot read the DNS cache {}, so it is ignored: {}", file.path(), unreadable.toString());
+        } catch (IOException e) {
+            LOG.warn("cannot read the DNS cache {}, so it is ignored: {}", file.path(), e.toString());
         }
         return names;
     }
 
     private static boolean add(String line, Map<String, List<IpAddress>> names) {
-        String[] words = line.split(" ");
-        if (words.length < 2 || words.length > 1 + MAX_ADDRESSES || !words[0].matches("[A-Za-z0-9._-]{1,254}")) {
+        String[] fields = line.split(" ");
+        if (fields.length < 2 || fields.length > 1 + MAX_ADDRESSES || !fields[0].matches("[A-Za-z0-9._-]{1,254}")) {
             return false;
         }
         try {
             List<IpAddress> addresses =
-                    Stream.of(words).skip(1).map(IpAddress::parse).toList();
-            return names.putIfAbsent(words[0], addresses) == null;
+                    Stream.of(fields).skip(1).map(IpAddress::parse).toList();
+            return names.putIfAbsent(fields[0], addresses) == null;
         } catch (IllegalArgumentException damaged) {
             return false;
         }

@@ -34,9 +34,9 @@ record DnsCheck() implements Check {
                 .collect(Collectors.joining());
         int type = name.isPresent() ? TYPE_A : TYPE_NS;
         String question = labels + '\0' + SendExpect.bigEndian(type, 2) + SendExpect.bigEndian(CLASS_IN, 2);
-        SendExpect dialogue = connection.datagrams().send(id + RECURSIVE_QUERY + question);
+        SendExpect session = connection.openUdp().send(id + RECURSIVE_QUERY + question);
         Pattern response = Pattern.compile("(?s)^" + Pattern.quote(id) + "[\\x80-\\xff](.)");
-        int code = dialogue.expect(response).group(1).charAt(0) & 0xf;
+        int code = session.expect(response).group(1).charAt(0) & 0xf;
         String message = "DNS " + (code < CODES.size() ? CODES.get(code) : "error " + code);
         if (code != 0 && name.isPresent()) {
             throw new UnexpectedException(message + " for " + name.get());

@@ -56,7 +56,7 @@ public final class DnsResolver implements NameResolver {
     private static final int PLAIN_UDP_BYTES = 512;
 
     private final HostsFile hosts;
-    private Optional<HostsFile.Version> configured = Optional.empty();
+    private Optional<HostsFile.Version> configVersion = Optional.empty();
     private Optional<LookupSession> session = Optional.empty();
 
     public DnsResolver() {
@@ -68,7 +68,7 @@ public final class DnsResolver implements NameResolver {
     }
 
     @Override
-    public Object localVersion() {
+    public Object hostsFileVersion() {
         return hosts.version();
     }
 
@@ -78,15 +78,15 @@ public final class DnsResolver implements NameResolver {
         try {
             name = Name.fromString(host);
         } catch (TextParseException invalid) {
-            Result nothing = Result.nothing("'" + host + "' is not a valid host name");
-            return CompletableFuture.completedFuture(new Answer(nothing, nothing));
+            Result notFound = Result.notFound("'" + host + "' is not a valid host name");
+            return CompletableFuture.completedFuture(new Answer(notFound, notFound));
         }
         // If the hosts file lists the name, skip DNS for both IPv4 and IPv6, as the C library does.
         List<IpAddress> listed = hosts.addresses(host);
         if (!listed.isEmpty()) {
             String error = "the hosts file has no such address";
-            Result v4 = NameResolver.of(NamedAddresses.only(Family.V4, listed), error);
-            Result v6 = NameResolver.of(NamedAddresses.only(Family.V6, listed), error);
+            Result v4 = NameResolver.of(NamedAddresses.ofFamily(Family.V4, listed), error);
+            Result v6 = NameResolver.of(NamedAddresses.ofFamily(Family.V6, listed), error);
             return CompletableFuture.completedFuture(new Answer(v4, v6, true));
         }
         LookupSession current = session();
@@ -95,9 +95,9 @@ public final class DnsResolver implements NameResolver {
 
     private synchronized LookupSession session() {
         Optional<HostsFile.Version> version = HostsFile.versionOf(RESOLV_CONF);
-        if (session.isEmpty() || !version.equals(configured)) {
+        if (session.isEmpty() || !version.equals(configVersion)) {
             ResolverConfig.refresh();
-            configured = version;
+            configVersion = version;
             ResolverConfig config = ResolverConfig.getCurrentConfig();
             session = Optional.of(session(config, new ExtendedResolver(servers(config))));
         }
@@ -136,7 +136,7 @@ public final class DnsResolver implements NameResolver {
         return services(name, ResolverConfig.getCurrentConfig(), false);
     }
 
-    private static CompletableFuture<ServiceAnswer> services(String name, ResolverConfig config, boolean byTcp) {
+    private static CompletableFuture<ServiceAnswer> services(String name, ResolverConfig config, boolean useTcp) {
         // Capture the full DNS response, because LookupSession discards its flags and additional section.
         AtomicReference<Message> last = new AtomicReference<>(new Message());
         ExtendedResolver servers = new ExtendedResolver(servers(config)) {
@@ -145,7 +145,7 @@ public final class DnsResolver implements NameResolver {
                 return super.sendAsync(query, executor).thenApply(response -> last.updateAndGet(_ -> response));
             }
         };
-        servers.setTCP(byTcp);
+        servers.setTCP(useTcp);
         LookupSession session = session(config, servers);
         return CompletableFuture.completedFuture(name)
                 .thenCompose(text -> session.lookupAsync(Name.fromConstantString(text), Type.SRV))
@@ -154,10 +154,10 @@ public final class DnsResolver implements NameResolver {
                         ? services(result.getRecords(), Objects.requireNonNull(last.get()))
                         : new ServiceAnswer.Failed(classify(failure, Type.SRV).error()))
                 .thenCompose(answer ->
-                        byTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
+                        useTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
                                 ? CompletableFuture.completedFuture(answer)
                                 : services(name, config, true)
-                                        .thenApply(whole -> whole instanceof ServiceAnswer.Found ? whole : answer));
+                                        .thenApply(overTcp -> overTcp instanceof ServiceAnswer.Found ? overTcp : answer));
     }
 
     private static ServiceAnswer services(List<Record> records, Message response) {
@@ -172,7 +172,7 @@ public final class DnsResolver implements NameResolver {
             if (record instanceof SRVRecord srv && srv.getTarget().equals(Name.root)) {
                 isAbsent = true;
             } else if (record instanceof SRVRecord srv && srv.getPort() != 0) {
-                Result host = found(additional.getOrDefault(srv.getTarget(), List.of()), Type.A);
+                Result host = toResult(additional.getOrDefault(srv.getTarget(), List.of()), Type.A);
                 String name = srv.getTarget().canonicalize().toString();
                 services.add(new ServiceAnswer.Service(
                         name, srv.getPort(), srv.getPriority(), srv.getWeight(), host.addresses()));
@@ -188,10 +188,10 @@ public final class DnsResolver implements NameResolver {
                 .toCompletableFuture()
                 .orTimeout(LOOKUP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle((result, failure) ->
-                        failure == null ? found(result.getRecords(), type) : classify(failure, type));
+                        failure == null ? toResult(result.getRecords(), type) : classify(failure, type));
     }
 
-    private static Result found(List<Record> records, int type) {
+    private static Result toResult(List<Record> records, int type) {
         return NameResolver.of(records.stream().flatMap(DnsResolver::address).toList(), noRecordText(type));
     }
 
@@ -207,8 +207,8 @@ public final class DnsResolver implements NameResolver {
         Throwable cause =
                 failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
         return switch (cause) {
-            case NoSuchDomainException _ -> Result.nothing("no such name");
-            case NoSuchRRSetException _ -> Result.nothing(noRecordText(type));
+            case NoSuchDomainException _ -> Result.notFound("no such name");
+            case NoSuchRRSetException _ -> Result.notFound(noRecordText(type));
             case ServerFailedException _ -> Result.failed("the DNS server failed (SERVFAIL)");
             case TimeoutException _, SocketTimeoutException _ -> Result.failed("no DNS server answered in time");
             case PortUnreachableException _ -> Result.failed("no DNS server listens");

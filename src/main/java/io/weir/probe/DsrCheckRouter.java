@@ -21,5 +21,5 @@ public interface DsrCheckRouter {
      *
      * @throws IOException if, for example, this host has no suitable source address for the check
      */
-    void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException;
+    void put(int localPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException;
 }

@@ -99,11 +99,11 @@ final class FailureClassifier {
     }
 
     private static String message(CheckError error, String text, Phase phase) {
-        String when = phase == Phase.TLS_HANDSHAKE ? " in the TLS handshake" : " before the answer";
+        String suffix = phase == Phase.TLS_HANDSHAKE ? " in the TLS handshake" : " before the answer";
         return switch (error) {
             case CONNECTION_REFUSED -> "connection refused";
-            case CONNECTION_RESET -> "connected, but the connection was reset" + when;
-            case CONNECTION_CLOSED -> "connected, but the connection was closed" + when;
+            case CONNECTION_RESET -> "connected, but the connection was reset" + suffix;
+            case CONNECTION_CLOSED -> "connected, but the connection was closed" + suffix;
             case NO_ROUTE -> "no route to the host";
             case NETWORK_UNREACHABLE -> NO_ROUTE;
             default -> text;

@@ -46,29 +46,29 @@ public final class HealthChecks implements AutoCloseable {
 
     /** Starts a check. The future never fails, and completes within the timeout plus {@link #FALLBACK_TIMEOUT}. */
     public CompletableFuture<CheckResult> start(Probe probe) {
-        CompletableFuture<CheckResult> answer = new CompletableFuture<>();
-        Thread.ofVirtual().name("check " + probe.target()).start(() -> answer.complete(run(probe)));
-        return answer;
+        CompletableFuture<CheckResult> result = new CompletableFuture<>();
+        Thread.ofVirtual().name("check " + probe.target()).start(() -> result.complete(run(probe)));
+        return result;
     }
 
     public CheckResult run(Probe probe) {
-        try (CheckConnection connection = begin(probe)) {
+        try (CheckConnection connection = newConnection(probe)) {
             running.add(connection);
             try {
                 if (deadlines.isShutdown()) { // close() has already run, so no deadline would end this check
-                    connection.abandon();
+                    connection.cancel();
                 }
                 return Check.of(probe.check().type(), commands, reaper).run(probe, connection);
-            } catch (IOException failed) {
-                CheckResult result = connection.failureResult(failed);
-                return connection.isConnecting() ? explain(result, probe) : result;
+            } catch (IOException e) {
+                CheckResult result = connection.failureResult(e);
+                return connection.isConnecting() ? withDsrHint(result, probe) : result;
             } finally {
                 running.remove(connection);
             }
         } catch (RejectedExecutionException closed) {
             return Check.CANCELLED;
-        } catch (RuntimeException unforeseen) {
-            return new CheckResult.NotMade("the check failed: " + unforeseen);
+        } catch (RuntimeException e) {
+            return new CheckResult.NotMade("the check failed: " + e);
         }
     }
 
@@ -76,18 +76,18 @@ public final class HealthChecks implements AutoCloseable {
      * Adds a likely cause to a failed check. With direct server return, a check connects to the VIP on the target. If
      * that fails but the target's own address works, the VIP is probably not configured on the target.
      */
-    private CheckResult explain(CheckResult result, Probe probe) {
-        Optional<ClientPath.Detour> detour = probe.clientPath().detour();
-        if (detour.isPresent()
+    private CheckResult withDsrHint(CheckResult result, Probe probe) {
+        Optional<ClientPath.DsrRoute> dsrRoute = probe.clientPath().dsrRoute();
+        if (dsrRoute.isPresent()
                 && result instanceof CheckResult.Failed(var error, var latency, String _)
                 && tcp(probe.place(), FALLBACK_TIMEOUT) instanceof CheckResult.Passed) {
-            return new CheckResult.Failed(error, latency, detour.get().missingVipText());
+            return new CheckResult.Failed(error, latency, dsrRoute.get().missingVipText());
         }
         return result;
     }
 
     /** Initializes TLS before the check's timeout starts, because the first initialization is slow. */
-    private CheckConnection begin(Probe probe) {
+    private CheckConnection newConnection(Probe probe) {
         if (probe.hasTls()) {
             tls.context(probe.check().verifyTls());
         }
@@ -116,7 +116,7 @@ public final class HealthChecks implements AutoCloseable {
     @Override
     public void close() {
         deadlines.shutdownNow();
-        running.forEach(CheckConnection::abandon);
+        running.forEach(CheckConnection::cancel);
         reaper.close();
     }
 }

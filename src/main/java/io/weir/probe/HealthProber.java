@@ -37,11 +37,11 @@ public final class HealthProber implements AutoCloseable {
     /** Receives check results. Calls are never concurrent, are in order for each target, and must not block. */
     public interface Sink {
 
-        /** Called after every check attempt. If the target's status changes, {@link #changed} is called afterwards. */
-        void result(ProxyTarget target, CheckResult result);
+        /** Called after every check attempt. If the target's status changes, {@link #onChange} is called afterwards. */
+        void onResult(ProxyTarget target, CheckResult result);
 
         /** Called when a target gets its first status, and whenever its status changes. */
-        void changed(ProxyTarget target, HealthTrack track);
+        void onChange(ProxyTarget target, HealthTrack track);
     }
 
     /** The current health state of one target. {@code last} is empty until the first check has finished. */
@@ -81,7 +81,7 @@ public final class HealthProber implements AutoCloseable {
         this.checker = checker;
         this.clock = clock;
         this.warnings = new LogPause(WARNING_INTERVAL, clock);
-        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, 0), clock, this::begin);
+        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, 0), clock, this::enqueue);
     }
 
     private static final class WatchedTarget {
@@ -101,14 +101,14 @@ public final class HealthProber implements AutoCloseable {
         /**
          * Whether the target has failed a check since it was last healthy, not counting failures that this host caused.
          */
-        private boolean hasOwnFailure;
+        private boolean hasTargetFault;
 
-        WatchedTarget(Probe probe, Status known) {
+        WatchedTarget(Probe probe, Status initial) {
             this.probe = probe;
-            this.hasOwnFailure = known == Status.UNHEALTHY;
+            this.hasTargetFault = initial == Status.UNHEALTHY;
             this.track = probe.check().type() == Type.NONE
                     ? HealthTrack.of(probe.check())
-                    : new HealthTrack(probe.check(), known, 0, 0, OptionalLong.empty());
+                    : new HealthTrack(probe.check(), initial, 0, 0, OptionalLong.empty());
         }
 
         /**
@@ -140,19 +140,19 @@ public final class HealthProber implements AutoCloseable {
     /**
      * Sets the targets to check. An existing target keeps its status, and is rescheduled only if its interval changes.
      *
-     * @param remembered removed targets whose status must be kept, in case they come back
-     * @param known supplies a new target's initial status, for example from before a restart. If it returns UNKNOWN,
+     * @param retained removed targets whose status must be kept, in case they come back
+     * @param initial supplies a new target's initial status, for example from before a restart. If it returns UNKNOWN,
      *     the first check decides the status
      */
     public synchronized void setTargets(
-            Map<ProxyTarget, Probe> probes, Set<ProxyTarget> remembered, Function<ProxyTarget, Status> known) {
+            Map<ProxyTarget, Probe> probes, Set<ProxyTarget> retained, Function<ProxyTarget, Status> initial) {
         paused.putAll(watched);
         watched.keySet().retainAll(probes.keySet());
         Map<ProxyTarget, Duration> intervals = new LinkedHashMap<>();
         probes.forEach((target, probe) -> {
             WatchedTarget entry = paused.get(target);
             if (entry == null) {
-                entry = new WatchedTarget(probe, known.apply(target));
+                entry = new WatchedTarget(probe, initial.apply(target));
             }
             watched.put(target, entry);
             entry.setProbe(probe);
@@ -162,7 +162,7 @@ public final class HealthProber implements AutoCloseable {
                 intervals.put(target, probe.check().interval());
             }
         });
-        paused.keySet().retainAll(remembered);
+        paused.keySet().retainAll(retained);
         paused.keySet().removeAll(probes.keySet());
         runner.setTasks(intervals);
     }
@@ -181,18 +181,18 @@ public final class HealthProber implements AutoCloseable {
         if (entry.probe.check().type() == Type.NONE) {
             return Optional.of(checker.apply(entry.probe));
         }
-        begin(target);
+        enqueue(target);
         return Optional.of(entry.running.minimalCompletionStage());
     }
 
     /** Resets these targets to UNKNOWN and checks them now. A single result then decides each target's status. */
-    public void checkAnew(Set<ProxyTarget> targets) {
+    public void resetAndCheck(Set<ProxyTarget> targets) {
         forEachWatched(targets, (target, entry) -> {
             entry.track = HealthTrack.of(entry.probe.check());
             entry.reported = Status.UNKNOWN;
             entry.isOutdated = true;
             reportChange(target, entry);
-            begin(target);
+            enqueue(target);
         });
     }
 
@@ -202,7 +202,7 @@ public final class HealthProber implements AutoCloseable {
             if (entry.last.orElse(null) instanceof CheckResult.Failed failed
                     && failed.error().isLocalFault()) {
                 entry.hasRouteChanged = true;
-                begin(target);
+                enqueue(target);
             }
         });
     }
@@ -211,7 +211,7 @@ public final class HealthProber implements AutoCloseable {
     public void reportAgain(Set<ProxyTarget> targets) {
         forEachWatched(targets, (target, entry) -> {
             if (entry.reported != Status.UNKNOWN) {
-                callSink(() -> sink.changed(target, entry.track));
+                callSink(() -> sink.onChange(target, entry.track));
             }
         });
     }
@@ -227,7 +227,7 @@ public final class HealthProber implements AutoCloseable {
                 target -> Optional.ofNullable(watched.get(target)).ifPresent(entry -> action.accept(target, entry)));
     }
 
-    private void begin(ProxyTarget target) {
+    private void enqueue(ProxyTarget target) {
         WatchedTarget entry = watched.get(target);
         if (entry != null && !entry.isRunning && entry.probe.check().type() != Type.NONE && !runner.isClosed()) {
             entry.isRunning = true;
@@ -244,7 +244,7 @@ public final class HealthProber implements AutoCloseable {
         }
     }
 
-    private void check(ProxyTarget target, WatchedTarget entry, CompletableFuture<CheckResult> answer) {
+    private void check(ProxyTarget target, WatchedTarget entry, CompletableFuture<CheckResult> future) {
         Probe probe = entry.probe;
         entry.isOutdated = false;
         entry.hasRouteChanged = false;
@@ -252,27 +252,27 @@ public final class HealthProber implements AutoCloseable {
             synchronized (this) {
                 running--;
                 entry.isRunning = false;
-                ended(target, entry, probe, result);
+                onCheckDone(target, entry, probe, result);
                 startWaiting();
             }
-            answer.complete(result);
+            future.complete(result);
         });
     }
 
-    private void ended(ProxyTarget target, WatchedTarget entry, Probe probe, CheckResult result) {
+    private void onCheckDone(ProxyTarget target, WatchedTarget entry, Probe probe, CheckResult result) {
         if (watched.get(target) != entry || runner.isClosed()) {
             return;
         }
         boolean isOutdated = result instanceof CheckResult.Passed ? entry.isOutdated : entry.hasRouteChanged;
         if (isOutdated || !entry.probe.equals(probe)) {
-            begin(target);
+            enqueue(target);
         } else if (entry.mayHaveBegunWithoutLink(result)) {
             entry.last = Optional.of(result); // remember this failure, so that the check is retried only once
-            begin(target);
+            enqueue(target);
         } else {
             entry.last = Optional.of(result);
             record(entry, result);
-            callSink(() -> sink.result(target, result));
+            callSink(() -> sink.onResult(target, result));
             reportChange(target, entry);
         }
     }
@@ -283,24 +283,24 @@ public final class HealthProber implements AutoCloseable {
             case CheckResult.Passed _ -> {
                 // If the target failed only because this host's link was down, one passed check makes it healthy.
                 // Recovery must be fast, because keepalived may move the VIPs here seconds after the link is back.
-                boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasOwnFailure;
+                boolean wasUnreachable = entry.track.status() == Status.UNHEALTHY && !entry.hasTargetFault;
                 entry.track = (wasUnreachable ? HealthTrack.of(entry.probe.check()) : entry.track).after(true, now);
-                entry.hasOwnFailure &= entry.track.status() != Status.HEALTHY;
+                entry.hasTargetFault &= entry.track.status() != Status.HEALTHY;
             }
             case CheckResult.Failed failed -> {
                 entry.track = entry.track.after(false, now);
-                entry.hasOwnFailure |= !failed.error().isLocalFault();
+                entry.hasTargetFault |= !failed.error().isLocalFault();
             }
-            case CheckResult.NotMade notMade ->
+            case CheckResult.NotMade skipped ->
                 warnings.write(
-                        _ -> LOG.warn("health checks cannot run, so targets keep their status: {}", notMade.message()));
+                        _ -> LOG.warn("health checks cannot run, so targets keep their status: {}", skipped.message()));
         }
     }
 
     private void reportChange(ProxyTarget target, WatchedTarget entry) {
         if (entry.reported != entry.track.status()) {
             entry.reported = entry.track.status();
-            callSink(() -> sink.changed(target, entry.track));
+            callSink(() -> sink.onChange(target, entry.track));
         }
     }
 
@@ -310,8 +310,8 @@ public final class HealthProber implements AutoCloseable {
         }
         try {
             call.run();
-        } catch (RuntimeException failed) {
-            LOG.error("the result of a health check was lost", failed);
+        } catch (RuntimeException e) {
+            LOG.error("the result of a health check was lost", e);
         }
     }
 

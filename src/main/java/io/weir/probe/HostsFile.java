@@ -23,7 +23,7 @@ final class HostsFile {
     private static final Duration MIN_AGE_TO_CACHE = Duration.ofSeconds(2);
 
     private final Path file;
-    private Optional<Version> read = Optional.empty();
+    private Optional<Version> cachedVersion = Optional.empty();
 
     /** Caches lookup results. The whole file is not cached, as ad blockers can add over 100,000 names to it. */
     private final Map<String, List<IpAddress>> names = new HashMap<>();
@@ -36,12 +36,12 @@ final class HostsFile {
     record Version(Instant modified, long bytes, String key) {}
 
     synchronized List<IpAddress> addresses(String host) {
-        Optional<Version> present = version();
-        Instant settled = Instant.now().minus(MIN_AGE_TO_CACHE);
-        boolean isSettled = present.isPresent() && present.get().modified().isBefore(settled);
-        if (!isSettled || !present.equals(read)) {
+        Optional<Version> current = version();
+        Instant cutoff = Instant.now().minus(MIN_AGE_TO_CACHE);
+        boolean isCacheable = current.isPresent() && current.get().modified().isBefore(cutoff);
+        if (!isCacheable || !current.equals(cachedVersion)) {
             names.clear();
-            read = isSettled ? present : Optional.empty();
+            cachedVersion = isCacheable ? current : Optional.empty();
         }
         return names.computeIfAbsent(key(host), this::find);
     }
@@ -52,9 +52,9 @@ final class HostsFile {
 
     static Optional<Version> versionOf(Path file) {
         try {
-            BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+            BasicFileAttributes attrs = Files.readAttributes(file, BasicFileAttributes.class);
             return Optional.of(
-                    new Version(found.lastModifiedTime().toInstant(), found.size(), String.valueOf(found.fileKey())));
+                    new Version(attrs.lastModifiedTime().toInstant(), attrs.size(), String.valueOf(attrs.fileKey())));
         } catch (IOException absent) {
             return Optional.empty();
         }
@@ -64,10 +64,10 @@ final class HostsFile {
         try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
             return lines.filter(line -> line.toLowerCase(Locale.ROOT).contains(name))
                     .map(line -> line.split("#", 2)[0].strip().split("\\s+"))
-                    .filter(words ->
-                            Stream.of(words).skip(1).map(HostsFile::key).anyMatch(name::equals))
+                    .filter(fields ->
+                            Stream.of(fields).skip(1).map(HostsFile::key).anyMatch(name::equals))
                     // Skip a line with an invalid address, as the C library does.
-                    .flatMap(words -> IpAddress.tryParse(words[0].split("%", 2)[0]).stream())
+                    .flatMap(fields -> IpAddress.tryParse(fields[0].split("%", 2)[0]).stream())
                     .toList();
         } catch (IOException | UncheckedIOException unreadable) {
             return List.of();

@@ -20,12 +20,12 @@ import java.util.stream.Stream;
  */
 record HttpCheck() implements Check {
 
-    private static final int MAX_BODY = 65_536;
-    private static final Duration BODY_TIME = Duration.ofMillis(50);
+    private static final int MAX_BODY_BYTES = 65_536;
+    private static final Duration BODY_TIMEOUT = Duration.ofMillis(50);
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        Socket socket = connection.stream();
+        Socket socket = connection.openStream();
         socket.getOutputStream().write(request(probe).getBytes(StandardCharsets.ISO_8859_1));
         HttpHead head = HttpHead.read(socket.getInputStream());
         String message = "HTTP " + head.status();
@@ -35,13 +35,13 @@ record HttpCheck() implements Check {
         List<CheckOptions.Step> steps = probe.check().options().steps();
         if (result instanceof CheckResult.Passed && !steps.isEmpty()) {
             try {
-                SendExpect body = connection.dialogue(head.body(), OutputStream.nullOutputStream());
+                SendExpect body = connection.sendExpect(head.body(), OutputStream.nullOutputStream());
                 body.run(steps);
             } catch (EOFException empty) {
                 throw new SendExpect.UnexpectedException(message + ", but without a body");
             }
         }
-        readBody(socket, socket.getInputStream());
+        discardBody(socket, socket.getInputStream());
         return result;
     }
 
@@ -61,22 +61,22 @@ record HttpCheck() implements Check {
                 + "\r\n\r\n";
     }
 
-    private static void readBody(Socket socket, InputStream in) {
-        long end = System.nanoTime() + BODY_TIME.toNanos();
-        byte[] part = new byte[4096];
+    private static void discardBody(Socket socket, InputStream in) {
+        long deadline = System.nanoTime() + BODY_TIMEOUT.toNanos();
+        byte[] buffer = new byte[4096];
         try {
-            int taken = 0;
-            long left = BODY_TIME.toMillis();
-            while (taken < MAX_BODY && left > 0) {
-                socket.setSoTimeout((int) left);
-                int read = in.read(part);
+            int total = 0;
+            long remainingMs = BODY_TIMEOUT.toMillis();
+            while (total < MAX_BODY_BYTES && remainingMs > 0) {
+                socket.setSoTimeout((int) remainingMs);
+                int read = in.read(buffer);
                 if (read < 0) {
                     return;
                 }
-                taken += read;
-                left = (end - System.nanoTime()) / 1_000_000;
+                total += read;
+                remainingMs = (deadline - System.nanoTime()) / 1_000_000;
             }
-        } catch (IOException late) {
+        } catch (IOException ignored) {
             // Ignore the error, because the result of the check is already known.
         }
     }

@@ -58,33 +58,33 @@ final class HttpHead {
 
     InputStream body() {
         InputStream body = new SequenceInputStream(new ByteArrayInputStream(bytes, position, length - position), in);
-        return isChunked ? new Chunks(body) : body;
+        return isChunked ? new ChunkedStream(body) : body;
     }
 
     /** Decodes chunked transfer encoding (RFC 9112, section 7.1). */
-    private static final class Chunks extends FilterInputStream {
+    private static final class ChunkedStream extends FilterInputStream {
         private static final Pattern SIZE = Pattern.compile("\\s*(\\p{XDigit}{1,7})[^\\n]*\\n");
 
-        private int left;
+        private int remaining;
 
-        Chunks(InputStream in) {
+        ChunkedStream(InputStream in) {
             super(in);
         }
 
         @Override
         public int read(byte[] buffer, int offset, int maxBytes) throws IOException {
             StringBuilder line = new StringBuilder();
-            while (left == 0) {
+            while (remaining == 0) {
                 int next = in.read();
                 Matcher size = SIZE.matcher(line.append((char) next));
                 if (next < 0
                         || line.length() > MAX_BYTES
-                        || next == '\n' && size.matches() && (left = Integer.parseInt(size.group(1), 16)) == 0) {
+                        || next == '\n' && size.matches() && (remaining = Integer.parseInt(size.group(1), 16)) == 0) {
                     return -1;
                 }
             }
-            int read = in.read(buffer, offset, Math.min(maxBytes, left));
-            left -= Math.max(0, read);
+            int read = in.read(buffer, offset, Math.min(maxBytes, remaining));
+            remaining -= Math.max(0, read);
             return read;
         }
     }

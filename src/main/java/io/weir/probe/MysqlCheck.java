@@ -63,56 +63,56 @@ record MysqlCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         CheckOptions options = probe.check().options();
-        SendExpect dialogue = connection.dialogue();
-        String answer = logIn(dialogue, options.user().orElse(DEFAULT_USER));
-        if (answer.charAt(0) != OK) {
-            if (options.user().isPresent() || DENIED.stream().noneMatch(answer::startsWith)) {
-                throw failure(answer);
+        SendExpect session = connection.sendExpect();
+        String reply = logIn(session, options.user().orElse(DEFAULT_USER));
+        if (reply.charAt(0) != OK) {
+            if (options.user().isPresent() || DENIED.stream().noneMatch(reply::startsWith)) {
+                throw failure(reply);
             }
             return connection.passed("MySQL takes connections");
         }
         CheckResult result = connection.passed("logged in to MySQL");
         if (options.role().isPresent()) {
-            String columns = receive(dialogue.send(packet(0, QUERY + "select @@read_only + 0")));
+            String columns = receive(session.send(packet(0, QUERY + "select @@read_only + 0")));
             if (columns.charAt(0) == ERROR) {
                 throw failure(columns);
             }
-            String readOnly = dialogue.expect(ROW).group(1);
+            String readOnly = session.expect(ROW).group(1);
             result = connection.roleResult(readOnly.equals("0"), options.role().get());
         }
-        dialogue.send(packet(0, QUIT));
+        session.send(packet(0, QUIT));
         return result;
     }
 
-    static String logIn(SendExpect dialogue, String user) throws IOException {
-        String answer = receive(dialogue);
-        if (answer.charAt(0) != GREETING) {
-            throw failure(answer);
+    static String logIn(SendExpect session, String user) throws IOException {
+        String reply = receive(session);
+        if (reply.charAt(0) != GREETING) {
+            throw failure(reply);
         }
-        answer = receive(dialogue.send(packet(1, LOGIN + user + "\0\0mysql_native_password\0")));
-        for (int number = 3;
-                number <= LAST_LOGIN_PACKET && answer.charAt(0) != OK && answer.charAt(0) != ERROR;
-                number += 2) {
-            String proof = answer.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "";
-            answer = receive(dialogue.send(packet(number, proof)));
+        reply = receive(session.send(packet(1, LOGIN + user + "\0\0mysql_native_password\0")));
+        for (int seq = 3;
+                seq <= LAST_LOGIN_PACKET && reply.charAt(0) != OK && reply.charAt(0) != ERROR;
+                seq += 2) {
+            String authData = reply.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "";
+            reply = receive(session.send(packet(seq, authData)));
         }
-        return answer;
+        return reply;
     }
 
-    private static String packet(int number, String body) {
-        return SendExpect.littleEndian(body.length(), 3) + (char) number + body;
+    private static String packet(int seq, String body) {
+        return SendExpect.littleEndian(body.length(), 3) + (char) seq + body;
     }
 
-    private static String receive(SendExpect dialogue) throws IOException {
-        MatchResult header = dialogue.expect(HEADER);
+    private static String receive(SendExpect session) throws IOException {
+        MatchResult header = session.expect(HEADER);
         int length = header.group(1).charAt(0) | header.group(2).charAt(0) << Byte.SIZE;
-        return dialogue.read(Math.max(1, length));
+        return session.read(Math.max(1, length));
     }
 
-    private static UnexpectedException failure(String answer) {
+    private static UnexpectedException failure(String reply) {
         return new UnexpectedException(
-                answer.charAt(0) == ERROR
-                        ? "MySQL: " + SendExpect.printable(answer.replaceFirst("(?s)^.{0,3}(#.{5})?", ""))
+                reply.charAt(0) == ERROR
+                        ? "MySQL: " + SendExpect.printable(reply.replaceFirst("(?s)^.{0,3}(#.{5})?", ""))
                         : "the answer is not MySQL's, or asks for a password");
     }
 }

@@ -18,12 +18,12 @@ public interface NameResolver {
     }
 
     /** Returns a value that changes whenever /etc/hosts changes. Callers poll it, so it must not block for long. */
-    default Object localVersion() {
+    default Object hostsFileVersion() {
         return "";
     }
 
     /** The result of a name lookup. {@code isComplete} is true if it is known to list all the name's addresses. */
-    record Answer(Result v4, Result v6, boolean isWhole) {
+    record Answer(Result v4, Result v6, boolean isComplete) {
 
         public Answer(Result v4, Result v6) {
             this(v4, v6, false);
@@ -75,7 +75,7 @@ public interface NameResolver {
     record Result(List<IpAddress> addresses, List<String> refused, String error, boolean hasFailed) {
 
         /** An authoritative answer that the name does not exist, or has no address of this family. */
-        public static Result nothing(String error) {
+        public static Result notFound(String error) {
             return new Result(List.of(), List.of(), error, false);
         }
 

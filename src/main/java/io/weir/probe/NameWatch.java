@@ -40,17 +40,17 @@ public final class NameWatch implements AutoCloseable {
     private final Consumer<NameStatus> sink;
     private final NameResolver resolver;
     private final Optional<DnsCacheFile> file;
-    private final InstantSource time;
+    private final InstantSource wallClock;
     final ScheduleRunner<String> runner;
     private final Map<String, WatchedName> watched = new HashMap<>();
     private final Map<String, List<IpAddress>> stored;
-    private Map<String, List<IpAddress>> kept = Map.of();
+    private Map<String, List<IpAddress>> external = Map.of();
     private CompletableFuture<Void> saving = CompletableFuture.completedFuture(null);
-    private boolean unsaved;
-    private AddressRoom room = AddressRoom.UNLIMITED;
+    private boolean isDirty;
+    private AddressRoom budget = AddressRoom.UNLIMITED;
 
     /** The estimated heap use of all resolved addresses, in bytes. */
-    private long heapUsed;
+    private long heapBytes;
 
     /** @param sink receives each lookup's result, in order. It must not block, because it runs under a lock */
     public NameWatch(Consumer<NameStatus> sink, NameResolver resolver, Optional<Path> file) {
@@ -62,13 +62,13 @@ public final class NameWatch implements AutoCloseable {
             NameResolver resolver,
             Optional<Path> file,
             LongSupplier clock,
-            InstantSource time,
+            InstantSource wallClock,
             RandomGenerator random) {
         this.sink = sink;
         this.resolver = resolver;
         this.file = file.map(DnsCacheFile::new);
-        this.time = time;
-        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, JITTER), clock, this::begin);
+        this.wallClock = wallClock;
+        this.runner = new ScheduleRunner<>(this, new Schedule<>(random, JITTER), clock, this::startLookup);
         this.stored = this.file.map(DnsCacheFile::read).orElseGet(TreeMap::new);
     }
 
@@ -82,8 +82,8 @@ public final class NameWatch implements AutoCloseable {
 
         WatchedName(String host, List<IpAddress> cached) {
             this.status = new NameStatus(host, cached, Optional.empty(), 0, Optional.empty());
-            this.v4 = NamedAddresses.of(NamedAddresses.only(Family.V4, cached));
-            this.v6 = NamedAddresses.of(NamedAddresses.only(Family.V6, cached));
+            this.v4 = NamedAddresses.of(NamedAddresses.ofFamily(Family.V4, cached));
+            this.v6 = NamedAddresses.of(NamedAddresses.ofFamily(Family.V6, cached));
         }
     }
 
@@ -93,9 +93,9 @@ public final class NameWatch implements AutoCloseable {
     }
 
     /** Sets the memory limit for addresses. A DNS answer that would exceed the limit counts as a failed lookup. */
-    public synchronized void setRoom(AddressRoom other) {
-        room = other;
-        heapUsed = watched.values().stream()
+    public synchronized void setHeapBudget(AddressRoom other) {
+        budget = other;
+        heapBytes = watched.values().stream()
                 .mapToLong(entry -> heapUse(entry.status))
                 .sum();
     }
@@ -105,20 +105,20 @@ public final class NameWatch implements AutoCloseable {
      * active one, because it has no health checks or metrics.
      */
     private long heapUse(NameStatus name) {
-        return room.need(name.host(), name.addresses().size() + name.former().size() / 4);
+        return budget.need(name.host(), name.addresses().size() + name.former().size() / 4);
     }
 
     /** Sets the names to resolve, with the refresh interval of each. New names are looked up at once. */
     public synchronized void setNames(Map<String, Duration> refresh) {
         watched.keySet().retainAll(refresh.keySet());
-        setRoom(room);
+        setHeapBudget(budget);
         runner.setTasks(refresh);
         refresh.keySet().forEach(host -> {
             if (!watched.containsKey(host)) {
                 WatchedName entry = new WatchedName(host, stored.getOrDefault(host, List.of()));
                 watched.put(host, entry);
-                heapUsed += heapUse(entry.status);
-                begin(host);
+                heapBytes += heapUse(entry.status);
+                startLookup(host);
             }
         });
     }
@@ -128,20 +128,20 @@ public final class NameWatch implements AutoCloseable {
      *
      * @param names the addresses of each host name. An empty list does not overwrite the cached addresses
      */
-    public synchronized void keep(Map<String, List<IpAddress>> names) {
+    public synchronized void cacheExternal(Map<String, List<IpAddress>> names) {
         Map<String, List<IpAddress>> known = new HashMap<>(names);
         known.replaceAll((host, addresses) -> addresses.isEmpty() ? stored.getOrDefault(host, List.of()) : addresses);
         boolean hasChanged = names.entrySet().stream()
-                .anyMatch(name -> !name.getValue().isEmpty() && !name.getValue().equals(kept.get(name.getKey())));
-        kept = known;
+                .anyMatch(name -> !name.getValue().isEmpty() && !name.getValue().equals(external.get(name.getKey())));
+        external = known;
         if (hasChanged && !runner.isClosed()) {
             save();
         }
     }
 
-    /** Returns the addresses that {@link #keep} has cached for this host name, or an empty list. */
-    public synchronized List<IpAddress> kept(String host) {
-        return kept.getOrDefault(host, List.of());
+    /** Returns the addresses that {@link #cacheExternal} has cached for this host name, or an empty list. */
+    public synchronized List<IpAddress> cachedExternal(String host) {
+        return external.getOrDefault(host, List.of());
     }
 
     /** Returns a future for the result of a name's first lookup; empty if the name is not watched. */
@@ -155,7 +155,7 @@ public final class NameWatch implements AutoCloseable {
         if (entry == null || runner.isClosed()) {
             return Optional.empty();
         }
-        begin(host);
+        startLookup(host);
         return Optional.of(entry.running.minimalCompletionStage());
     }
 
@@ -169,28 +169,28 @@ public final class NameWatch implements AutoCloseable {
         return all;
     }
 
-    private void begin(String host) {
+    private void startLookup(String host) {
         WatchedName entry = watched.get(host);
         if (entry != null && !entry.isRunning && !runner.isClosed()) {
             entry.isRunning = true;
-            CompletableFuture<NameStatus> ended = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
-            entry.running = ended;
-            resolver.resolve(host).thenAccept(answer -> ended.complete(answered(host, entry, answer)));
+            CompletableFuture<NameStatus> future = entry.running.isDone() ? new CompletableFuture<>() : entry.running;
+            entry.running = future;
+            resolver.resolve(host).thenAccept(answer -> future.complete(onAnswer(host, entry, answer)));
         }
     }
 
-    private synchronized NameStatus answered(String host, WatchedName entry, Answer answer) {
+    private synchronized NameStatus onAnswer(String host, WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
-        entry.status = after(entry, answer);
+        entry.status = applyAnswer(entry, answer);
         entry.isRunning = false;
         if (runner.isClosed() || watched.get(host) != entry) {
             return entry.status;
         }
-        heapUsed += heapUse(entry.status) - heapUse(before);
+        heapBytes += heapUse(entry.status) - heapUse(before);
         try {
             sink.accept(entry.status);
-        } catch (RuntimeException failed) {
-            LOG.error("the result of a lookup of {} was lost", host, failed);
+        } catch (RuntimeException e) {
+            LOG.error("the result of a lookup of {} was lost", host, e);
         }
         if (!entry.status.addresses().equals(before.addresses())) {
             save();
@@ -205,23 +205,23 @@ public final class NameWatch implements AutoCloseable {
      * Applies a DNS answer to a name's status. If only the IPv4 or only the IPv6 lookup failed, that family keeps its
      * old addresses.
      */
-    private NameStatus after(WatchedName entry, Answer answer) {
+    private NameStatus applyAnswer(WatchedName entry, Answer answer) {
         NameStatus before = entry.status;
         if (answer.addresses().isEmpty()) {
             return failed(before, answer.error(), answer);
         }
-        NamedAddresses v4 = after(entry.v4, answer.v4(), answer.isWhole());
-        NamedAddresses v6 = after(entry.v6, answer.v6(), answer.isWhole());
+        NamedAddresses v4 = applyAnswer(entry.v4, answer.v4(), answer.isComplete());
+        NamedAddresses v6 = applyAnswer(entry.v6, answer.v6(), answer.isComplete());
         List<IpAddress> used = Stream.concat(v4.used().stream(), v6.used().stream())
                 .limit(DnsCacheFile.MAX_ADDRESSES)
                 .toList();
         List<IpAddress> former =
                 Stream.concat(v4.former().stream(), v6.former().stream()).toList();
-        Optional<Instant> now = Optional.of(time.instant());
+        Optional<Instant> now = Optional.of(wallClock.instant());
         NameStatus next = new NameStatus(before.host(), used, now, 0, Optional.empty(), answer.refused(), former);
-        long more = heapUse(next) - heapUse(before);
-        if (more > 0 && heapUsed + more > room.bytes()) {
-            String error = room.shortage(heapUsed + more);
+        long growth = heapUse(next) - heapUse(before);
+        if (growth > 0 && heapBytes + growth > budget.bytes()) {
+            String error = budget.shortage(heapBytes + growth);
             if (before.lastError().isEmpty()) {
                 int count = next.addresses().size();
                 LOG.warn("{}: its {} addresses are not used: {}", before.host(), count, error);
@@ -244,22 +244,22 @@ public final class NameWatch implements AutoCloseable {
                 before.former());
     }
 
-    private static NamedAddresses after(NamedAddresses before, Result result, boolean isWhole) {
-        return result.hasFailed() ? before : before.after(result.addresses(), isWhole);
+    private static NamedAddresses applyAnswer(NamedAddresses before, Result result, boolean isComplete) {
+        return result.hasFailed() ? before : before.withAnswer(result.addresses(), isComplete);
     }
 
     /** Writes the cache file on a background thread. If a write is in progress, another write follows it. */
     private void save() {
-        if (file.isPresent() && !unsaved) {
-            unsaved = true;
+        if (file.isPresent() && !isDirty) {
+            isDirty = true;
             saving = saving.exceptionally(_ -> null)
                     .thenRunAsync(() -> file.get().write(takeUnsaved()), Thread::startVirtualThread);
         }
     }
 
     private synchronized SortedMap<String, List<IpAddress>> takeUnsaved() {
-        unsaved = false;
-        SortedMap<String, List<IpAddress>> names = new TreeMap<>(kept);
+        isDirty = false;
+        SortedMap<String, List<IpAddress>> names = new TreeMap<>(external);
         watched.forEach((host, entry) -> names.put(host, entry.status.addresses()));
         return names;
     }

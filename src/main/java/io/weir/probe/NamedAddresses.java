@@ -23,33 +23,33 @@ record NamedAddresses(SortedMap<IpAddress, Integer> missed, List<IpAddress> used
     static final NamedAddresses NONE = new NamedAddresses(new TreeMap<>(), List.of());
 
     /** An address is forgotten when it has been missing from more than this many consecutive DNS answers. */
-    static final int MEMORY = 10;
+    static final int MAX_MISSES = 10;
 
     private static final int MAX_REMEMBERED = 4 * DnsCacheFile.MAX_ADDRESSES;
 
     static NamedAddresses of(Collection<IpAddress> addresses) {
-        return NONE.after(addresses, true);
+        return NONE.withAnswer(addresses, true);
     }
 
-    static List<IpAddress> only(IpAddress.Family family, List<IpAddress> addresses) {
+    static List<IpAddress> ofFamily(IpAddress.Family family, List<IpAddress> addresses) {
         return addresses.stream().filter(address -> address.family() == family).toList();
     }
 
     /** Returns the state after a DNS answer. {@code isComplete} means the answer is known to list all addresses. */
-    NamedAddresses after(Collection<IpAddress> answer, boolean isWhole) {
-        Set<IpAddress> named = new HashSet<>(answer);
-        boolean isPart = !isWhole && used.stream().anyMatch(named::contains);
+    NamedAddresses withAnswer(Collection<IpAddress> answer, boolean isComplete) {
+        Set<IpAddress> listed = new HashSet<>(answer);
+        boolean isPartial = !isComplete && used.stream().anyMatch(listed::contains);
         SortedMap<IpAddress, Integer> next = new TreeMap<>();
         answer.forEach(address -> next.put(address, 0));
-        for (Map.Entry<IpAddress, Integer> known : missed.entrySet()) {
-            int times = known.getValue() + 1;
-            if (times <= MEMORY && next.size() < MAX_REMEMBERED) {
-                next.putIfAbsent(known.getKey(), times);
+        for (Map.Entry<IpAddress, Integer> entry : missed.entrySet()) {
+            int misses = entry.getValue() + 1;
+            if (misses <= MAX_MISSES && next.size() < MAX_REMEMBERED) {
+                next.putIfAbsent(entry.getKey(), misses);
             }
         }
         List<IpAddress> nextUsed = next.keySet().stream()
-                .filter(address -> named.contains(address)
-                        || (isPart && next.getOrDefault(address, MEMORY) == 1 && used.contains(address)))
+                .filter(address -> listed.contains(address)
+                        || (isPartial && next.getOrDefault(address, MAX_MISSES) == 1 && used.contains(address)))
                 .toList();
         return new NamedAddresses(next, nextUsed);
     }

@@ -20,9 +20,9 @@ record PingCheck() implements Check {
             return ping.get()
                     ? connection.passed("answers ping")
                     : connection.failed(CheckError.TIMEOUT, "no answer to ping within " + timeoutMs + " ms");
-        } catch (ExecutionException failed) {
-            throw new IOException(String.valueOf(failed.getCause()), failed);
-        } catch (InterruptedException stopping) {
+        } catch (ExecutionException e) {
+            throw new IOException(String.valueOf(e.getCause()), e);
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return CANCELLED;
         }

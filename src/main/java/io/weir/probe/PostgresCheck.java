@@ -34,39 +34,39 @@ record PostgresCheck() implements Check {
         CheckOptions options = probe.check().options();
         String startup = SendExpect.bigEndian(VERSION, 4) + "user\0"
                 + options.user().orElse("weir") + "\0database\0postgres\0application_name\0weir\0\0";
-        SendExpect dialogue = connection.dialogue().send(message("", startup));
-        String answer = receive(dialogue, "REZ");
-        if (answer.equals(AUTHENTICATION_OK)) {
-            answer = receive(dialogue, "EZ");
+        SendExpect session = connection.sendExpect().send(message("", startup));
+        String reply = receive(session, "REZ");
+        if (reply.equals(AUTHENTICATION_OK)) {
+            reply = receive(session, "EZ");
         }
         CheckResult result = connection.passed("PostgreSQL takes connections");
-        if (!answer.startsWith("Z")) {
+        if (!reply.startsWith("Z")) {
             boolean isDenied =
-                    answer.startsWith("R") || DENIED.matcher(field(answer, 'C')).matches();
+                    reply.startsWith("R") || DENIED.matcher(field(reply, 'C')).matches();
             if (options.role().isPresent() || !isDenied) {
-                throw failure(answer);
+                throw failure(reply);
             }
             return result;
         }
         if (options.role().isPresent()) {
-            String row = receive(dialogue.send(message("Q", "select pg_is_in_recovery()\0")), "DE");
+            String row = receive(session.send(message("Q", "select pg_is_in_recovery()\0")), "DE");
             if (!row.startsWith(ROW)) {
                 throw failure(row);
             }
-            receive(dialogue, "Z");
+            receive(session, "Z");
             result = connection.roleResult(row.equals(ROW + "f"), options.role().get());
         }
-        dialogue.send(message("X", ""));
+        session.send(message("X", ""));
         return result;
     }
 
     /** Skips messages until one has a type listed in {@code types}, and returns that message's type and body. */
-    private static String receive(SendExpect dialogue, String types) throws IOException {
+    private static String receive(SendExpect session, String types) throws IOException {
         while (true) {
-            MatchResult header = dialogue.expect(HEADER);
+            MatchResult header = session.expect(HEADER);
             int length =
                     header.group(2).charAt(0) << Byte.SIZE | header.group(3).charAt(0);
-            String body = dialogue.read(Math.max(0, length - 4));
+            String body = session.read(Math.max(0, length - 4));
             if (types.contains(header.group(1))) {
                 return header.group(1) + body;
             }
@@ -81,8 +81,8 @@ record PostgresCheck() implements Check {
                 .orElse("");
     }
 
-    private static UnexpectedException failure(String answer) {
-        String error = answer.startsWith("R") ? "it asks for a password, so its role is not known" : field(answer, 'M');
+    private static UnexpectedException failure(String reply) {
+        String error = reply.startsWith("R") ? "it asks for a password, so its role is not known" : field(reply, 'M');
         return new UnexpectedException("PostgreSQL: " + SendExpect.printable(error));
     }
 

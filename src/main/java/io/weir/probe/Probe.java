@@ -54,19 +54,19 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
     }
 
     ClientPath clientPath() {
-        List<Proxy> behind = AnnotatedList.note(check.expectedCodes(), List.of());
-        Optional<Proxy> proxy = behind.isEmpty() ? Optional.empty() : Optional.of(behind.getFirst());
-        Optional<Proxy> followed = proxy.filter(this::followsClientsOf);
-        Optional<ProxyProtocol> version = proxy.flatMap(own -> own.option(ProxyOption.PROXY_PROTOCOL));
-        boolean sendsHeader = check.proxyProtocol().orElse(followed.isPresent() && version.isPresent());
+        List<Proxy> proxies = AnnotatedList.note(check.expectedCodes(), List.of());
+        Optional<Proxy> proxy = proxies.isEmpty() ? Optional.empty() : Optional.of(proxies.getFirst());
+        Optional<Proxy> viaProxy = proxy.filter(this::usesClientPath);
+        Optional<ProxyProtocol> version = proxy.flatMap(p -> p.option(ProxyOption.PROXY_PROTOCOL));
+        boolean sendsHeader = check.proxyProtocol().orElse(viaProxy.isPresent() && version.isPresent());
         return new ClientPath(
                 sendsHeader ? Optional.of(version.orElse(ProxyProtocol.V1)) : Optional.empty(),
-                followed.filter(own -> own.listen().address().isPresent())
-                        .flatMap(own -> own.directReturn().map(mode -> new ClientPath.Detour(own.listen(), mode))),
-                followed.map(Proxy::name).orElse(""));
+                viaProxy.filter(p -> p.listen().address().isPresent())
+                        .flatMap(p -> p.directReturn().map(mode -> new ClientPath.DsrRoute(p.listen(), mode))),
+                viaProxy.map(Proxy::name).orElse(""));
     }
 
-    private boolean followsClientsOf(Proxy proxy) {
+    private boolean usesClientPath(Proxy proxy) {
         int port = place().port();
         boolean isServed = target.hasPort()
                 ? port == target.port()
@@ -74,7 +74,7 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
         return isServed || check.type() == Type.COMMAND;
     }
 
-    boolean expectsAnswer() {
+    boolean expectsReply() {
         return check.options().steps().stream().anyMatch(step -> step.expect().isPresent());
     }
 
@@ -106,10 +106,10 @@ public record Probe(Endpoint target, Optional<String> name, HealthCheck check) {
 
     /** Returns the check's HTTP Host header. An IPv6 address is sent without its zone (RFC 6874). */
     String hostHeader() {
-        int usual = check.type() == Type.HTTPS ? 443 : 80;
+        int defaultPort = check.type() == Type.HTTPS ? 443 : 80;
         return check.host()
                 .orElseGet(() -> name.orElseGet(() -> place().address().beforePort())
-                        + (place().port() == usual ? "" : ":" + place().port()));
+                        + (place().port() == defaultPort ? "" : ":" + place().port()));
     }
 
     /** Returns the name or address, without a port, that the server's TLS certificate must match. */

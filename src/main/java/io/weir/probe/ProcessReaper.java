@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 public final class ProcessReaper implements AutoCloseable {
 
     /** The delay before leftover child processes are killed, so that one scan of /proc can serve several checks. */
-    private static final Duration BATCH_TIME = Duration.ofMillis(200);
+    private static final Duration BATCH_DELAY = Duration.ofMillis(200);
 
     /** The position of the session ID in /proc/PID/stat, counted from the first field after the name. */
     private static final int SESSION_FIELD = 3;
@@ -33,7 +33,7 @@ public final class ProcessReaper implements AutoCloseable {
     private volatile boolean closed;
 
     /** @param marker an environment entry ({@code NAME=value}) that only this program and its children have */
-    void started(long pid, String marker) {
+    void onStart(long pid, String marker) {
         synchronized (this) {
             running.put(pid, marker);
         }
@@ -42,19 +42,19 @@ public final class ProcessReaper implements AutoCloseable {
         }
     }
 
-    synchronized void ended(long pid, boolean byItself) {
+    synchronized void onExit(long pid, boolean exitedItself) {
         String marker = running.remove(pid);
         if (marker == null) {
             return;
         }
         if (endedSessions.isEmpty()) {
             Thread.ofPlatform().name("weir-reaper").daemon().start(() -> {
-                LockSupport.parkNanos(BATCH_TIME.toNanos());
+                LockSupport.parkNanos(BATCH_DELAY.toNanos());
                 sweep();
             });
         }
         endedSessions.add(pid);
-        if (!byItself) {
+        if (!exitedItself) {
             endedMarkers.add(marker);
         }
     }
@@ -86,11 +86,11 @@ public final class ProcessReaper implements AutoCloseable {
         }
         Set<Long> seen = new HashSet<>();
         // A process can fork between being listed and being killed, so the scan repeats until it kills nothing.
-        for (boolean again = !sessions.isEmpty(); again; ) {
-            again = false;
+        for (boolean rescan = !sessions.isEmpty(); rescan; ) {
+            rescan = false;
             for (long pid : pids()) {
                 if (seen.add(pid) && (isInSession(pid, sessions) || hasMarker(pid, markers))) {
-                    again |= ProcessHandle.of(pid)
+                    rescan |= ProcessHandle.of(pid)
                             .map(ProcessHandle::destroyForcibly)
                             .orElse(true);
                 }

@@ -22,7 +22,7 @@ public final class Program {
     private static final String PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     private static final String RUN_VARIABLE = "WEIR_RUN";
     private static final int MAX_OUTPUT = 200;
-    private static final Duration OUTPUT_TIME = Duration.ofMillis(100);
+    private static final Duration OUTPUT_WAIT = Duration.ofMillis(100);
     private static final Duration CANCEL_POLL = Duration.ofMillis(200);
 
     private Program() {}
@@ -53,31 +53,31 @@ public final class Program {
 
     /** @throws IOException if the program cannot be started */
     public static Outcome run(
-            List<String> words, Map<String, String> environment, Duration timeout, ProcessReaper reaper)
+            List<String> argv, Map<String, String> environment, Duration timeout, ProcessReaper reaper)
             throws IOException, InterruptedException {
-        return run(words, environment, timeout, reaper, () -> false);
+        return run(argv, environment, timeout, reaper, () -> false);
     }
 
     public static Outcome run(
-            List<String> words,
+            List<String> argv,
             Map<String, String> environment,
             Duration timeout,
             ProcessReaper reaper,
             BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        if (!Files.isExecutable(Path.of(words.getFirst()))) {
-            throw new IOException(words.getFirst() + " is missing, or this user may not run it");
+        if (!Files.isExecutable(Path.of(argv.getFirst()))) {
+            throw new IOException(argv.getFirst() + " is missing, or this user may not run it");
         }
         ProcessBuilder builder = new ProcessBuilder("setsid").redirectErrorStream(true);
-        builder.command().addAll(words);
+        builder.command().addAll(argv);
         builder.environment().clear();
         builder.environment().put("PATH", PATH);
         builder.environment().putAll(environment);
-        String run = Long.toHexString(ThreadLocalRandom.current().nextLong());
-        builder.environment().put(RUN_VARIABLE, run);
+        String runId = Long.toHexString(ThreadLocalRandom.current().nextLong());
+        builder.environment().put(RUN_VARIABLE, runId);
         Process process = builder.start();
-        reaper.started(process.pid(), RUN_VARIABLE + "=" + run);
-        boolean hasEnded = false;
+        reaper.onStart(process.pid(), RUN_VARIABLE + "=" + runId);
+        boolean hasExited = false;
         try {
             process.getOutputStream().close();
             StringBuffer line = new StringBuffer();
@@ -87,24 +87,24 @@ public final class Program {
                     .name("weir-command")
                     .daemon()
                     .start(() -> read(process.getInputStream(), line, hasLine));
-            hasEnded = awaitEnd(process, timeout, isCancelled);
+            hasExited = awaitExit(process, timeout, isCancelled);
             // Wait only briefly for the first line of output. The line may never be completed, because a hanging
             // program or its child can keep the pipe open.
-            hasLine.completeOnTimeout(false, OUTPUT_TIME.toMillis(), TimeUnit.MILLISECONDS)
+            hasLine.completeOnTimeout(false, OUTPUT_WAIT.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
-            OptionalInt exitCode = hasEnded ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
+            OptionalInt exitCode = hasExited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
             return new Outcome(exitCode, SendExpect.printable(line, MAX_OUTPUT));
         } finally {
             process.destroyForcibly();
-            reaper.ended(process.pid(), hasEnded);
+            reaper.onExit(process.pid(), hasExited);
         }
     }
 
-    private static boolean awaitEnd(Process process, Duration timeout, BooleanSupplier isCancelled)
+    private static boolean awaitExit(Process process, Duration timeout, BooleanSupplier isCancelled)
             throws InterruptedException {
         long deadline = System.nanoTime() + timeout.toNanos();
-        for (long left = timeout.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-            if (process.waitFor(Math.min(left, CANCEL_POLL.toNanos()), TimeUnit.NANOSECONDS)) {
+        for (long nanosLeft = timeout.toNanos(); nanosLeft > 0; nanosLeft = deadline - System.nanoTime()) {
+            if (process.waitFor(Math.min(nanosLeft, CANCEL_POLL.toNanos()), TimeUnit.NANOSECONDS)) {
                 return true;
             }
             if (isCancelled.getAsBoolean()) {

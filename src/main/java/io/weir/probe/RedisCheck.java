@@ -18,27 +18,27 @@ record RedisCheck() implements Check {
      * Captures the first word of a Redis reply, which is a line or an array. The quantifiers are possessive, because
      * backtracking in an unfinished line would take quadratic time.
      */
-    private static final Pattern ANSWER =
+    private static final Pattern REPLY =
             Pattern.compile("^(?:\\*[0-9]+\\r\\n\\$[0-9]+\\r\\n)?([-+a-z]\\S*+)[^\\r\\n]*+\\r\\n");
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        Optional<CheckOptions.Role> wanted = probe.check().options().role();
+        Optional<CheckOptions.Role> requiredRole = probe.check().options().role();
         // Always send PING: it fails while Redis is loading its data or is a stale replica, whereas ROLE would succeed.
-        SendExpect dialogue = connection.dialogue().send("PING\r\n");
-        String word = require(dialogue, "+PONG", "-NOAUTH", "-NOPERM");
-        if (wanted.isEmpty()) {
+        SendExpect session = connection.sendExpect().send("PING\r\n");
+        String word = require(session, "+PONG", "-NOAUTH", "-NOPERM");
+        if (requiredRole.isEmpty()) {
             return connection.passed("Redis " + word.substring(1));
         }
-        String role = require(dialogue.send("ROLE\r\n"), "master", "slave");
-        return connection.roleResult(role.equals("master"), wanted.get());
+        String role = require(session.send("ROLE\r\n"), "master", "slave");
+        return connection.roleResult(role.equals("master"), requiredRole.get());
     }
 
-    private static String require(SendExpect dialogue, String... allowed) throws IOException {
-        MatchResult answer = dialogue.expect(ANSWER);
-        if (!List.of(allowed).contains(answer.group(1))) {
-            throw new UnexpectedException("Redis: " + SendExpect.printable(answer.group()));
+    private static String require(SendExpect session, String... allowed) throws IOException {
+        MatchResult reply = session.expect(REPLY);
+        if (!List.of(allowed).contains(reply.group(1))) {
+            throw new UnexpectedException("Redis: " + SendExpect.printable(reply.group()));
         }
-        return answer.group(1);
+        return reply.group(1);
     }
 }

@@ -55,14 +55,14 @@ final class Schedule<K> {
     }
 
     /** Sets the tasks and their intervals. A task whose interval is unchanged keeps its schedule. */
-    void setTasks(Map<K, Duration> wanted, long now) {
-        queue.removeIf(entry -> !Objects.equals(intervals.get(entry.key), wanted.get(entry.key)));
-        wanted.forEach((key, interval) -> {
+    void setTasks(Map<K, Duration> tasks, long now) {
+        queue.removeIf(entry -> !Objects.equals(intervals.get(entry.key), tasks.get(entry.key)));
+        tasks.forEach((key, interval) -> {
             if (!interval.equals(intervals.get(key))) {
                 add(key, interval.toNanos(), now);
             }
         });
-        intervals = new HashMap<>(wanted);
+        intervals = new HashMap<>(tasks);
     }
 
     private void add(K key, long interval, long now) {
@@ -75,7 +75,7 @@ final class Schedule<K> {
     }
 
     /** Returns the tasks that are due, and schedules their next runs. */
-    List<K> due(long now) {
+    List<K> takeDue(long now) {
         List<K> due = new ArrayList<>();
         while (!queue.isEmpty() && queue.peek().due <= now) {
             Entry<K> entry = queue.remove();
@@ -94,7 +94,7 @@ final class Schedule<K> {
         entry.due = entry.dueWithoutJitter + (long) (maxJitter * (2 * random.nextDouble() - 1));
     }
 
-    OptionalLong next() {
+    OptionalLong nextDueTime() {
         return queue.isEmpty() ? OptionalLong.empty() : OptionalLong.of(queue.peek().due);
     }
 }

@@ -16,27 +16,27 @@ final class ScheduleRunner<K> implements AutoCloseable {
 
     private final Schedule<K> schedule;
     private final LongSupplier clock;
-    private final Consumer<K> begin;
+    private final Consumer<K> startTask;
     private final Object owner;
     private boolean closed;
 
     /**
      * @param clock the time in nanoseconds
-     * @param begin starts a task under the lock, without blocking. It must skip a task that is still running
+     * @param startTask starts a task under the lock, without blocking. It must skip a task that is still running
      */
-    ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> begin) {
+    ScheduleRunner(Object owner, Schedule<K> schedule, LongSupplier clock, Consumer<K> startTask) {
         this.owner = owner;
         this.schedule = schedule;
         this.clock = clock;
-        this.begin = begin;
+        this.startTask = startTask;
     }
 
     void start(String threadName) {
         Thread.ofPlatform().name(threadName).daemon().start(() -> Interrupts.await(this::run));
     }
 
-    void setTasks(Map<K, Duration> wanted) {
-        schedule.setTasks(wanted, clock.getAsLong());
+    void setTasks(Map<K, Duration> tasks) {
+        schedule.setTasks(tasks, clock.getAsLong());
         owner.notifyAll();
     }
 
@@ -57,9 +57,9 @@ final class ScheduleRunner<K> implements AutoCloseable {
     /** Starts the tasks that are due, and returns the time at which the next task is due. */
     OptionalLong runOnce() {
         if (!closed) {
-            schedule.due(clock.getAsLong()).forEach(begin);
+            schedule.takeDue(clock.getAsLong()).forEach(startTask);
         }
-        return schedule.next();
+        return schedule.nextDueTime();
     }
 
     @Override

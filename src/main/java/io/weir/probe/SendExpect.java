@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  */
 final class SendExpect {
     private static final int MAX_BYTES = 65_536;
-    private static final int QUOTED = 80;
+    private static final int MAX_QUOTED_CHARS = 80;
 
     interface Sender {
         void send(byte[] bytes) throws IOException;
@@ -58,24 +58,24 @@ final class SendExpect {
 
     /** Reads until the pattern matches. Bytes after the match are kept for the next call. */
     MatchResult expect(Pattern pattern) throws IOException {
-        byte[] part = new byte[4096];
+        byte[] buffer = new byte[4096];
         while (true) {
-            Optional<MatchResult> found = find(pattern);
-            if (found.isPresent()) {
-                received.delete(0, found.get().end());
-                return found.get();
+            Optional<MatchResult> match = find(pattern);
+            if (match.isPresent()) {
+                received.delete(0, match.get().end());
+                return match.get();
             }
             if (received.length() >= MAX_BYTES) {
                 throw unexpected();
             }
             try {
-                int read = receiver.receive(part);
+                int read = receiver.receive(buffer);
                 if (read < 0) {
                     throw new EOFException("the answer ended early");
                 }
-                received.append(new String(part, 0, read, StandardCharsets.ISO_8859_1));
-            } catch (IOException ended) {
-                throw received.isEmpty() ? ended : unexpected();
+                received.append(new String(buffer, 0, read, StandardCharsets.ISO_8859_1));
+            } catch (IOException e) {
+                throw received.isEmpty() ? e : unexpected();
             }
         }
     }
@@ -104,7 +104,7 @@ final class SendExpect {
         try {
             Matcher matcher = pattern.matcher(new ExpiringText(received.toString(), hasExpired));
             return matcher.find() ? Optional.of(matcher.toMatchResult()) : Optional.empty();
-        } catch (CancellationException | StackOverflowError tooHard) {
+        } catch (CancellationException | StackOverflowError e) {
             throw new UnexpectedException("the search for the expected pattern did not end: write a simpler one");
         }
     }
@@ -136,7 +136,7 @@ final class SendExpect {
 
     /** The start of a target's response, made safe for logs and terminals. */
     static String printable(CharSequence bytes) {
-        return printable(bytes, QUOTED);
+        return printable(bytes, MAX_QUOTED_CHARS);
     }
 
     static String printable(CharSequence bytes, int maxLength) {

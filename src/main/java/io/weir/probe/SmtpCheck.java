@@ -11,21 +11,21 @@ record SmtpCheck() implements Check {
 
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
-        SendExpect dialogue = connection.dialogue();
-        require("220", dialogue);
-        require("250", dialogue.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
+        SendExpect session = connection.sendExpect();
+        require("220", session);
+        require("250", session.send("EHLO " + probe.check().host().orElse("localhost") + "\r\n"));
         CheckResult result = connection.passed("SMTP 250");
         try {
             // Wait for the reply to QUIT. Otherwise the server logs an early disconnect.
-            dialogue.send("QUIT\r\n").expect(LAST_LINE);
+            session.send("QUIT\r\n").expect(LAST_LINE);
         } catch (IOException closed) {
             // Ignore the error, because the check has already passed.
         }
         return result;
     }
 
-    private static void require(String code, SendExpect dialogue) throws IOException {
-        String line = dialogue.expect(LAST_LINE).group();
+    private static void require(String code, SendExpect session) throws IOException {
+        String line = session.expect(LAST_LINE).group();
         if (!line.startsWith(code)) {
             throw new UnexpectedException("SMTP " + SendExpect.printable(line));
         }

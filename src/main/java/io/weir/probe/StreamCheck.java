@@ -18,8 +18,8 @@ record StreamCheck() implements Check {
         if (steps.isEmpty() && !probe.hasTls()) {
             return connectOnly(probe, connection);
         }
-        connection.dialogue().run(steps);
-        return connection.passed(probe.expectsAnswer() ? "answered as expected" : "connected");
+        connection.sendExpect().run(steps);
+        return connection.passed(probe.expectsReply() ? "answered as expected" : "connected");
     }
 
     /** Checks that the target accepts connections. A SYN-ACK is enough, unless the check must send a PROXY header. */
@@ -28,14 +28,14 @@ record StreamCheck() implements Check {
             connection.halfOpen();
             return connection.passed("connected");
         }
-        Socket socket = connection.stream();
+        Socket socket = connection.openStream();
         CheckResult result = connection.passed("connected");
         // Try a MySQL login, in case the target is a MySQL server. MySQL blocks a host after too many connections
         // without a login.
         try {
             socket.setSoTimeout(GREETING_TIMEOUT_MS);
             MysqlCheck.logIn(
-                    connection.dialogue(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
+                    connection.sendExpect(socket.getInputStream(), socket.getOutputStream()), MysqlCheck.DEFAULT_USER);
         } catch (IOException otherProtocol) {
             // The login failed, so this is probably not MySQL. That is fine: the check only needs the TCP connection.
         }

@@ -19,27 +19,27 @@ import org.jspecify.annotations.Nullable;
 /** TLS for health checks. If {@code :verify-tls} is set, certificates are verified against the JDK's trust store. */
 final class Tls {
 
-    private final Optional<SSLContext> verifying;
-    private @Nullable SSLContext trusting;
+    private final Optional<SSLContext> custom;
+    private @Nullable SSLContext acceptAll;
 
-    /** @param verifying a context with the certificates to trust; empty for the JDK's trust store */
-    Tls(Optional<SSLContext> verifying) {
-        this.verifying = verifying;
+    /** @param custom a context with the certificates to trust; empty for the JDK's trust store */
+    Tls(Optional<SSLContext> custom) {
+        this.custom = custom;
     }
 
     /** Loads the trust store lazily, because that takes 100 ms and most nodes have no TLS check. */
     synchronized SSLContext context(boolean verify) {
         try {
             if (verify) {
-                return verifying.isPresent() ? verifying.get() : SSLContext.getDefault();
+                return custom.isPresent() ? custom.get() : SSLContext.getDefault();
             }
-            if (trusting == null) {
-                trusting = SSLContext.getInstance("TLS");
-                trusting.init(null, new TrustManager[] {new AcceptAll()}, null);
+            if (acceptAll == null) {
+                acceptAll = SSLContext.getInstance("TLS");
+                acceptAll.init(null, new TrustManager[] {new AcceptAll()}, null);
             }
-            return trusting;
-        } catch (GeneralSecurityException broken) {
-            throw new IllegalStateException("the JDK's trusted certificates cannot be read", broken);
+            return acceptAll;
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("the JDK's trusted certificates cannot be read", e);
         }
     }
 
@@ -48,15 +48,15 @@ final class Tls {
         boolean verify = probe.check().verifyTls();
         String peer = probe.tlsPeer();
         int port = probe.place().port();
-        SSLSocket secured = (SSLSocket) context(verify).getSocketFactory().createSocket(socket, peer, port, true);
-        SSLParameters parameters = secured.getSSLParameters();
+        SSLSocket tls = (SSLSocket) context(verify).getSocketFactory().createSocket(socket, peer, port, true);
+        SSLParameters parameters = tls.getSSLParameters();
         parameters.setServerNames(serverNames(peer));
         if (verify) {
             parameters.setEndpointIdentificationAlgorithm("HTTPS");
         }
-        secured.setSSLParameters(parameters);
-        secured.startHandshake();
-        return secured;
+        tls.setSSLParameters(parameters);
+        tls.startHandshake();
+        return tls;
     }
 
     /** Returns the SNI name to send. The list is empty for an IP address or a name with an underscore (RFC 6066). */

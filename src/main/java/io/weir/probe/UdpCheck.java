@@ -13,21 +13,21 @@ record UdpCheck() implements Check {
     @Override
     public CheckResult run(Probe probe, CheckConnection connection) throws IOException {
         List<CheckOptions.Step> steps = probe.check().options().steps();
-        SendExpect dialogue = connection.datagrams();
+        SendExpect session = connection.openUdp();
         var first = steps.stream().findFirst().flatMap(CheckOptions.Step::send);
         if (first.isEmpty() || first.get().bytes().length == 0) {
-            dialogue.send("\n"); // a connected Java socket cannot send an empty datagram
+            session.send("\n"); // a connected Java socket cannot send an empty datagram
         }
-        dialogue.run(steps);
-        if (probe.expectsAnswer()) {
+        session.run(steps);
+        if (probe.expectsReply()) {
             return connection.passed("answered as expected");
         }
         try {
-            dialogue.expect(ANYTHING);
+            session.expect(ANYTHING);
             return connection.passed("answered");
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (!connection.hasExpired()) {
-                throw failed;
+                throw e;
             }
             return connection.passed("no refusal");
         }

@@ -34,15 +34,15 @@ final class AccessLogWriter implements AutoCloseable {
     private static final int BATCH_LINES = 256;
 
     /** The maximum number of buffered log lines. At up to 400 bytes each, they use at most 1/16 of the heap. */
-    static final int MAX_WAITING = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
+    static final int MAX_BUFFERED = (int) Math.min(Integer.MAX_VALUE, Heap.LIMIT / 16 / 400);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(1);
 
     /** After log lines are dropped, a warning stays active this long, so that a metrics scrape can see it. */
-    private static final Duration LOSS_REPORTED = Duration.ofMinutes(1);
+    private static final Duration LOSS_ALERT_TIME = Duration.ofMinutes(1);
 
-    private final Subscription<Sourced<Closed>> ended;
+    private final Subscription<Sourced<Closed>> closedFlows;
     private final RotatingFile file;
     private final Function<Sourced<Closed>, String> format;
     private final Subscription<FailureLog.Entry> failedAttempts;
@@ -52,26 +52,26 @@ final class AccessLogWriter implements AutoCloseable {
     private final CountDownLatch stop = new CountDownLatch(1);
     private List<String> pending = List.of();
     private volatile Optional<String> failure = Optional.empty();
-    private volatile boolean reopen;
-    private volatile long abandoned;
+    private volatile boolean mustReopen;
+    private volatile long lostAtClose;
     private long lostBefore;
     private long lastLossNanos;
 
     static AccessLogWriter start(FlowStream stream, FailureLog failureLog, AccessLog settings) {
-        if (settings.bufferSize() > MAX_WAITING) {
+        if (settings.bufferSize() > MAX_BUFFERED) {
             LOG.warn(
                     "access log {}: only {} lines can be buffered, not the {} of :buffer-size; {}",
                     settings.path(),
-                    MAX_WAITING,
+                    MAX_BUFFERED,
                     settings.bufferSize(),
                     Heap.ADVICE);
         }
         LogFormat format = new LogFormat(settings.format(), ZoneId.systemDefault());
         AccessLogWriter writer = new AccessLogWriter(
-                stream.subscribeToEnds(Math.min(settings.bufferSize(), MAX_WAITING)),
+                stream.subscribeToCloses(Math.min(settings.bufferSize(), MAX_BUFFERED)),
                 new RotatingFile(settings.path(), (long) settings.maxFileSizeMb() * MEGABYTE, settings.maxFiles()),
                 format::closed,
-                failureLog.subscribe(FailureLog.KEPT),
+                failureLog.subscribe(FailureLog.MAX_PER_KIND),
                 format::failed,
                 POLL_INTERVAL);
         writer.thread.start();
@@ -80,7 +80,7 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** @param pollInterval the longest time between two checks for an external log rotation */
     AccessLogWriter(
-            Subscription<Sourced<Closed>> ended,
+            Subscription<Sourced<Closed>> closedFlows,
             RotatingFile file,
             Function<Sourced<Closed>, String> format,
             Subscription<FailureLog.Entry> failedAttempts,
@@ -88,7 +88,7 @@ final class AccessLogWriter implements AutoCloseable {
             Duration pollInterval) {
         this.failedAttempts = failedAttempts;
         this.failedFormat = failedFormat;
-        this.ended = ended;
+        this.closedFlows = closedFlows;
         this.file = file;
         this.format = format;
         this.pollInterval = pollInterval;
@@ -96,7 +96,7 @@ final class AccessLogWriter implements AutoCloseable {
     }
 
     long lostLines() {
-        return ended.lost() + failedAttempts.lost() + abandoned;
+        return closedFlows.lost() + failedAttempts.lost() + lostAtClose;
     }
 
     /** Returns an error message if the file cannot be written, or if the buffer overflowed in the last minute. */
@@ -110,28 +110,28 @@ final class AccessLogWriter implements AutoCloseable {
 
     /** Whether log lines were dropped in the last minute. This works even while the disk blocks the writer thread. */
     private synchronized boolean lostRecently(long nowNanos) {
-        long lost = ended.lost();
+        long lost = closedFlows.lost();
         if (lost != lostBefore) {
             lostBefore = lost;
             lastLossNanos = nowNanos;
         }
-        return lost > 0 && nowNanos - lastLossNanos < LOSS_REPORTED.toNanos();
+        return lost > 0 && nowNanos - lastLossNanos < LOSS_ALERT_TIME.toNanos();
     }
 
-    private synchronized void forgetLosses() {
-        lostBefore = ended.lost();
-        lastLossNanos = System.nanoTime() - LOSS_REPORTED.toNanos();
+    private synchronized void clearLossAlert() {
+        lostBefore = closedFlows.lost();
+        lastLossNanos = System.nanoTime() - LOSS_ALERT_TIME.toNanos();
     }
 
     void reopen() {
-        reopen = true;
+        mustReopen = true;
     }
 
     private void write() {
         try {
             file.open(); // open the file now, so that an error is reported before the first line is logged
-        } catch (IOException failed) {
-            recordFailure(failed);
+        } catch (IOException e) {
+            recordFailure(e);
         }
         try {
             do {
@@ -152,7 +152,7 @@ final class AccessLogWriter implements AutoCloseable {
 
     void writeNext() throws InterruptedException {
         if (!fillPending()) {
-            pending = ended.next(pollInterval).map(format).stream().toList();
+            pending = closedFlows.next(pollInterval).map(format).stream().toList();
         }
         flush();
     }
@@ -160,14 +160,14 @@ final class AccessLogWriter implements AutoCloseable {
     private List<String> take(int limit) {
         List<String> lines = new ArrayList<>(
                 failedAttempts.take(limit / 2).stream().map(failedFormat).toList());
-        ended.take(limit - lines.size()).stream().map(format).forEach(lines::add);
+        closedFlows.take(limit - lines.size()).stream().map(format).forEach(lines::add);
         return lines;
     }
 
     private void flush() {
         try {
-            if (reopen) {
-                reopen = false;
+            if (mustReopen) {
+                mustReopen = false;
                 file.close();
             }
             file.closeIfReplaced();
@@ -178,41 +178,41 @@ final class AccessLogWriter implements AutoCloseable {
                 file.open();
             }
             recordSuccess();
-        } catch (IOException failed) {
-            recordFailure(failed);
+        } catch (IOException e) {
+            recordFailure(e);
         }
     }
 
-    private void recordFailure(IOException failed) {
-        boolean first = failure.isEmpty();
-        failure = Optional.of(describe(failed));
-        if (first) {
-            LOG.error("access log {}: {}; buffering up to :buffer-size lines", file.path(), describe(failed));
+    private void recordFailure(IOException e) {
+        boolean isFirst = failure.isEmpty();
+        failure = Optional.of(describe(e));
+        if (isFirst) {
+            LOG.error("access log {}: {}; buffering up to :buffer-size lines", file.path(), describe(e));
         }
     }
 
     private void recordSuccess() {
         if (failure.isPresent()) {
-            forgetLosses();
+            clearLossAlert();
             failure = Optional.empty();
             String lost = Plural.of(lostLines(), "line was", "lines were");
             LOG.info("access log {}: writing has resumed; {} lost in total", file.path(), lost);
         }
     }
 
-    private static String describe(IOException failed) {
-        return switch (failed) {
+    private static String describe(IOException e) {
+        return switch (e) {
             case UntrustedFileException untrusted -> String.valueOf(untrusted.getMessage());
             case AccessDeniedException denied ->
                 "weir's user may not write to " + denied.getFile() + ": give the directory to that user (chown), or set"
                         + " another :path";
-            default -> failed.getClass().getSimpleName() + " " + failed.getMessage();
+            default -> e.getClass().getSimpleName() + " " + e.getMessage();
         };
     }
 
     @Override
     public void close() {
-        ended.close();
+        closedFlows.close();
         failedAttempts.close();
         stop.countDown(); // stop the writer with a latch, because an interrupt would close the file in mid-line
         // If the wait is interrupted, leave the file alone, because the writer's thread may still be using it.
@@ -226,7 +226,7 @@ final class AccessLogWriter implements AutoCloseable {
         while (fillPending()) {
             flush();
             if (failure.isPresent()) {
-                abandoned += pending.size() + take(Integer.MAX_VALUE).size();
+                lostAtClose += pending.size() + take(Integer.MAX_VALUE).size();
                 return;
             }
         }

@@ -27,10 +27,10 @@ public record ConnectionFilter(
     }
 
     private boolean hasTarget(Connections.Entry entry) {
-        Endpoint found = entry.target().orElseThrow();
-        Endpoint wanted = target.orElseThrow();
-        return wanted.hasPort()
-                ? wanted.equals(found.orPort(entry.flow().target().port()))
-                : wanted.address().equals(found.address()) && wanted.zone().equals(found.zone());
+        Endpoint actual = entry.target().orElseThrow();
+        Endpoint expected = target.orElseThrow();
+        return expected.hasPort()
+                ? expected.equals(actual.orPort(entry.flow().target().port()))
+                : expected.address().equals(actual.address()) && expected.zone().equals(actual.zone());
     }
 }

@@ -23,9 +23,9 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
                 throw new IllegalArgumentException("expected a client, a VIP and a protocol");
             }
             return new Cursor(peer(parts[0]), peer(parts[1]), Protocol.valueOf(parts[2].toUpperCase(Locale.ROOT)));
-        } catch (IllegalArgumentException malformed) {
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "'" + text + "' is not a valid position: use the value of next from the previous page", malformed);
+                    "'" + text + "' is not a valid position: use the value of next from the previous page", e);
         }
     }
 
@@ -60,9 +60,9 @@ public record Cursor(Flow.Peer client, Flow.Peer vip, Protocol protocol) impleme
         return byVip != 0 ? byVip : protocol.compareTo(other.protocol);
     }
 
-    private static int compare(Flow.Peer one, Flow.Peer other) {
-        int byAddress = one.address().compareTo(other.address());
-        return byAddress != 0 ? byAddress : Integer.compare(one.port(), other.port());
+    private static int compare(Flow.Peer first, Flow.Peer second) {
+        int byAddress = first.address().compareTo(second.address());
+        return byAddress != 0 ? byAddress : Integer.compare(first.port(), second.port());
     }
 
     /** The text form, as in {@code 192.0.2.9:40000,192.0.2.80:80,tcp}. */

@@ -12,7 +12,7 @@ public interface EventSource extends AutoCloseable {
     default void await(int timeoutMillis) {}
 
     /** Wakes up {@link #await}, and makes later calls of it return at once. Thread-safe. */
-    default void endWaiting() {}
+    default void cancelAwait() {}
 
     /** Stops reading. Unread events stay for the next reader. */
     @Override

@@ -40,9 +40,9 @@ public record FailedConnection(
                 && filter.target().map(this::hasTarget).orElse(true);
     }
 
-    private boolean hasTarget(Endpoint wanted) {
+    private boolean hasTarget(Endpoint expected) {
         return target.isPresent()
-                && target.get().address().equals(wanted.address())
-                && (!wanted.hasPort() || target.get().port() == wanted.port());
+                && target.get().address().equals(expected.address())
+                && (!expected.hasPort() || target.get().port() == expected.port());
     }
 }

@@ -12,17 +12,17 @@ import java.util.Optional;
 public record FailureCount(String proxy, Optional<Endpoint> target, Failure failure, long connections) {
 
     public static List<FailureCount> of(DataPathCounts counts, Snapshot snapshot) {
-        List<FailureCount> known = new ArrayList<>();
+        List<FailureCount> result = new ArrayList<>();
         for (DataPathCounts.Failures count : counts.failures()) {
             String proxy = snapshot.proxyNames().get(count.place().proxy());
             Endpoint target = snapshot.targets().get(count.place().target());
             if (proxy != null && (target != null || count.place().target() == 0)) {
-                known.add(new FailureCount(proxy, Optional.ofNullable(target), count.failure(), count.connections()));
+                result.add(new FailureCount(proxy, Optional.ofNullable(target), count.failure(), count.connections()));
             }
         }
-        known.sort(Comparator.comparing(FailureCount::proxy)
+        result.sort(Comparator.comparing(FailureCount::proxy)
                 .thenComparing(count -> count.target().map(Endpoint::toString).orElse(""))
                 .thenComparing(FailureCount::failure));
-        return known;
+        return result;
     }
 }

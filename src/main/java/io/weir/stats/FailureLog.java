@@ -22,7 +22,7 @@ public final class FailureLog implements AutoCloseable {
     /**
      * How many failures of each kind are kept. The limit is per kind, so that frequent kinds cannot evict rare ones.
      */
-    static final int KEPT = 1000;
+    static final int MAX_PER_KIND = 1000;
 
     sealed interface Entry permits FailedConnection, Omitted {}
 
@@ -49,21 +49,21 @@ public final class FailureLog implements AutoCloseable {
 
     private synchronized void read() {
         source.read(connection -> {
-            Deque<FailedConnection> kept = latest.computeIfAbsent(connection.failure(), _ -> new ArrayDeque<>());
-            if (kept.size() == KEPT) {
-                kept.removeFirst();
+            Deque<FailedConnection> queue = latest.computeIfAbsent(connection.failure(), _ -> new ArrayDeque<>());
+            if (queue.size() == MAX_PER_KIND) {
+                queue.removeFirst();
             }
-            kept.addLast(connection);
+            queue.addLast(connection);
             entries.tell(connection);
         });
     }
 
     void logOmitted() {
-        long now = source.omitted();
-        if (now > omitted) {
-            entries.tell(new Omitted(Instant.now(), now - omitted));
+        long total = source.omitted();
+        if (total > omitted) {
+            entries.tell(new Omitted(Instant.now(), total - omitted));
         }
-        omitted = now;
+        omitted = total;
     }
 
     /** The number of failures that the per-second rate limit has dropped since this log was created. */
@@ -78,7 +78,7 @@ public final class FailureLog implements AutoCloseable {
     /** Returns recent connection failures, newest first. A stalled handshake is listed even before it times out. */
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
         List<FailedConnection> all =
-                new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, KEPT)));
+                new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, MAX_PER_KIND)));
         recorded().stream().filter(connection -> connection.matches(filter)).forEach(all::add);
         return all.stream()
                 .sorted(Comparator.comparing(FailedConnection::time).reversed())
@@ -106,6 +106,6 @@ public final class FailureLog implements AutoCloseable {
         long omitted();
 
         /** Scans the flow table for up to {@code limit} handshakes that have been unanswered for several seconds. */
-        List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit);
+        List<FailedConnection> pending(Predicate<FailedConnection> filter, int limit);
     }
 }

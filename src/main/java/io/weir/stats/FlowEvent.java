@@ -40,7 +40,7 @@ public sealed interface FlowEvent {
 
         /** The target's address and port. If the target has no port of its own, the VIP's port is used. */
         public Optional<Endpoint> place() {
-            return target.map(known -> known.orPort(vip.port()));
+            return target.map(endpoint -> endpoint.orPort(vip.port()));
         }
     }
 

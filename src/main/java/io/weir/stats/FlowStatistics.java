@@ -25,13 +25,13 @@ public final class FlowStatistics implements AutoCloseable {
         failures.start();
     }
 
-    public synchronized void accessLog(AccessLog wanted) {
-        if (wanted.equals(settings)) {
+    public synchronized void configureAccessLog(AccessLog next) {
+        if (next.equals(settings)) {
             return;
         }
         writer.ifPresent(AccessLogWriter::close);
-        writer = wanted.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, wanted)) : Optional.empty();
-        settings = wanted;
+        writer = next.enabled() ? Optional.of(AccessLogWriter.start(stream, failures, next)) : Optional.empty();
+        settings = next;
     }
 
     /** Reports why access log lines are being lost. This call does not block, even if the disk hangs. */

@@ -29,18 +29,18 @@ public final class FlowStream implements AutoCloseable {
     private static final long SHORT_PAUSE_NANOS = 2_000_000L;
 
     /** The longest wait between reads. During an upgrade, events from the old BPF programs arrive without a wakeup. */
-    private static final int SLEEP_MILLIS = 200;
+    private static final int MAX_WAIT_MS = 200;
 
-    private static final int BATCH = 4096;
+    private static final int BATCH_SIZE = 4096;
 
     private final EventSource source;
     private final IndexLookup names;
     private final Consumer<FlowEvent> consumer;
     private final Observer observer;
     private final long pauseNanos;
-    private final Feed<FlowEvent> all = new Feed<>();
+    private final Feed<FlowEvent> events = new Feed<>();
     private final Feed<Sourced<FlowEvent>> sourced = new Feed<>();
-    private final Feed<Sourced<Closed>> ends = new Feed<>();
+    private final Feed<Sourced<Closed>> closes = new Feed<>();
     private final Feed<ProbeRequest> probes = new Feed<>();
     private final Thread thread;
     private volatile boolean closed;
@@ -48,10 +48,10 @@ public final class FlowStream implements AutoCloseable {
     /** The callback for flow replication. It receives every event, in order, on the reader's thread. Must not block. */
     public interface Observer {
 
-        void seen(FlowEvent event, RawEvent raw);
+        void onEvent(FlowEvent event, RawEvent raw);
 
         /** Called when the data path sees a FIN or RST. The stream's subscribers do not receive this event. */
-        default void flagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
+        default void onFlagsChanged(Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {}
     }
 
     /**
@@ -74,15 +74,15 @@ public final class FlowStream implements AutoCloseable {
     }
 
     public Subscription<FlowEvent> subscribe(int capacity) {
-        return all.subscribe(capacity);
+        return events.subscribe(capacity);
     }
 
     public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
         return sourced.subscribe(capacity);
     }
 
-    public Subscription<Sourced<Closed>> subscribeToEnds(int capacity) {
-        return ends.subscribe(capacity);
+    public Subscription<Sourced<Closed>> subscribeToCloses(int capacity) {
+        return closes.subscribe(capacity);
     }
 
     public Subscription<ProbeRequest> subscribeToProbes(int capacity) {
@@ -93,12 +93,12 @@ public final class FlowStream implements AutoCloseable {
         while (!closed) {
             try {
                 // Pause only after a partial batch; a full one means that more events are waiting.
-                if (readBatch() < BATCH) {
+                if (readBatch() < BATCH_SIZE) {
                     LockSupport.parkNanos(pauseNanos);
-                    source.await(SLEEP_MILLIS);
+                    source.await(MAX_WAIT_MS);
                 }
-            } catch (RuntimeException failed) {
-                LOG.warn("flow events could not be read: {}", failed.toString());
+            } catch (RuntimeException e) {
+                LOG.warn("flow events could not be read: {}", e.toString());
                 LockSupport.parkNanos(pauseNanos);
             }
         }
@@ -109,24 +109,24 @@ public final class FlowStream implements AutoCloseable {
         // the wall clock can jump.
         Instant now = Instant.now();
         long nanos = System.nanoTime();
-        return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH);
+        return source.read(event -> dispatch(event, now.plusNanos(event.nanos() - nanos)), BATCH_SIZE);
     }
 
     private void deliver(FlowEvent event, RawEvent raw) {
         try {
-            observer.seen(event, raw);
+            observer.onEvent(event, raw);
             consumer.accept(event);
-        } catch (RuntimeException failed) {
-            LOG.warn("an observer failed to handle a flow event: {}", failed.toString());
+        } catch (RuntimeException e) {
+            LOG.warn("an observer failed to handle a flow event: {}", e.toString());
         }
-        all.tell(event);
+        events.tell(event);
         sourced.tell(new Sourced<>(event, raw.source()));
         if (event instanceof Closed closing) {
-            ends.tell(new Sourced<>(closing, raw.source()));
+            closes.tell(new Sourced<>(closing, raw.source()));
         }
     }
 
-    private void dispatch(RawEvent event, Instant written) {
+    private void dispatch(RawEvent event, Instant time) {
         Connection connection = new Connection(
                 event.protocol(),
                 event.client(),
@@ -134,12 +134,12 @@ public final class FlowStream implements AutoCloseable {
                 names.proxy(event.proxy()),
                 names.target(event.target()),
                 event.splice());
-        switch (event.what()) {
+        switch (event.change()) {
             case RawEvent.Opening(var handshake, var promoted, var age) ->
-                deliver(new FlowEvent.Opened(written, connection, handshake, promoted, age), event);
+                deliver(new FlowEvent.Opened(time, connection, handshake, promoted, age), event);
             case RawEvent.End(var duration, var idle, var totals, var ending, var _) ->
-                deliver(new Closed(written.minus(idle), connection, duration, totals, ending), event);
-            case RawEvent.FlagsChanged change -> observer.flagsChanged(connection, event, change);
+                deliver(new Closed(time.minus(idle), connection, duration, totals, ending), event);
+            case RawEvent.FlagsChanged change -> observer.onFlagsChanged(connection, event, change);
             case RawEvent.ProbeDue due -> {
                 Flow.Peer from = event.source().map(TranslatedSource::peer).orElse(event.client());
                 var target = connection.place().filter(_ -> event.directReturn().isEmpty());
@@ -151,7 +151,7 @@ public final class FlowStream implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-        source.endWaiting();
+        source.cancelAwait();
         if (Interrupts.await(thread::join)) { // close the source only if the reader thread has stopped using it
             source.close();
         }

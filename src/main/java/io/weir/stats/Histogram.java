@@ -26,18 +26,18 @@ public final class Histogram {
         increase(bounds.size() + 1, time.toNanos());
     }
 
-    private void increase(int index, long by) {
-        counts.setRelease(index, counts.getPlain(index) + by);
+    private void increase(int index, long delta) {
+        counts.setRelease(index, counts.getPlain(index) + delta);
     }
 
     public Distribution distribution() {
         Distribution.Bucket[] buckets = new Distribution.Bucket[bounds.size()];
-        long below = 0;
+        long cumulative = 0;
         for (int i = 0; i < buckets.length; i++) {
-            below += counts.getAcquire(i);
-            buckets[i] = new Distribution.Bucket(bounds.get(i), below);
+            cumulative += counts.getAcquire(i);
+            buckets[i] = new Distribution.Bucket(bounds.get(i), cumulative);
         }
-        long count = below + counts.getAcquire(bounds.size());
+        long count = cumulative + counts.getAcquire(bounds.size());
         return new Distribution(List.of(buckets), count, Duration.ofNanos(counts.getAcquire(bounds.size() + 1)));
     }
 }

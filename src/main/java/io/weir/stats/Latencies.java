@@ -70,9 +70,9 @@ public final class Latencies {
         return all;
     }
 
-    public void keep(Collection<Endpoint> known) {
+    public void retainTargets(Collection<Endpoint> current) {
         if (!targets.isEmpty()) {
-            targets.keySet().retainAll(new HashSet<>(known));
+            targets.keySet().retainAll(new HashSet<>(current));
         }
     }
 }

@@ -46,14 +46,14 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
         };
     }
 
-    /** @param last the name and value of an optional extra field at the end of the log line */
+    /** @param extra the name and value of an optional extra field at the end of the log line */
     private record Line(
             Instant time,
             Optional<FlowEvent.Connection> connection,
-            String ended,
+            String endReason,
             Flow.Totals totals,
             Duration duration,
-            Optional<Map.Entry<String, Object>> last) {
+            Optional<Map.Entry<String, Object>> extra) {
 
         static Line of(FailureLog.Omitted omitted) {
             Map.Entry<String, Object> count = Map.entry("connections", omitted.connections());
@@ -82,8 +82,8 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
                             .map(source -> Map.entry("source", source.peer().toString())));
         }
 
-        Optional<String> part(Function<FlowEvent.Connection, Object> part) {
-            return connection.map(part).map(Object::toString);
+        Optional<String> field(Function<FlowEvent.Connection, Object> getter) {
+            return connection.map(getter).map(Object::toString);
         }
 
         Optional<String> proxy() {
@@ -99,9 +99,9 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
         Flow.Totals totals = line.totals();
         return "{\"time\":" + quoted(line.time().truncatedTo(ChronoUnit.MILLIS).toString())
                 + ",\"protocol\":"
-                + orNull(line.part(connection -> connection.protocol().name().toLowerCase(Locale.ROOT)))
-                + ",\"client\":" + orNull(line.part(FlowEvent.Connection::client))
-                + ",\"vip\":" + orNull(line.part(FlowEvent.Connection::vip))
+                + orNull(line.field(connection -> connection.protocol().name().toLowerCase(Locale.ROOT)))
+                + ",\"client\":" + orNull(line.field(FlowEvent.Connection::client))
+                + ",\"vip\":" + orNull(line.field(FlowEvent.Connection::vip))
                 + ",\"proxy\":" + orNull(line.proxy())
                 + ",\"target\":" + orNull(line.target())
                 + ",\"bytes-to-target\":" + totals.bytesToTarget()
@@ -109,8 +109,8 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
                 + ",\"bytes-to-client\":" + totals.bytesToClient()
                 + ",\"packets-to-client\":" + totals.packetsToClient()
                 + ",\"duration-ms\":" + line.duration().toMillis()
-                + ",\"ended\":" + quoted(line.ended())
-                + line.last()
+                + ",\"ended\":" + quoted(line.endReason())
+                + line.extra()
                         .map(field -> "," + quoted(field.getKey()) + ":"
                                 + (field.getValue() instanceof String text ? quoted(text) : field.getValue()))
                         .orElse("")
@@ -127,15 +127,15 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
      */
     private String commonLog(Line line) {
         Flow.Totals totals = line.totals();
-        return line.part(connection -> connection.client().address()).orElse("-") + " - "
+        return line.field(connection -> connection.client().address()).orElse("-") + " - "
                 + line.proxy().map(LogFormat::unquoted).orElse("-")
                 + " [" + CLF_TIME.format(line.time().atZone(zone)) + "] "
-                + quoted(line.part(connection -> connection.protocol() + " " + connection.vip())
+                + quoted(line.field(connection -> connection.protocol() + " " + connection.vip())
                                 .orElse("- -") + " " + line.target().orElse("-"))
-                + " " + line.ended() + " " + totals.bytesToClient() + " " + totals.bytesToTarget() + " "
+                + " " + line.endReason() + " " + totals.bytesToClient() + " " + totals.bytesToTarget() + " "
                 + totals.packetsToTarget() + " " + totals.packetsToClient()
                 + " " + line.duration().toMillis()
-                + line.last().map(field -> " " + field.getValue()).orElse("");
+                + line.extra().map(field -> " " + field.getValue()).orElse("");
     }
 
     /** Quotes the text as an ASCII-only JSON string (RFC 8259, section 7). */
@@ -150,13 +150,13 @@ record LogFormat(AccessLog.Format format, ZoneId zone) {
     private static String escaped(String text) {
         StringBuilder out = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {
-            char letter = text.charAt(i);
-            if (letter == '"' || letter == '\\') {
-                out.append('\\').append(letter);
-            } else if (letter < ' ' || letter > '~') {
-                out.append(String.format(Locale.ROOT, "\\u%04x", (int) letter));
+            char c = text.charAt(i);
+            if (c == '"' || c == '\\') {
+                out.append('\\').append(c);
+            } else if (c < ' ' || c > '~') {
+                out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
             } else {
-                out.append(letter);
+                out.append(c);
             }
         }
         return out.toString();

@@ -20,7 +20,7 @@ public record RawEvent(
         int proxy,
         int target,
         Optional<Flow.Splice> splice,
-        Change what,
+        Change change,
         Optional<TranslatedSource> source,
         Optional<DirectReturn> directReturn) {
 

@@ -24,13 +24,13 @@ final class RotatingFile implements AutoCloseable {
     private final Path path;
     private final long maxBytes;
     private final int maxFiles;
-    private Optional<Open> current = Optional.empty();
+    private Optional<OpenFile> current = Optional.empty();
 
     /**
      * @param file the log file's real path. The configured path may be a symbolic link to another location.
      * @param fileKey the file's device and inode when it was opened
      */
-    private record Open(FileChannel channel, Path file, Object fileKey) {}
+    private record OpenFile(FileChannel channel, Path file, Object fileKey) {}
 
     /**
      * @param maxBytes largest size of a file, unless a single batch is larger
@@ -61,10 +61,10 @@ final class RotatingFile implements AutoCloseable {
             while (buffer.hasRemaining()) {
                 channel.write(buffer);
             }
-        } catch (IOException failed) {
+        } catch (IOException e) {
             truncate(channel, size);
             close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -80,18 +80,18 @@ final class RotatingFile implements AutoCloseable {
             OwnFiles.Opened opened = OwnFiles.open(path, OwnFiles.FOR_GROUP);
             FileChannel channel = opened.channel();
             try {
-                endWithWholeLine(channel);
-                current = Optional.of(new Open(channel, opened.file(), fileKey()));
-            } catch (IOException failed) {
+                trimPartialLine(channel);
+                current = Optional.of(new OpenFile(channel, opened.file(), fileKey()));
+            } catch (IOException e) {
                 channel.close();
-                throw failed;
+                throw e;
             }
         }
         return current.get().channel();
     }
 
     /** Removes an incomplete last line, which a killed process may have left. */
-    private static void endWithWholeLine(FileChannel channel) throws IOException {
+    private static void trimPartialLine(FileChannel channel) throws IOException {
         long size = channel.size();
         ByteBuffer tail = ByteBuffer.allocate((int) Math.min(size, MAX_LINE_BYTES));
         while (tail.hasRemaining() && channel.read(tail, size - tail.remaining()) > 0) {
@@ -113,7 +113,7 @@ final class RotatingFile implements AutoCloseable {
                 Files.move(numbered(file, age), numbered(file, age + 1), StandardCopyOption.REPLACE_EXISTING);
             }
         }
-        OwnFiles.renew(file, maxFiles == 1 ? Optional.empty() : Optional.of(numbered(file, 1)), OwnFiles.FOR_GROUP);
+        OwnFiles.rotate(file, maxFiles == 1 ? Optional.empty() : Optional.of(numbered(file, 1)), OwnFiles.FOR_GROUP);
     }
 
     private static Path numbered(Path file, int age) {
@@ -131,7 +131,7 @@ final class RotatingFile implements AutoCloseable {
     private static void truncate(FileChannel channel, long size) {
         try {
             channel.truncate(size);
-        } catch (IOException alsoFailed) {
+        } catch (IOException ignored) {
             // Ignore the error: the incomplete last line is removed when the file is opened again.
         }
     }
@@ -141,7 +141,7 @@ final class RotatingFile implements AutoCloseable {
         if (current.isPresent()) {
             try {
                 current.get().channel().close();
-            } catch (IOException failed) {
+            } catch (IOException e) {
                 // Ignore the error, because all lines are already written.
             }
             current = Optional.empty();

@@ -14,10 +14,10 @@ public interface TrackedFlows {
      * A flow, with its proxy ID and target index in the data path.
      *
      * @param flow the connection. It has traffic counts only if they were requested and statistics are enabled
-     * @param silent whether the flow is hidden from connection lists because it has been idle for too long. Always
+     * @param isHidden whether the flow is hidden from connection lists because it has been idle for too long. Always
      *     false for an open TCP connection
      */
-    record TrackedFlow(Flow flow, int proxy, int target, boolean silent, Optional<TranslatedSource> source) {}
+    record TrackedFlow(Flow flow, int proxy, int target, boolean isHidden, Optional<TranslatedSource> source) {}
 
     /**
      * Visits the flows, in no order, until the visitor returns false. Flows that start or end in the meantime may be
@@ -26,10 +26,10 @@ public interface TrackedFlows {
     void walk(Predicate<TrackedFlow> visitor);
 
     /** Like {@link #walk}, but visits only the flows whose keys match the predicate. Skipping a flow is cheap. */
-    void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor);
+    void walk(Predicate<Cursor> filter, Consumer<TrackedFlow> visitor);
 
     /** Looks up the flows for a sorted list of keys, in that order. Flows that no longer exist are omitted. */
-    List<TrackedFlow> find(List<Cursor> positions);
+    List<TrackedFlow> find(List<Cursor> keys);
 
     /**
      * Removes flows from the table and returns when this is done. Both endpoints of a TCP connection are reset soon

@@ -21,22 +21,22 @@ import java.util.function.UnaryOperator;
  */
 public final class CannedConfigurations implements ManagedNode.Configurations, Revisions {
 
-    private static final Revision FIRST = Revision.of(
+    private static final Revision FIRST_REVISION = Revision.of(
             Optional.empty(), new Revision.Origin("root", "lb-1", 1, "a file"), 0, List.of(), "{:proxies []}");
     private static final List<Change> CHANGES =
             List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
     private static final Result RESULT =
-            new Result("revision 2 is active on 2 nodes", FIRST.id(), CHANGES, List.of("web: listens elsewhere"), true);
+            new Result("revision 2 is active on 2 nodes", FIRST_REVISION.id(), CHANGES, List.of("web: listens elsewhere"), true);
 
-    private final Supplier<Desired> present;
-    public volatile Desired changed;
+    private final Supplier<Desired> runningConfig;
+    public volatile Desired changedConfig;
     public volatile String author;
-    public volatile Revision stored = FIRST;
-    public volatile Draft applied;
-    public volatile boolean differs;
+    public volatile Revision storedRevision = FIRST_REVISION;
+    public volatile Draft appliedDraft;
+    public volatile boolean peerDiffers;
 
-    CannedConfigurations(Supplier<Desired> present) {
-        this.present = present;
+    CannedConfigurations(Supplier<Desired> runningConfig) {
+        this.runningConfig = runningConfig;
     }
 
     @Override
@@ -45,12 +45,12 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
     }
 
     @Override
-    public Map<String, Optional<List<Change>>> toPeers() {
-        return Map.of("lb-2", Optional.of(differs ? CHANGES : List.of()), "lb-3", Optional.empty());
+    public Map<String, Optional<List<Change>>> diffToPeers() {
+        return Map.of("lb-2", Optional.of(peerDiffers ? CHANGES : List.of()), "lb-3", Optional.empty());
     }
 
     @Override
-    public Optional<List<Change>> toFile() {
+    public Optional<List<Change>> diffToFile() {
         return Optional.empty();
     }
 
@@ -62,8 +62,8 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
     @Override
     public Agreement.View view() {
         return new Agreement.View(
-                new History(Map.of(FIRST.id(), FIRST.header())),
-                FIRST.id(),
+                new History(Map.of(FIRST_REVISION.id(), FIRST_REVISION.header())),
+                FIRST_REVISION.id(),
                 Optional.empty(),
                 Optional.empty(),
                 Set.of(),
@@ -79,12 +79,12 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
 
     @Override
     public Revision read(Optional<String> name) {
-        return stored;
+        return storedRevision;
     }
 
     @Override
     public Result apply(Draft draft, boolean isDryRun) {
-        applied = draft;
+        appliedDraft = draft;
         return RESULT;
     }
 
@@ -101,7 +101,7 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
     @Override
     public Result change(UnaryOperator<Desired> change) {
         author = Author.current();
-        changed = change.apply(present.get());
+        changedConfig = change.apply(runningConfig.get());
         return RESULT;
     }
 

@@ -20,8 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Fake health checks and DNS: every target of the proxy "web" is healthy, and one host name resolves. */
-record CannedProbes(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> elsewhere) implements IdleProbes {
-    private static final NameStatus NAME = new NameStatus(
+record CannedProbes(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> checkingPeers) implements IdleProbes {
+    private static final NameStatus NAME_STATUS = new NameStatus(
             "app.example", List.of(IpAddress.parse("10.0.0.1")), Optional.of(Instant.EPOCH), 1, Optional.of("timeout"));
 
     @Override
@@ -31,7 +31,7 @@ record CannedProbes(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> else
 
     @Override
     public Set<NodeId> checkedBy(ProxyTarget target) {
-        return elsewhere.getOrDefault(target, Set.of());
+        return checkingPeers.getOrDefault(target, Set.of());
     }
 
     @Override
@@ -41,12 +41,12 @@ record CannedProbes(Feed<NameStatus> lookups, Map<ProxyTarget, Set<NodeId>> else
 
     @Override
     public Collection<NameStatus> names() {
-        return List.of(NAME);
+        return List.of(NAME_STATUS);
     }
 
     @Override
     public Optional<CompletionStage<NameStatus>> resolveNow(String host) {
-        return Optional.of(CompletableFuture.completedStage(NAME));
+        return Optional.of(CompletableFuture.completedStage(NAME_STATUS));
     }
 
     @Override

@@ -21,8 +21,8 @@ public final class FakeFlows implements WalkedFlows {
     /** Runs for each ended connection, so that a test can let its client reconnect. */
     public volatile Consumer<Flow> afterEnd = _ -> {};
 
-    public void add(int clients) {
-        for (int i = 1; i <= clients; i++) {
+    public void add(int clientCount) {
+        for (int i = 1; i <= clientCount; i++) {
             Flow flow = new Flow(
                     new Flow.Peer(IpAddress.parse("198.51." + (100 + i / 256) + "." + i % 256), 40_000),
                     new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
@@ -50,7 +50,7 @@ public final class FakeFlows implements WalkedFlows {
     }
 
     /** Returns a lookup in which every proxy is named "web", and target number N is 10.0.0.N:8080. */
-    static IndexLookup names() {
+    static IndexLookup indexLookup() {
         return new IndexLookup() {
             @Override
             public Optional<String> proxy(int number) {

@@ -20,10 +20,10 @@ import java.util.Map;
 /** Fake data path statistics, to which tests add latencies and events. */
 record FakeStats(
         EngineOperations operations,
-        FakeCounts counted,
+        FakeCounts counts,
         Map<Endpoint, TargetLatencies> latencies,
         Feed<FlowEvent> events,
-        Feed<Sourced<FlowEvent>> sourced)
+        Feed<Sourced<FlowEvent>> sourcedEvents)
         implements Stats {
 
     @Override
@@ -38,27 +38,27 @@ record FakeStats(
 
     @Override
     public TargetTraffic traffic() {
-        return TargetTraffic.read(operations::status, counted);
+        return TargetTraffic.read(operations::status, counts);
     }
 
     @Override
     public Map<ProxyTarget, DataPathCounts.Traffic> trafficByProxy() {
-        return counters().trafficByProxy();
+        return nodeStats().trafficByProxy();
     }
 
     @Override
     public List<DataPathCounts.Verdict> verdicts() {
-        return counted.verdicts();
+        return counts.verdicts();
     }
 
     @Override
     public Map<String, Map<HelloOutcome, Long>> hellos() {
-        return counters().hellos();
+        return nodeStats().hellos();
     }
 
     @Override
     public Map<String, DataPathCounts.Table> tables() {
-        return counted.tables();
+        return counts.tables();
     }
 
     @Override
@@ -68,16 +68,16 @@ record FakeStats(
 
     @Override
     public Subscription<Sourced<FlowEvent>> subscribeWithSources(int capacity) {
-        return sourced.subscribe(capacity);
+        return sourcedEvents.subscribe(capacity);
     }
 
     @Override
     public long lostEvents() {
-        return counted.eventsLost();
+        return counts.eventsLost();
     }
 
     @SuppressWarnings("NullAway") // reading counters needs neither flow events nor the flow table
-    private Stats counters() {
-        return new NodeStats(operations, null, null, counted);
+    private Stats nodeStats() {
+        return new NodeStats(operations, null, null, counts);
     }
 }

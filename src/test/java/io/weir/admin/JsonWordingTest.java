@@ -19,7 +19,7 @@ class JsonWordingTest {
                 "write a vector of {:source \"10.0.0.0/8\" :target {…}} | write a list of {\"source\": \"10.0.0.0/8\", \"target\": {…}}",
                 "found 2001:db8::1 and 10.0.0.1:80 | found 2001:db8::1 and 10.0.0.1:80",
             })
-    void edn_examples_in_error_messages_are_converted_to_json(String file, String json) {
-        assertThat(ConfigCodec.inJsonWords(file)).isEqualTo(json);
+    void edn_examples_in_error_messages_are_converted_to_json(String ednMessage, String jsonMessage) {
+        assertThat(ConfigCodec.toJsonSyntax(ednMessage)).isEqualTo(jsonMessage);
     }
 }

@@ -19,26 +19,26 @@ class ComparisonTest {
     @Test
     void a_benchmark_comparison_prints_the_median_lowest_and_highest_ratio_of_all_rounds() throws IOException {
         List<String> lines = Comparison.lines(
-                List.of(run("SYN", 90), run("SYN", 100), run("SYN", 330)),
-                List.of(run("SYN", 100), run("SYN", 200), run("SYN", 300)));
+                List.of(runResults("SYN", 90), runResults("SYN", 100), runResults("SYN", 330)),
+                List.of(runResults("SYN", 100), runResults("SYN", 200), runResults("SYN", 300)));
 
         assertThat(lines).containsExactly("  0.90  0.50 to 1.10  packets: SYN, weir (ns)");
     }
 
     @Test
     void no_ratio_is_printed_for_a_measurement_that_is_missing_from_one_run() throws IOException {
-        assertThat(Comparison.lines(List.of(run("SYN", 90)), List.of(run("ACK", 100))))
+        assertThat(Comparison.lines(List.of(runResults("SYN", 90)), List.of(runResults("ACK", 100))))
                 .containsExactly("  not in every run    packets: SYN, weir (ns)");
     }
 
     @Test
     void two_measurements_of_zero_have_a_ratio_of_one() throws IOException {
-        assertThat(Comparison.lines(List.of(run("SYN", 0)), List.of(run("SYN", 0))))
+        assertThat(Comparison.lines(List.of(runResults("SYN", 0)), List.of(runResults("SYN", 0))))
                 .containsExactly("  1.00  1.00 to 1.00  packets: SYN, weir (ns)");
     }
 
     /** Writes a benchmark report with one measurement, and parses it again. */
-    private Map<Comparison.Figure, Double> run(String row, double nanos) throws IOException {
+    private Map<Comparison.Metric, Double> runResults(String row, double nanos) throws IOException {
         Report report = new Report(Map.of());
         report.add(new Packets(), List.of(Row.of(row, "ns", "weir", nanos)), 1);
         return Comparison.medians(

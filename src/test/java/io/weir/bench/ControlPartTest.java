@@ -26,7 +26,7 @@ class ControlPartTest {
         //   round 1: current 1, release 4   (ratio 0.25)
         //   round 2: release 10, current 4  (ratio 0.40, the median)
         //   round 3: current 9, release 10  (ratio 0.90)
-        Row row = against(RELEASE, 3, 1, 4, 10, 4, 9, 10);
+        Row row = compareWith(RELEASE, 3, 1, 4, 10, 4, 9, 10);
 
         assertThat(row.of("weir").values()).containsExactly(1, 4, 9);
         assertThat(row.of("dce33878").values()).containsExactly(4, 10, 10);
@@ -36,7 +36,7 @@ class ControlPartTest {
 
     @Test
     void a_benchmark_has_no_performance_goal_if_its_baseline_is_an_unreleased_commit() throws Exception {
-        Row row = against(REVISION, 1, 1, 4);
+        Row row = compareWith(REVISION, 1, 1, 4);
 
         assertThat(row.note()).isEqualTo("ratio 0.25, 0.25 to 0.25");
         assertThat(row.goals()).isEmpty();
@@ -46,11 +46,11 @@ class ControlPartTest {
     void a_comparison_tolerates_a_benchmark_failure_in_an_old_commit_but_not_in_a_release() throws Exception {
         // The benchmark fails in the build that is used for comparison. If that build is an unreleased commit
         // (REVISION), the report just gets a note. If it is a release, the comparison throws.
-        Row row = against(REVISION, 2, 1, FAILS, 2);
+        Row row = compareWith(REVISION, 2, 1, FAILS, 2);
 
         assertThat(row.values()).containsOnlyKeys("weir");
         assertThat(row.note()).endsWith("0123abcd failed: too large");
-        assertThatThrownBy(() -> against(RELEASE, 1, 1, FAILS)).hasMessage("dce33878 failed: too large");
+        assertThatThrownBy(() -> compareWith(RELEASE, 1, 1, FAILS)).hasMessage("dce33878 failed: too large");
     }
 
     @Test
@@ -62,21 +62,21 @@ class ControlPartTest {
                 .containsExactly(List.of(), List.of(), List.of(Goal.atMost("weir / a tenth of the size", 13, 12)));
     }
 
-    private static Row against(Checkout other, int rounds, double... seconds) throws Exception {
-        return run(Optional.of(new ControlPart.Other(other, rounds)), List.of(1), seconds)
+    private static Row compareWith(Checkout baseline, int rounds, double... seconds) throws Exception {
+        return run(Optional.of(new ControlPart.Baseline(baseline, rounds)), List.of(1), seconds)
                 .getFirst();
     }
 
-    private static List<Row> run(Optional<ControlPart.Other> other, List<Integer> sizes, double... seconds)
+    private static List<Row> run(Optional<ControlPart.Baseline> baseline, List<Integer> sizes, double... seconds)
             throws Exception {
         List<Row> rows = new ArrayList<>();
-        new ControlPart(new Scripted(sizes, DoubleStream.of(seconds).iterator()), other, OptionalInt.empty())
+        new ControlPart(new FakeBenchmark(sizes, DoubleStream.of(seconds).iterator()), baseline, OptionalInt.empty())
                 .run(Effort.SHORT, rows::add);
         return rows;
     }
 
     /** A fake benchmark that returns the next of the given durations each time it runs. */
-    private record Scripted(List<Integer> sizes, PrimitiveIterator.OfDouble seconds) implements ControlBenchmark {
+    private record FakeBenchmark(List<Integer> sizes, PrimitiveIterator.OfDouble seconds) implements ControlBenchmark {
 
         @Override
         public String name() {
@@ -84,7 +84,7 @@ class ControlPartTest {
         }
 
         @Override
-        public String method() {
+        public String description() {
             return "";
         }
 
@@ -100,15 +100,15 @@ class ControlPartTest {
 
         @Override
         public List<Row> measure(Checkout checkout, int size, Effort effort) {
-            double next = seconds.nextDouble();
-            if (Double.isNaN(next)) {
+            double nextSeconds = seconds.nextDouble();
+            if (Double.isNaN(nextSeconds)) {
                 throw new IllegalStateException("too large");
             }
-            return List.of(Row.of("work", "s", WEIR, next));
+            return List.of(Row.of("work", "s", WEIR, nextSeconds));
         }
 
         @Override
-        public OptionalDouble limit(String row, int size) {
+        public OptionalDouble maxRatio(String row, int size) {
             return OptionalDouble.of(0.5);
         }
     }

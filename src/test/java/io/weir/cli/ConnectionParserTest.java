@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConnectionParserTest {
 
-    private static byte[] bytes(String json) {
+    private static byte[] jsonBytes(String json) {
         return json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
     }
 
@@ -31,7 +31,7 @@ class ConnectionParserTest {
             })
     void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row) throws IOException {
         // The test rows have missing, reordered or unknown JSON fields.
-        byte[] page = bytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
+        byte[] page = jsonBytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 
         assertThat(ConnectionParser.page(page))
                 .hasSize(2)
@@ -40,10 +40,10 @@ class ConnectionParserTest {
 
     @Test
     void the_parser_ignores_extra_values_at_the_end_of_a_compact_connection_row() throws IOException {
-        String start = "{'connections':[{'vip':'v'},[0,'c',1,2,'s',3,4,5,6";
+        String prefix = "{'connections':[{'vip':'v'},[0,'c',1,2,'s',3,4,5,6";
 
-        assertThat(ConnectionParser.page(bytes(start + ",[{}],'newer']]}")))
-                .isEqualTo(ConnectionParser.page(bytes(start + "]]}")))
+        assertThat(ConnectionParser.page(jsonBytes(prefix + ",[{}],'newer']]}")))
+                .isEqualTo(ConnectionParser.page(jsonBytes(prefix + "]]}")))
                 .hasSize(2);
     }
 
@@ -61,6 +61,6 @@ class ConnectionParserTest {
                 "{'connections':[{},[1,'c',1,2]]}"
             })
     void the_parser_refuses_a_response_that_is_not_a_complete_page_of_connections(String body) {
-        assertThatIOException().isThrownBy(() -> ConnectionParser.page(bytes(body)));
+        assertThatIOException().isThrownBy(() -> ConnectionParser.page(jsonBytes(body)));
     }
 }

@@ -34,22 +34,22 @@ public final class FakeCommandServices implements CommandServices {
     public final Map<String, String> environment = new HashMap<>();
     public final Map<String, Desired> files = new HashMap<>();
     public Optional<Flow.Totals> totals = Optional.empty();
-    public Optional<String> elsewhere = Optional.empty();
+    public Optional<String> otherNamespace = Optional.empty();
     public List<String> obstacles = List.of();
 
-    public List<String> missing = List.of();
-    public List<String> stoppers = List.of();
+    public List<String> missingOnHost = List.of();
+    public List<String> serviceStartErrors = List.of();
     public Optional<NodeLocation> location = Optional.empty();
     public List<Finding> findings = List.of();
-    public final Map<Path, String> written = new HashMap<>();
-    public final List<Network.Held> hostAddresses =
-            new ArrayList<>(List.of(held("eth0", "192.0.2.1", 24), held("eth1", "10.0.0.251", 24)));
+    public final Map<Path, String> writtenFiles = new HashMap<>();
+    public final List<Network.IfAddress> hostAddresses =
+            new ArrayList<>(List.of(hostAddress("eth0", "192.0.2.1", 24), hostAddress("eth1", "10.0.0.251", 24)));
     List<String> warnings = List.of();
     public List<String> refusals = List.of();
     List<String> notes = List.of();
-    public Desired started;
-    public Path detached;
-    public boolean forced;
+    public Desired startedConfig;
+    public Path detachedPinPath;
+    public boolean wasDetachForced;
 
     @Override
     public Optional<String> environment(String name) {
@@ -62,25 +62,25 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     /** The simulated user's answer to every prompt. An empty Optional simulates having no terminal. */
-    public Optional<String> answer = Optional.empty();
+    public Optional<String> defaultAnswer = Optional.empty();
 
-    public String asked = "";
+    public String lastPrompt = "";
 
     @Override
-    public Optional<String> ask(String question) {
-        asked = question;
-        return Optional.ofNullable(typed.poll()).or(() -> answer);
+    public Optional<String> prompt(String prompt) {
+        lastPrompt = prompt;
+        return Optional.ofNullable(inputLines.poll()).or(() -> defaultAnswer);
     }
 
     /** Simulated user input. Each prompt consumes one line. */
-    public final Deque<String> typed = new ArrayDeque<>();
+    public final Deque<String> inputLines = new ArrayDeque<>();
 
     public final List<String> prompts = new ArrayList<>();
 
     @Override
-    public Optional<String> askUnlessEnded(String question) {
-        prompts.add(question);
-        return Optional.ofNullable(typed.poll());
+    public Optional<String> promptUnlessEof(String prompt) {
+        prompts.add(prompt);
+        return Optional.ofNullable(inputLines.poll());
     }
 
     @Override
@@ -110,17 +110,17 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public List<String> missingOnHost(Desired desired) {
-        return missing;
+        return missingOnHost;
     }
 
     @Override
-    public List<String> refusedByReload(Path file, boolean isReplacement) {
+    public List<String> reloadErrors(Path file, boolean isReplacement) {
         return List.of();
     }
 
     @Override
-    public List<String> stopsService(Path file, Desired desired) {
-        return stoppers;
+    public List<String> startupErrors(Path file, Desired desired) {
+        return serviceStartErrors;
     }
 
     @Override
@@ -135,19 +135,19 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public Daemon start(RunRequest request) {
-        started = request.desired();
+        startedConfig = request.desired();
         throw new CommandFailure(ExitCode.FAILED, "started");
     }
 
     @Override
     public PinnedNode pinned(Path pinPath) {
-        return new FakePins(pinPath);
+        return new FakePinnedNode(pinPath);
     }
 
-    private final class FakePins implements PinnedNode {
+    private final class FakePinnedNode implements PinnedNode {
         private final Path pinPath;
 
-        FakePins(Path pinPath) {
+        FakePinnedNode(Path pinPath) {
             this.pinPath = pinPath;
         }
 
@@ -160,7 +160,7 @@ public final class FakeCommandServices implements CommandServices {
         }
 
         @Override
-        public List<Change> difference(Desired wanted) {
+        public List<Change> diff(Desired desired) {
             return CHANGES;
         }
 
@@ -169,8 +169,8 @@ public final class FakeCommandServices implements CommandServices {
             if (pinPath.equals(Path.of("/broken"))) {
                 throw new IllegalStateException("broken");
             }
-            detached = pinPath;
-            forced = force;
+            detachedPinPath = pinPath;
+            wasDetachForced = force;
             return List.of("removed 3 pins");
         }
 
@@ -180,8 +180,8 @@ public final class FakeCommandServices implements CommandServices {
                 throw new CommandFailure(ExitCode.UNREACHABLE, "nothing is pinned under /none");
             }
             return new StatusView(
-                    elsewhere.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
-                    elsewhere,
+                    otherNamespace.isPresent() ? List.of() : List.of(new StatusView.InterfaceView("eth0", "tc")),
+                    otherNamespace,
                     List.of(new StatusView.ListenerView(
                             "192.0.2.80:80", "tcp", new TreeMap<>(Map.of("10.0.0.1:80", 100.0)))),
                     List.of(),
@@ -224,7 +224,7 @@ public final class FakeCommandServices implements CommandServices {
             }
 
             @Override
-            public List<Held> addresses() {
+            public List<IfAddress> addresses() {
                 return List.copyOf(hostAddresses);
             }
 
@@ -235,14 +235,14 @@ public final class FakeCommandServices implements CommandServices {
         };
     }
 
-    public static Network.Held held(String name, String address, int prefix) {
-        IpAddress own = IpAddress.parse(address);
-        return new Network.Held(name, own, new Cidr(own, prefix));
+    public static Network.IfAddress hostAddress(String interfaceName, String address, int prefixLength) {
+        IpAddress ip = IpAddress.parse(address);
+        return new Network.IfAddress(interfaceName, ip, new Cidr(ip, prefixLength));
     }
 
     @Override
-    public void writeShared(Path file, String text) {
-        written.put(file, text);
+    public void writeConfig(Path file, String text) {
+        writtenFiles.put(file, text);
     }
 
     @Override
@@ -257,11 +257,11 @@ public final class FakeCommandServices implements CommandServices {
 
     @Override
     public void writeSecret(Path file, String text) {
-        written.put(file, text);
+        writtenFiles.put(file, text);
     }
 
     @Override
-    public List<Finding> examine(Path config) {
+    public List<Finding> diagnose(Path config) {
         return findings;
     }
 
@@ -271,16 +271,16 @@ public final class FakeCommandServices implements CommandServices {
      * The peer's reply to a cluster join: its keyring, a NUL byte, and its configuration file. An empty Optional
      * simulates an unreachable peer.
      */
-    public Optional<String> welcome = Optional.empty();
+    public Optional<String> joinReply = Optional.empty();
 
     @Override
     public String join(String node, String token) {
         this.token = token;
-        return welcome.orElseThrow(() -> new CommandFailure(ExitCode.FAILED, "cannot reach " + node));
+        return joinReply.orElseThrow(() -> new CommandFailure(ExitCode.FAILED, "cannot reach " + node));
     }
 
     @Override
-    public void expectStart() {}
+    public void preload() {}
 
     @Override
     public Configuration loadForStart(Path file) {
@@ -298,8 +298,8 @@ public final class FakeCommandServices implements CommandServices {
     }
 
     @Override
-    public Desired served(Desired own, Path file) {
-        return own;
+    public Desired effectiveConfig(Desired localConfig, Path file) {
+        return localConfig;
     }
 
     @Override

@@ -16,9 +16,9 @@ class LogLinesTest {
     void stderr_is_the_journal_only_if_it_matches_JOURNAL_STREAM(@TempDir Path directory) throws Exception {
         Path stream = Files.createFile(directory.resolve("stream"));
         Path other = Files.createFile(directory.resolve("other"));
-        String name = Files.getAttribute(stream, "unix:dev") + ":" + Files.getAttribute(stream, "unix:ino");
-        assertThat(LogLines.isJournal(name, stream)).isTrue();
-        assertThat(LogLines.isJournal(name, other)).isFalse();
+        String deviceAndInode = Files.getAttribute(stream, "unix:dev") + ":" + Files.getAttribute(stream, "unix:ino");
+        assertThat(LogLines.isJournal(deviceAndInode, stream)).isTrue();
+        assertThat(LogLines.isJournal(deviceAndInode, other)).isFalse();
         assertThat(LogLines.isJournal(null, stream)).isFalse();
     }
 

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /** Tests the logging setup. Each test starts a new JVM, because Logback is configured only once per process. */
 class LogSetupTest {
 
-    private static final String OWN = """
+    private static final String CUSTOM_CONFIG = """
             <configuration>
               <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
                 <encoder><pattern>own %msg%n%nopex</pattern></encoder>
@@ -28,42 +28,42 @@ class LogSetupTest {
 
     @Test
     void weir_logs_at_info_level_and_libraries_at_warn_level() {
-        assertThat(logged().stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
+        assertThat(runAndReadLog().stream().map(line -> line.replaceFirst("^[0-9:.]{12} ", "")))
                 .containsExactly("INFO  attached", "WARN  another library");
     }
 
     @Test
     void verbose_mode_logs_debug_messages_and_stack_traces() {
-        assertThat(logged("-Dverbose=true"))
+        assertThat(runAndReadLog("-Dverbose=true"))
                 .anyMatch(line -> line.endsWith(" DEBUG a detail"))
                 .contains("java.lang.IllegalStateException: its cause");
     }
 
     @Test
     void a_logback_xml_on_the_class_path_overrides_the_default_logging() throws Exception {
-        Files.writeString(directory.resolve("logback.xml"), OWN);
-        assertThat(logged()).containsExactly("own a dead peer");
+        Files.writeString(directory.resolve("logback.xml"), CUSTOM_CONFIG);
+        assertThat(runAndReadLog()).containsExactly("own a dead peer");
     }
 
     @Test
     void a_logback_file_named_by_a_system_property_overrides_the_default_logging() throws Exception {
-        Path named = Files.writeString(directory.resolve("named.xml"), OWN);
-        assertThat(logged("-Dlogback.configurationFile=" + named)).containsExactly("own a dead peer");
+        Path configFile = Files.writeString(directory.resolve("named.xml"), CUSTOM_CONFIG);
+        assertThat(runAndReadLog("-Dlogback.configurationFile=" + configFile)).containsExactly("own a dead peer");
     }
 
-    private List<String> logged(String... options) {
-        List<String> words = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-        words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")); // for a faster start
-        words.addAll(List.of(options));
-        words.addAll(List.of("-cp", directory + ":" + System.getProperty("java.class.path"), Events.class.getName()));
-        return Run.command(words.toArray(String[]::new)).lines().toList();
+    private List<String> runAndReadLog(String... jvmOptions) {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")); // for a faster start
+        command.addAll(List.of(jvmOptions));
+        command.addAll(List.of("-cp", directory + ":" + System.getProperty("java.class.path"), LogEmitter.class.getName()));
+        return Run.command(command.toArray(String[]::new)).lines().toList();
     }
 
-    static final class Events {
+    static final class LogEmitter {
 
         public static void main(String[] arguments) {
             if (Boolean.getBoolean("verbose")) {
-                LogSetup.beVerbose();
+                LogSetup.enableVerbose();
             }
             LoggerFactory.getLogger("io.weir.Any").debug("a detail", new IllegalStateException("its cause"));
             LoggerFactory.getLogger("io.weir.Any").info("attached", new IllegalStateException("hidden"));

@@ -44,8 +44,8 @@ class ViewReaderTest {
                 "{'new':{'proxy-name':'b','more':[{}]},'proxy-name':'a','targets':[{'status':'ajar','down':true}]}",
                 "{'proxy-name':7,'targets':[null,3,{'check-duration-ms':1.5}],'original-weights':null}"
             })
-    void json_gives_the_same_record_whether_it_is_parsed_as_a_stream_or_a_tree(String quoted) throws IOException {
-        byte[] text = quoted.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+    void json_gives_the_same_record_whether_it_is_parsed_as_a_stream_or_a_tree(String singleQuotedJson) throws IOException {
+        byte[] text = singleQuotedJson.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
         JsonNode tree = new ObjectMapper().readTree(text);
 
         HealthView parsed =
@@ -60,7 +60,7 @@ class ViewReaderTest {
         JsonNode circuits =
                 json("[{\"state\": \"half-open\", \"since-ms\": 7}, {\"state\": \"ajar\", \"colour\": [1]}]");
         assertThat(ViewReader.list(circuits, CircuitView.class))
-                .extracting(circuit -> TextFormat.word(circuit.state()))
+                .extracting(circuit -> TextFormat.label(circuit.state()))
                 .containsExactly("half-open", "?");
         assertThat(ViewReader.filter(
                         circuits,

@@ -10,36 +10,36 @@ import org.junit.jupiter.api.Test;
 class AliasesTest {
 
     private static final PeerAddress VIP = new PeerAddress("192.0.2.1", 7946);
-    private static final PeerAddress OWN = new PeerAddress("192.0.2.2", 7946);
+    private static final PeerAddress PEER = new PeerAddress("192.0.2.2", 7946);
 
     private static final PeerAddress SELF = new PeerAddress("192.0.2.3", 7946);
 
-    private final Set<PeerAddress> members = new HashSet<>(Set.of(OWN));
+    private final Set<PeerAddress> members = new HashSet<>(Set.of(PEER));
     private final Aliases aliases = new Aliases(SELF, members::contains);
 
     @Test
     void a_vip_resolves_to_the_cluster_member_that_last_answered_on_it() {
-        assertThat(aliases.leadsToMember(VIP, 0)).isFalse();
-        aliases.answered(VIP, OWN, 0);
-        assertThat(aliases.resolve(VIP, 1)).isEqualTo(OWN);
-        assertThat(aliases.leadsToMember(VIP, 1)).isTrue();
-        assertThat(aliases.resolve(OWN, 1)).isEqualTo(OWN);
+        assertThat(aliases.resolvesToMember(VIP, 0)).isFalse();
+        aliases.learn(VIP, PEER, 0);
+        assertThat(aliases.resolve(VIP, 1)).isEqualTo(PEER);
+        assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();
+        assertThat(aliases.resolve(PEER, 1)).isEqualTo(PEER);
         members.clear();
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(VIP);
-        assertThat(aliases.leadsToMember(VIP, 1)).isFalse();
+        assertThat(aliases.resolvesToMember(VIP, 1)).isFalse();
     }
 
     @Test
     void a_vip_resolves_to_this_node_after_this_node_has_answered_on_it() {
-        aliases.answered(VIP, SELF, 0);
+        aliases.learn(VIP, SELF, 0);
         assertThat(aliases.resolve(VIP, 1)).isEqualTo(SELF);
-        assertThat(aliases.leadsToMember(VIP, 1)).isTrue();
+        assertThat(aliases.resolvesToMember(VIP, 1)).isTrue();
     }
 
     @Test
     void the_mapping_from_a_vip_to_a_cluster_member_expires() {
-        aliases.answered(VIP, OWN, 0);
-        assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS - 1)).isEqualTo(OWN);
-        assertThat(aliases.resolve(VIP, Aliases.VALID_NANOS)).isEqualTo(VIP);
+        aliases.learn(VIP, PEER, 0);
+        assertThat(aliases.resolve(VIP, Aliases.TTL_NANOS - 1)).isEqualTo(PEER);
+        assertThat(aliases.resolve(VIP, Aliases.TTL_NANOS)).isEqualTo(VIP);
     }
 }

@@ -19,7 +19,7 @@ class JoiningAddressesTest {
     private static final PeerAddress SELF = new PeerAddress("192.0.2.1", 7946);
     private static final PeerAddress PEER = new PeerAddress("192.0.2.2", 7946);
     private static final PeerAddress SEED = new PeerAddress("lb-2.example", 7946);
-    private static final long TIMEOUT = PeerSearch.JOIN_TIMEOUT.toNanos();
+    private static final long TIMEOUT_NANOS = PeerSearch.JOIN_TIMEOUT.toNanos();
 
     private final Set<PeerAddress> members = new HashSet<>();
     private final Aliases aliases = new Aliases(SELF, members::contains);
@@ -28,15 +28,15 @@ class JoiningAddressesTest {
     @Test
     void a_node_stops_waiting_for_a_reachable_seed_after_the_join_timeout() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
-        assertThat(search.joining(_ -> false, TIMEOUT - 1)).containsExactly(SEED);
-        assertThat(search.joining(_ -> false, TIMEOUT)).isEmpty();
+        assertThat(search.joining(_ -> false, TIMEOUT_NANOS - 1)).containsExactly(SEED);
+        assertThat(search.joining(_ -> false, TIMEOUT_NANOS)).isEmpty();
     }
 
     @Test
     void the_join_timeout_restarts_when_a_seed_stops_refusing_connections() {
         assertThat(search.joining(_ -> false, 0)).containsExactly(SEED);
-        assertThat(search.joining(_ -> true, TIMEOUT)).isEmpty();
-        assertThat(search.joining(_ -> false, TIMEOUT + 1)).containsExactly(SEED);
+        assertThat(search.joining(_ -> true, TIMEOUT_NANOS)).isEmpty();
+        assertThat(search.joining(_ -> false, TIMEOUT_NANOS + 1)).containsExactly(SEED);
     }
 
     @Test
@@ -44,15 +44,15 @@ class JoiningAddressesTest {
         // A starting node waits for its seed nodes to join. Here, SEED is just another name for PEER, which has already
         // joined, so there is nothing to wait for. This must still hold after TTL_NANOS, when the cached mapping from
         // SEED to PEER expires.
-        aliases.answered(SEED, PEER, 0);
+        aliases.learn(SEED, PEER, 0);
         members.add(PEER);
-        assertThat(search.joining(_ -> false, Aliases.VALID_NANOS)).isEmpty();
+        assertThat(search.joining(_ -> false, Aliases.TTL_NANOS)).isEmpty();
     }
 
     @Test
     void a_joining_node_is_listed_by_its_advertised_address_not_its_host_name() {
-        aliases.answered(SEED, PEER, 0);
-        search.met(PEER);
+        aliases.learn(SEED, PEER, 0);
+        search.remember(PEER);
         assertThat(search.joining(_ -> false, 0)).containsExactly(PEER);
     }
 }

@@ -11,67 +11,67 @@ import org.junit.jupiter.api.Test;
 
 class MissingPeersTest {
 
-    private static PeerAddress address(int last) {
-        return new PeerAddress("192.0.2." + last, 7946);
+    private static PeerAddress address(int lastOctet) {
+        return new PeerAddress("192.0.2." + lastOctet, 7946);
     }
 
     private final PeerSearch search = new PeerSearch(
             List.of(address(2), address(3)), address(1), new Aliases(address(1), _ -> false), Duration.ZERO);
 
-    private Set<PeerAddress> asked(Set<PeerAddress> present) {
-        Set<PeerAddress> all = new HashSet<>();
+    private Set<PeerAddress> dialedAddresses(Set<PeerAddress> members) {
+        Set<PeerAddress> dialed = new HashSet<>();
         for (int i = 0; i < 20; i++) {
-            all.addAll(search.nextMissing(present::contains));
+            dialed.addAll(search.nextMissing(members::contains));
         }
-        return all;
+        return dialed;
     }
 
     @Test
     void seed_addresses_that_have_not_joined_the_cluster_are_retried_indefinitely() {
-        assertThat(asked(Set.of(address(2)))).containsExactly(address(3));
+        assertThat(dialedAddresses(Set.of(address(2)))).containsExactly(address(3));
     }
 
     @Test
     void the_address_of_a_lost_peer_is_retried_like_a_seed_address() {
-        search.met(address(9));
-        assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
+        search.remember(address(9));
+        assertThat(dialedAddresses(Set.of())).containsExactlyInAnyOrder(address(2), address(3), address(9));
     }
 
     /** The new seed list includes the node's own address, {@code address(1)}, which the node must not contact. */
     @Test
     void a_new_seed_list_replaces_the_old_one() {
         search.seeds(List.of(address(1), address(3), address(4)));
-        assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
+        assertThat(dialedAddresses(Set.of())).containsExactlyInAnyOrder(address(3), address(4));
     }
 
     @Test
     void a_node_makes_no_reconnection_attempts_while_all_peers_are_cluster_members() {
-        search.met(address(1));
-        assertThat(asked(Set.of(address(2), address(3)))).isEmpty();
+        search.remember(address(1));
+        assertThat(dialedAddresses(Set.of(address(2), address(3)))).isEmpty();
     }
 
     @Test
     void only_the_most_recent_256_peers_are_remembered() {
         for (int i = 0; i < 1000; i++) {
-            search.met(new PeerAddress("192.0.2.9", 1 + i));
+            search.remember(new PeerAddress("192.0.2.9", 1 + i));
         }
-        Set<PeerAddress> all = new HashSet<>();
+        Set<PeerAddress> dialed = new HashSet<>();
         for (int i = 0; i < 1000; i++) {
-            all.addAll(search.nextMissing(_ -> false));
+            dialed.addAll(search.nextMissing(_ -> false));
         }
-        assertThat(all).hasSize(2 + 256).contains(new PeerAddress("192.0.2.9", 1000));
+        assertThat(dialed).hasSize(2 + 256).contains(new PeerAddress("192.0.2.9", 1000));
     }
 
     @Test
     void a_forgotten_seed_is_no_longer_reported_as_missing_but_is_still_dialed() {
-        search.met(address(9));
+        search.remember(address(9));
 
         search.forget(address(3));
         search.forget(address(9));
 
-        assertThat(asked(Set.of())).containsExactlyInAnyOrder(address(2), address(3));
+        assertThat(dialedAddresses(Set.of())).containsExactlyInAnyOrder(address(2), address(3));
         assertThat(search.seeds()).containsExactly(address(2));
-        search.met(address(3));
+        search.remember(address(3));
         assertThat(search.seeds()).containsExactly(address(2), address(3));
     }
 }

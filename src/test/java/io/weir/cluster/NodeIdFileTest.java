@@ -13,14 +13,14 @@ import org.junit.jupiter.api.io.TempDir;
 class NodeIdFileTest {
 
     @TempDir
-    Path folder;
+    Path directory;
 
     @Test
     void a_node_id_is_generated_once_and_then_reused() throws IOException {
-        Path file = folder.resolve("not/there/yet/node-id");
+        Path file = directory.resolve("not/there/yet/node-id");
         NodeId first = NodeIdFile.of(file);
         assertThat(NodeIdFile.of(file)).isEqualTo(first);
-        assertThat(NodeIdFile.of(folder.resolve("other"))).isNotEqualTo(first);
+        assertThat(NodeIdFile.of(directory.resolve("other"))).isNotEqualTo(first);
         try (var files = Files.list(file.getParent())) {
             assertThat(files).containsExactly(file);
         }
@@ -28,7 +28,7 @@ class NodeIdFileTest {
 
     @Test
     void a_node_id_file_with_invalid_content_is_refused_and_left_unchanged() throws IOException {
-        Path file = Files.writeString(folder.resolve("node-id"), "not a name\n");
+        Path file = Files.writeString(directory.resolve("node-id"), "not a name\n");
         assertThatThrownBy(() -> NodeIdFile.of(file))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith(file.toString());
@@ -37,7 +37,7 @@ class NodeIdFileTest {
 
     @Test
     void the_error_suggests_configuring_a_node_id_if_the_id_file_is_unwritable() throws IOException {
-        Path file = Files.writeString(folder.resolve("file"), "").resolve("node-id");
+        Path file = Files.writeString(directory.resolve("file"), "").resolve("node-id");
         assertThatThrownBy(() -> NodeIdFile.of(file)).hasMessageContainingAll(file.toString(), "write a :node-id");
     }
 }

@@ -3,7 +3,7 @@ package io.weir.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.cluster.Member.State;
-import io.weir.cluster.link.LinkHandler.Answer;
+import io.weir.cluster.link.LinkHandler.DialResult;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.model.NodeId;
@@ -16,83 +16,83 @@ class RosterTest {
 
     private static final NodeId LB1 = new NodeId("lb-1");
     private static final NodeId LB2 = new NodeId("lb-2");
-    private static final UUID BOOT = new UUID(0, 1);
-    private static final UUID LATER = new UUID(0, 2);
-    private static final PeerAddress HERE = new PeerAddress("192.0.2.2", 7946);
-    private static final PeerAddress THERE = new PeerAddress("192.0.2.3", 7946);
+    private static final UUID BOOT_ID = new UUID(0, 1);
+    private static final UUID LATER_BOOT_ID = new UUID(0, 2);
+    private static final PeerAddress ADDRESS = new PeerAddress("192.0.2.2", 7946);
+    private static final PeerAddress OTHER_ADDRESS = new PeerAddress("192.0.2.3", 7946);
 
     private final Roster peers = new Roster(LB1);
 
     private State state() {
-        return peers.view(0).getFirst().state();
+        return peers.snapshot(0).getFirst().state();
     }
 
     @Test
     void adding_a_node_twice_causes_only_one_join_event() {
-        assertThat(peers.added(LB2, BOOT, HERE, 0))
-                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, BOOT, HERE));
-        assertThat(peers.added(LB2, BOOT, HERE, 0)).isEmpty();
-        assertThat(peers.address(LB2)).contains(HERE);
+        assertThat(peers.added(LB2, BOOT_ID, ADDRESS, 0))
+                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.added(LB2, BOOT_ID, ADDRESS, 0)).isEmpty();
+        assertThat(peers.address(LB2)).contains(ADDRESS);
     }
 
     @Test
     void a_suspected_node_recovers_only_by_announcing_a_higher_incarnation_number() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.suspect(BOOT, 0, 0))
-                .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT, HERE));
-        assertThat(peers.alive(BOOT, 0, 0)).as("same incarnation number").isEmpty();
-        assertThat(peers.alive(BOOT, 1, 0)).containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT, HERE));
-        assertThat(peers.suspect(BOOT, 0, 0)).as("outdated suspicion").isEmpty();
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.suspect(BOOT_ID, 0, 0))
+                .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.alive(BOOT_ID, 0, 0)).as("same incarnation number").isEmpty();
+        assertThat(peers.alive(BOOT_ID, 1, 0)).containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.suspect(BOOT_ID, 0, 0)).as("outdated suspicion").isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
 
     @Test
     void a_connection_to_a_cluster_member_is_refused_if_the_wrong_node_answers() {
         NodeId lb3 = new NodeId("lb-3");
-        PeerAddress elsewhere = new PeerAddress("192.0.2.9", 7946);
-        peers.added(LB2, BOOT, HERE, 0);
-        peers.added(lb3, LATER, THERE, 0);
-        assertThat(peers.judge(HERE, LB2, HERE)).isEqualTo(Answer.WANTED);
-        assertThat(peers.judge(HERE, LB2, elsewhere)).as("lb-2 has a new address").isEqualTo(Answer.WANTED);
-        assertThat(peers.judge(HERE, lb3, HERE)).as("lb-3 took over the address").isEqualTo(Answer.WANTED);
-        assertThat(peers.judge(HERE, lb3, THERE)).isEqualTo(Answer.WRONG_NODE);
-        assertThat(peers.judge(HERE, new NodeId("lb-4"), elsewhere)).isEqualTo(Answer.WRONG_NODE);
+        PeerAddress newAddress = new PeerAddress("192.0.2.9", 7946);
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        peers.added(lb3, LATER_BOOT_ID, OTHER_ADDRESS, 0);
+        assertThat(peers.checkDialed(ADDRESS, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
+        assertThat(peers.checkDialed(ADDRESS, LB2, newAddress)).as("lb-2 has a new address").isEqualTo(DialResult.WANTED);
+        assertThat(peers.checkDialed(ADDRESS, lb3, ADDRESS)).as("lb-3 took over the address").isEqualTo(DialResult.WANTED);
+        assertThat(peers.checkDialed(ADDRESS, lb3, OTHER_ADDRESS)).isEqualTo(DialResult.WRONG_NODE);
+        assertThat(peers.checkDialed(ADDRESS, new NodeId("lb-4"), newAddress)).isEqualTo(DialResult.WRONG_NODE);
     }
 
     @Test
     void a_cluster_connection_is_closed_if_it_reaches_a_known_member_through_a_vip() {
         PeerAddress vip = new PeerAddress("vip.example", 7946);
-        assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.MEMBER_ELSEWHERE);
-        peers.removed(BOOT, 0);
-        assertThat(peers.judge(vip, LB2, HERE)).isEqualTo(Answer.WANTED);
+        assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.MEMBER_ELSEWHERE);
+        peers.removed(BOOT_ID, 0);
+        assertThat(peers.checkDialed(vip, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
     }
 
     @Test
     void a_dead_node_can_join_again() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.removed(BOOT, 5)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE));
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.removed(BOOT_ID, 5)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
         assertThat(peers.address(LB2)).isEmpty();
-        assertThat(peers.view(12).getFirst().since()).isEqualTo(Duration.ofNanos(7));
-        assertThat(peers.added(LB2, LATER, HERE, 6))
-                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, LATER, HERE));
+        assertThat(peers.snapshot(12).getFirst().timeInState()).isEqualTo(Duration.ofNanos(7));
+        assertThat(peers.added(LB2, LATER_BOOT_ID, ADDRESS, 6))
+                .containsExactly(new MembershipEvent(MemberChange.JOIN, LB2, LATER_BOOT_ID, ADDRESS));
     }
 
     @Test
     void a_node_that_left_cleanly_is_not_declared_dead_later() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.leaves(BOOT, 0)).containsExactly(new MembershipEvent(MemberChange.LEAVE, LB2, BOOT, HERE));
-        assertThat(peers.removed(BOOT, 0)).isEmpty();
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.leaving(BOOT_ID, 0)).containsExactly(new MembershipEvent(MemberChange.LEAVE, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.removed(BOOT_ID, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.LEFT);
     }
 
     @Test
     void a_node_that_restarts_at_the_same_address_is_not_declared_dead() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.added(LB2, LATER, HERE, 0))
-                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER, HERE));
-        assertThat(peers.removed(BOOT, 0)).isEmpty();
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.added(LB2, LATER_BOOT_ID, ADDRESS, 0))
+                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER_BOOT_ID, ADDRESS));
+        assertThat(peers.removed(BOOT_ID, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
 
@@ -102,66 +102,66 @@ class RosterTest {
      */
     @Test
     void a_restarted_node_is_declared_dead_only_if_its_new_process_does_not_join_in_time() {
-        peers.added(LB2, BOOT, HERE, 0);
-        peers.met(LB2, LATER, HERE);
-        assertThat(peers.removed(BOOT, 0)).isEmpty();
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        peers.onHandshake(LB2, LATER_BOOT_ID, ADDRESS);
+        assertThat(peers.removed(BOOT_ID, 0)).isEmpty();
         assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
-        assertThat(peers.added(LB2, LATER, HERE, 0))
-                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER, HERE));
+        assertThat(peers.added(LB2, LATER_BOOT_ID, ADDRESS, 0))
+                .containsExactly(new MembershipEvent(MemberChange.RESTART, LB2, LATER_BOOT_ID, ADDRESS));
         assertThat(peers.expire(10 * Roster.REJOIN_TIMEOUT_NANOS)).isEmpty();
 
-        peers.met(LB2, new UUID(0, 3), HERE);
-        peers.removed(LATER, 0);
+        peers.onHandshake(LB2, new UUID(0, 3), ADDRESS);
+        peers.removed(LATER_BOOT_ID, 0);
         assertThat(peers.expire(Roster.REJOIN_TIMEOUT_NANOS + 1))
-                .containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, LATER, HERE));
+                .containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, LATER_BOOT_ID, ADDRESS));
     }
 
     @Test
     void a_node_with_a_duplicate_name_joins_only_after_the_original_node_dies() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.added(LB2, LATER, THERE, 0))
-                .containsExactly(new MembershipEvent(MemberChange.NAME_TAKEN, LB2, LATER, THERE));
-        assertThat(peers.address(LB2)).contains(HERE);
-        assertThat(peers.removed(BOOT, 0))
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.added(LB2, LATER_BOOT_ID, OTHER_ADDRESS, 0))
+                .containsExactly(new MembershipEvent(MemberChange.NAME_TAKEN, LB2, LATER_BOOT_ID, OTHER_ADDRESS));
+        assertThat(peers.address(LB2)).contains(ADDRESS);
+        assertThat(peers.removed(BOOT_ID, 0))
                 .containsExactly(
-                        new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE),
-                        new MembershipEvent(MemberChange.JOIN, LB2, LATER, THERE));
-        assertThat(peers.address(LB2)).contains(THERE);
+                        new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS),
+                        new MembershipEvent(MemberChange.JOIN, LB2, LATER_BOOT_ID, OTHER_ADDRESS));
+        assertThat(peers.address(LB2)).contains(OTHER_ADDRESS);
     }
 
     @Test
     void the_name_of_a_live_node_can_be_reused_only_at_the_same_address() {
-        peers.added(LB2, BOOT, HERE, 0);
-        assertThat(peers.isTaken(LB2, LATER, THERE)).isTrue();
-        assertThat(peers.isTaken(LB2, LATER, HERE)).isFalse();
-        assertThat(peers.isTaken(LB2, BOOT, HERE)).isFalse();
-        peers.removed(BOOT, 0);
-        assertThat(peers.isTaken(LB2, LATER, THERE)).isFalse();
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        assertThat(peers.isTaken(LB2, LATER_BOOT_ID, OTHER_ADDRESS)).isTrue();
+        assertThat(peers.isTaken(LB2, LATER_BOOT_ID, ADDRESS)).isFalse();
+        assertThat(peers.isTaken(LB2, BOOT_ID, ADDRESS)).isFalse();
+        peers.removed(BOOT_ID, 0);
+        assertThat(peers.isTaken(LB2, LATER_BOOT_ID, OTHER_ADDRESS)).isFalse();
     }
 
     @Test
     void a_node_is_not_declared_dead_when_another_node_with_the_same_name_is_removed() {
-        peers.added(LB2, BOOT, HERE, 0);
-        peers.added(LB2, LATER, THERE, 0);
-        assertThat(peers.removed(LATER, 0)).isEmpty();
-        assertThat(peers.removed(BOOT, 0)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT, HERE));
+        peers.added(LB2, BOOT_ID, ADDRESS, 0);
+        peers.added(LB2, LATER_BOOT_ID, OTHER_ADDRESS, 0);
+        assertThat(peers.removed(LATER_BOOT_ID, 0)).isEmpty();
+        assertThat(peers.removed(BOOT_ID, 0)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
     }
 
     @Test
     void this_node_is_not_its_own_peer() {
-        assertThat(peers.added(LB1, LATER, THERE, 0)).isEmpty();
-        assertThat(peers.view(0)).isEmpty();
+        assertThat(peers.added(LB1, LATER_BOOT_ID, OTHER_ADDRESS, 0)).isEmpty();
+        assertThat(peers.snapshot(0)).isEmpty();
     }
 
     @Test
     void only_the_most_recently_departed_nodes_are_listed() {
         for (int i = 0; i < 2 * Roster.MAX_GONE_MEMBERS; i++) {
-            UUID boot = new UUID(1, i);
-            peers.added(new NodeId("node-" + i), boot, HERE, i);
-            peers.removed(boot, i);
+            UUID bootId = new UUID(1, i);
+            peers.added(new NodeId("node-" + i), bootId, ADDRESS, i);
+            peers.removed(bootId, i);
         }
-        assertThat(peers.view(0)).hasSize(Roster.MAX_GONE_MEMBERS);
-        assertThat(peers.view(0).stream().map(Member::node)).doesNotContain(new NodeId("node-0"));
-        assertThat(Optional.of(peers.isPresent(HERE))).contains(false);
+        assertThat(peers.snapshot(0)).hasSize(Roster.MAX_GONE_MEMBERS);
+        assertThat(peers.snapshot(0).stream().map(Member::node)).doesNotContain(new NodeId("node-0"));
+        assertThat(Optional.of(peers.isPresent(ADDRESS))).contains(false);
     }
 }

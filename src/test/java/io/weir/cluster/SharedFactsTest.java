@@ -7,7 +7,7 @@ import io.weir.cluster.link.LinkKind;
 import io.weir.cluster.link.LinkRefusal;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.CircuitAction;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.TargetCounters;
 import io.weir.engine.loop.Engine;
@@ -37,16 +37,16 @@ import org.junit.jupiter.api.Test;
 /** Tests the sharing of target state (health, drains and circuit breakers) between three nodes on loopback. */
 class SharedFactsTest {
 
-    private static final Endpoint ENDPOINT = MemoryDataplane.FIRST;
+    private static final Endpoint ENDPOINT = MemoryDataplane.FIRST_TARGET;
     private static final ProxyTarget TARGET = new ProxyTarget("web", ENDPOINT);
 
     private final List<Node> nodes = new ArrayList<>();
-    private Fabric fabric;
+    private LoopbackCluster cluster;
 
     /** A node with only the components that are needed to share target state. */
     private static final class Node implements AutoCloseable {
         private final AtomicLong connections = new AtomicLong();
-        private final Set<ProxyTarget> checkedAnew = ConcurrentHashMap.newKeySet();
+        private final Set<ProxyTarget> recheckedTargets = ConcurrentHashMap.newKeySet();
         private final SharedFacts facts;
         private final Engine engine;
 
@@ -57,12 +57,12 @@ class SharedFactsTest {
                     .start();
             facts.start(membership, engine, new LocalChecks() {
                 @Override
-                public void checkAnew(Set<ProxyTarget> targets) {
-                    checkedAnew.addAll(targets);
+                public void recheck(Set<ProxyTarget> targets) {
+                    recheckedTargets.addAll(targets);
                 }
 
                 @Override
-                public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
+                public void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {}
             });
             engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             engine.submit(new Event.Apply(MemoryDataplane.TWO_TARGETS)).join();
@@ -72,7 +72,7 @@ class SharedFactsTest {
             return engine.snapshot().proxies().getFirst().targets().getFirst().weight();
         }
 
-        String why() {
+        String weightReason() {
             return engine.snapshot()
                     .proxies()
                     .getFirst()
@@ -91,11 +91,11 @@ class SharedFactsTest {
 
     @BeforeEach
     void start() throws IOException {
-        fabric = new Fabric(3);
+        cluster = new LoopbackCluster(3);
         for (int i = 1; i <= 3; i++) {
-            nodes.add(new Node(fabric.start(i)));
+            nodes.add(new Node(cluster.start(i)));
         }
-        Await.until("all nodes have joined", () -> fabric.agree(1, 2, 3));
+        Await.until("all nodes have joined", () -> cluster.hasConverged(1, 2, 3));
         Await.until(
                 "all nodes have fetched each other's facts",
                 () -> nodes.stream()
@@ -106,7 +106,7 @@ class SharedFactsTest {
     @AfterEach
     void stop() throws IOException {
         nodes.forEach(Node::close);
-        fabric.close();
+        cluster.close();
     }
 
     /** Node 0 starts the drain, and must wait until the connections on node 1 have closed. */
@@ -118,11 +118,11 @@ class SharedFactsTest {
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
                 .join();
         Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        Await.until("node 0 has the connection count of node 1", () -> drain(0).contains("3 of 3"));
-        assertThat(drain(0)).startsWith("DRAINING");
+        Await.until("node 0 has the connection count of node 1", () -> drainStatus(0).contains("3 of 3"));
+        assertThat(drainStatus(0)).startsWith("DRAINING");
 
         nodes.get(1).connections.set(0);
-        Await.until("the drain is over", () -> drain(0).startsWith("COMPLETED"));
+        Await.until("the drain is over", () -> drainStatus(0).startsWith("COMPLETED"));
 
         nodes.get(2)
                 .engine
@@ -133,18 +133,18 @@ class SharedFactsTest {
 
     @Test
     void an_existing_drain_reaches_all_nodes_when_drain_sharing_is_turned_on() {
-        nodes.get(0).facts.share(new Sync(true, true, false, true, OptionalInt.empty()));
+        nodes.get(0).facts.setSharing(new Sync(true, true, false, true, OptionalInt.empty()));
         nodes.get(0)
                 .engine
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
                 .join();
         assertThat(nodes.get(0).facts.facts()).isEmpty();
 
-        nodes.get(0).facts.share(Sync.DEFAULT);
+        nodes.get(0).facts.setSharing(Sync.DEFAULT);
         Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
     }
 
-    private String drain(int node) {
+    private String drainStatus(int node) {
         return nodes.get(node)
                 .engine
                 .snapshot()
@@ -161,7 +161,7 @@ class SharedFactsTest {
                 .submit(new Event.ForceCircuit(Optional.empty(), ENDPOINT, CircuitAction.OPEN))
                 .join();
         Await.until("the circuit is open on all nodes", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        assertThat(nodes.get(2).why()).isEqualTo("circuit open: opened by the operator (seen by lb-1)");
+        assertThat(nodes.get(2).weightReason()).isEqualTo("circuit open: opened by the operator (seen by lb-1)");
 
         nodes.get(2)
                 .engine
@@ -173,20 +173,20 @@ class SharedFactsTest {
     @Test
     void a_passing_local_check_overrides_a_failure_that_a_peer_reported() {
         // At first, the target passes the health checks on lb-2 and lb-3. Later, lb-1 will report it as failed.
-        healthIs(1, Status.HEALTHY, "");
-        healthIs(2, Status.HEALTHY, "");
+        reportHealth(1, Status.HEALTHY, "");
+        reportHealth(2, Status.HEALTHY, "");
         // Wait until lb-2 and lb-3 have processed their "healthy" results. A late result would override the failure
         // that lb-1 reports next.
         for (Node node : nodes.subList(1, 3)) {
             Await.until(
                     "the node has applied its check",
-                    () -> node.engine.state().checks().own().containsKey(TARGET));
+                    () -> node.engine.state().checks().local().containsKey(TARGET));
         }
-        healthIs(0, Status.UNHEALTHY, "connection refused");
+        reportHealth(0, Status.UNHEALTHY, "connection refused");
         Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        assertThat(nodes.get(1).why()).isEqualTo("unhealthy: connection refused (seen by lb-1)");
+        assertThat(nodes.get(1).weightReason()).isEqualTo("unhealthy: connection refused (seen by lb-1)");
 
-        healthIs(1, Status.HEALTHY, "");
+        reportHealth(1, Status.HEALTHY, "");
         Await.until(
                 "both nodes report a health conflict",
                 () -> nodes.subList(0, 2).stream()
@@ -196,9 +196,9 @@ class SharedFactsTest {
                 .startsWith("nodes disagree on target " + TARGET
                         + ": it is healthy here and unhealthy (connection refused) on lb-1;");
 
-        fabric.kill(1);
-        Await.until("lb-2 checks the target again", () -> nodes.get(1).checkedAnew.contains(TARGET));
-        healthIs(1, Status.HEALTHY, "");
+        cluster.kill(1);
+        Await.until("lb-2 checks the target again", () -> nodes.get(1).recheckedTargets.contains(TARGET));
+        reportHealth(1, Status.HEALTHY, "");
         Await.until("lb-3 uses the target again", () -> nodes.get(2).weight() > 0);
     }
 
@@ -207,7 +207,7 @@ class SharedFactsTest {
         nodes.get(0).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.of(false)));
         Await.until(
                 "the target is down on all nodes",
-                () -> nodes.stream().allMatch(node -> node.why().equals("administratively down")));
+                () -> nodes.stream().allMatch(node -> node.weightReason().equals("administratively down")));
 
         nodes.get(2).engine.submit(new Event.ForceHealth("web", ENDPOINT, Optional.empty()));
         Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
@@ -215,15 +215,15 @@ class SharedFactsTest {
 
     @Test
     void a_node_withdraws_its_failure_report_when_it_stops_checking_the_target() {
-        healthIs(0, Status.UNHEALTHY, "connection refused");
+        reportHealth(0, Status.UNHEALTHY, "connection refused");
         Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
 
         nodes.get(0).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.empty())));
         Await.until("all nodes use the target again", () -> nodes.stream().allMatch(node -> node.weight() > 0));
     }
 
-    private void healthIs(int node, Status status, String error) {
-        nodes.get(node).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Checked(status, error)))));
+    private void reportHealth(int node, Status status, String error) {
+        nodes.get(node).engine.report(new Event.HealthChanged(Map.of(TARGET, Optional.of(new Result(status, error)))));
     }
 
     @Test
@@ -231,7 +231,7 @@ class SharedFactsTest {
         assertThat(nodes.get(0).facts.broadcast(new Decision.Checked(TARGET, false, "being repaired")))
                 .isTrue();
         Await.until("all nodes disable the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        assertThat(nodes.get(0).why()).isEqualTo("unhealthy: being repaired");
+        assertThat(nodes.get(0).weightReason()).isEqualTo("unhealthy: being repaired");
     }
 
     @Test
@@ -245,9 +245,9 @@ class SharedFactsTest {
 
     @Test
     void nodes_agree_on_target_state_again_after_a_partition_heals() {
-        fabric.cut(1, 2);
-        fabric.cut(1, 3);
-        Await.until("the cluster is partitioned", () -> fabric.agree(2, 3));
+        cluster.partition(1, 2);
+        cluster.partition(1, 3);
+        Await.until("the cluster is partitioned", () -> cluster.hasConverged(2, 3));
         nodes.get(0)
                 .engine
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
@@ -257,29 +257,29 @@ class SharedFactsTest {
                 .submit(new Event.ForceCircuit(Optional.empty(), Endpoint.of("10.0.0.2", 80), CircuitAction.OPEN))
                 .join();
 
-        fabric.heal();
+        cluster.heal();
         Await.until("all nodes have the same facts", () -> {
-            Set<Object> known = new HashSet<>();
-            nodes.forEach(node -> known.add(node.facts.facts()));
-            return known.size() == 1 && nodes.getFirst().facts.facts().size() == 2;
+            Set<Object> distinctStates = new HashSet<>();
+            nodes.forEach(node -> distinctStates.add(node.facts.facts()));
+            return distinctStates.size() == 1 && nodes.getFirst().facts.facts().size() == 2;
         });
         Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
     }
 
     @Test
     void malformed_frames_and_frames_with_an_unsupported_version_are_counted_separately() {
-        NodeId peer = fabric.node(2).self();
-        assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {1, 9, 9}))
+        NodeId peer = cluster.node(2).self();
+        assertThat(cluster.node(1).send(peer, LinkKind.FACTS, new byte[] {1, 9, 9}))
                 .isTrue();
         Await.until(
                 "the other version was counted",
                 () -> nodes.get(1).facts.counts().otherVersion() == 1);
-        assertThat(fabric.node(2).links().refused(LinkRefusal.MALFORMED)).isZero();
+        assertThat(cluster.node(2).links().refusalCount(LinkRefusal.MALFORMED)).isZero();
 
-        assertThat(fabric.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
+        assertThat(cluster.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
                 .isTrue();
         Await.until(
-                "the malformed frame was counted", () -> fabric.node(2).links().refused(LinkRefusal.MALFORMED) == 1);
+                "the malformed frame was counted", () -> cluster.node(2).links().refusalCount(LinkRefusal.MALFORMED) == 1);
         assertThat(nodes.get(1).facts.counts().malformed()).isEqualTo(1);
     }
 }

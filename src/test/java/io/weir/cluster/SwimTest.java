@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 class SwimTest {
 
     private static final NodeId NODE = new NodeId("lb-1");
-    private static final UUID BOOT = new UUID(1, 2);
-    private static final PeerAddress HERE = new PeerAddress("192.0.2.1", 7946);
+    private static final UUID BOOT_ID = new UUID(1, 2);
+    private static final PeerAddress LOCAL_ADDRESS = new PeerAddress("192.0.2.1", 7946);
 
     private final AllowlistCodec codec = new AllowlistCodec(_ -> {});
     private Links links;
@@ -41,11 +41,11 @@ class SwimTest {
                 (kind, peer, frame) -> {});
         config = Swim.config(
                 NODE,
-                BOOT,
+                BOOT_ID,
                 List.of(new PeerAddress("192.0.2.2", 7946), new PeerAddress("2001:db8::3", 7947)),
                 new Gossip(Duration.ofMillis(210), 4, Duration.ofSeconds(20)),
                 new Detection(Duration.ofMillis(700), Duration.ofMillis(300), 5, 6),
-                new LinkTransport(HERE, links, codec, there -> there, List::of),
+                new LinkTransport(LOCAL_ADDRESS, links, codec, address -> address, List::of),
                 codec);
     }
 
@@ -55,7 +55,7 @@ class SwimTest {
     }
 
     private static Identity identity() {
-        return new Identity(NODE, BOOT, HERE, Duration.ZERO);
+        return new Identity(NODE, BOOT_ID, LOCAL_ADDRESS, Duration.ZERO);
     }
 
     @Test
@@ -67,7 +67,7 @@ class SwimTest {
         assertThat(config.gossipConfig().gossipInterval()).isEqualTo(210);
         assertThat(config.gossipConfig().gossipFanout()).isEqualTo(4);
         assertThat(config.membershipConfig().seedMembers())
-                .containsExactly("192.0.2.2:7946", "[2001:db8::3]:7947", LinkTransport.MISSING);
+                .containsExactly("192.0.2.2:7946", "[2001:db8::3]:7947", LinkTransport.DUMMY_SEED);
     }
 
     /**
@@ -76,7 +76,7 @@ class SwimTest {
      */
     @Test
     void scalecube_gets_the_boot_id_as_member_id_and_the_node_name_as_member_alias() {
-        assertThat(config.memberId()).isEqualTo(BOOT.toString());
+        assertThat(config.memberId()).isEqualTo(BOOT_ID.toString());
         assertThat(config.memberAlias()).isEqualTo("lb-1");
     }
 

@@ -12,7 +12,7 @@ class AddressHookKeyTest {
     private static final String COMMANDS = ":commands {\"cloud\" [\"/bin/true\"] \"check\" [\"/bin/false\"]}";
     private static final String HOOK = COMMANDS + " :address-hook \"cloud\"";
 
-    private static Desired with(String settings) {
+    private static Desired config(String settings) {
         return ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target ["10.0.0.1:80"]}]
                  :settings {%s}}""".formatted(settings), "test.edn");
@@ -20,28 +20,28 @@ class AddressHookKeyTest {
 
     @Test
     void the_address_hook_must_name_a_configured_command() {
-        assertThatThrownBy(() -> with(":address-hook \"cloud\""))
+        assertThatThrownBy(() -> config(":address-hook \"cloud\""))
                 .hasMessageContainingAll("settings.address-hook", "there is no command \"cloud\"");
     }
 
     @Test
     void an_address_hook_is_refused_if_BGP_is_enabled() {
-        assertThatThrownBy(() -> with(HOOK + " :bgp {:enabled true}"))
+        assertThatThrownBy(() -> config(HOOK + " :bgp {:enabled true}"))
                 .hasMessageContainingAll("settings.address-hook", "remove :address-hook or :bgp");
     }
 
     @Test
     void the_admin_api_cannot_set_or_change_the_address_hook() {
-        assertThat(FilePaths.moved(with(HOOK), with(HOOK))).isEmpty();
-        assertThat(FilePaths.moved(with(COMMANDS), with(HOOK))).containsOnlyKeys("settings.address-hook");
-        assertThat(FilePaths.moved(with(HOOK), with(COMMANDS + " :address-hook \"check\"")))
+        assertThat(FilePaths.forbiddenChanges(config(HOOK), config(HOOK))).isEmpty();
+        assertThat(FilePaths.forbiddenChanges(config(COMMANDS), config(HOOK))).containsOnlyKeys("settings.address-hook");
+        assertThat(FilePaths.forbiddenChanges(config(HOOK), config(COMMANDS + " :address-hook \"check\"")))
                 .containsOnlyKeys("settings.address-hook");
     }
 
     @Test
     void the_address_hook_setting_is_local_to_each_node() {
-        assertThat(SharedText.of(with(HOOK))).doesNotContain("address-hook");
-        assertThat(SharedText.ownChanges(with(COMMANDS).settings(), with(HOOK).settings()))
+        assertThat(SharedText.of(config(HOOK))).doesNotContain("address-hook");
+        assertThat(SharedText.localChanges(config(COMMANDS).settings(), config(HOOK).settings()))
                 .containsOnlyKeys("settings.address-hook");
     }
 }

@@ -19,14 +19,14 @@ final class BadInputTest {
             .map(type -> ":" + type.name().toLowerCase(Locale.ROOT))
             .collect(Collectors.joining(" or "));
 
-    private record Scenario(String sentence, String config, List<String> errors) {
+    private record Scenario(String description, String config, List<String> errors) {
         static Scenario parse(String text) {
-            int body = text.indexOf('\n');
-            int dashes = text.indexOf("--\n");
+            int titleEnd = text.indexOf('\n');
+            int separator = text.indexOf("--\n");
             return new Scenario(
-                    text.substring(0, body),
-                    text.substring(body + 1, dashes),
-                    text.substring(dashes + 3)
+                    text.substring(0, titleEnd),
+                    text.substring(titleEnd + 1, separator),
+                    text.substring(separator + 3)
                             .replace("CHECK_TYPES", CHECK_TYPES)
                             .lines()
                             .filter(line -> !line.isBlank())
@@ -39,11 +39,11 @@ final class BadInputTest {
         return Arrays.stream(TestFiles.resource("bad-input.txt").split("(?m)^## "))
                 .skip(1)
                 .map(Scenario::parse)
-                .map(scenario -> DynamicTest.dynamicTest(scenario.sentence(), () -> {
-                    ConfigException refused = catchThrowableOfType(
+                .map(scenario -> DynamicTest.dynamicTest(scenario.description(), () -> {
+                    ConfigException exception = catchThrowableOfType(
                             ConfigException.class, () -> ConfigFile.parse(scenario.config(), "config.edn"));
-                    assertThat(refused).as("refused").isNotNull();
-                    assertThat(refused.lines()).isEqualTo(scenario.errors());
+                    assertThat(exception).as("refused").isNotNull();
+                    assertThat(exception.lines()).isEqualTo(scenario.errors());
                 }));
     }
 }

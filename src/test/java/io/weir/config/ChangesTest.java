@@ -102,13 +102,13 @@ class ChangesTest {
         return Arguments.of(before, after, List.of(lines));
     }
 
-    private static String cluster(String more) {
-        return "{:proxies [] :settings {:cluster {:enabled true " + more + "}}}";
+    private static String cluster(String extraKeys) {
+        return "{:proxies [] :settings {:cluster {:enabled true " + extraKeys + "}}}";
     }
 
-    private static String web(String targets, String more) {
+    private static String web(String targets, String extraKeys) {
         return "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80} :default-target [" + targets + "] "
-                + more + "}]}";
+                + extraKeys + "}]}";
     }
 
     @ParameterizedTest
@@ -124,43 +124,43 @@ class ChangesTest {
 
     @Test
     void a_diff_lists_the_same_keys_in_both_directions() {
-        Seed.times(100, random -> {
-            Desired one = new RandomConfig(random.nextLong()).desired();
-            Desired other = new RandomConfig(random.nextLong()).desired();
-            List<io.weir.model.Proxy> turned = new java.util.ArrayList<>(one.proxies());
-            Collections.reverse(turned);
+        Seed.runCases(100, random -> {
+            Desired first = new RandomConfig(random.nextLong()).desired();
+            Desired second = new RandomConfig(random.nextLong()).desired();
+            List<io.weir.model.Proxy> reversed = new java.util.ArrayList<>(first.proxies());
+            Collections.reverse(reversed);
             // Equal configurations have no differences, even if their proxies are in another order.
-            assertThat(Changes.between(one, ConfigFile.parse(ConfigText.of(one), "same")))
+            assertThat(Changes.between(first, ConfigFile.parse(ConfigText.of(first), "same")))
                     .isEmpty();
-            assertThat(Changes.between(one, new Desired(turned, one.settings())))
+            assertThat(Changes.between(first, new Desired(reversed, first.settings())))
                     .isEmpty();
-            List<String> there = Changes.between(one, other).stream()
+            List<String> forwardPaths = Changes.between(first, second).stream()
                     .map(Change::path)
                     .sorted()
                     .toList();
-            List<String> back = Changes.between(other, one).stream()
+            List<String> reversePaths = Changes.between(second, first).stream()
                     .map(Change::path)
                     .sorted()
                     .toList();
-            assertThat(there).isNotEmpty().isEqualTo(back).doesNotHaveDuplicates();
+            assertThat(forwardPaths).isNotEmpty().isEqualTo(reversePaths).doesNotHaveDuplicates();
         });
     }
 
     @Test
     void a_detailed_diff_truncates_a_long_added_value_but_prints_a_changed_value_in_full() {
-        String same = "x".repeat(2000);
+        String prefix = "x".repeat(2000);
 
-        assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).detailedLine())
-                .isEqualTo("a: " + same + "1 -> " + same + "2");
-        assertThat(new Change("a", Optional.empty(), Optional.of(same + 123), false).detailedLine())
-                .isEqualTo("a: none -> " + same + "… (3 more characters)");
+        assertThat(new Change("a", Optional.of(prefix + 1), Optional.of(prefix + 2), false).detailedLine())
+                .isEqualTo("a: " + prefix + "1 -> " + prefix + "2");
+        assertThat(new Change("a", Optional.empty(), Optional.of(prefix + 123), false).detailedLine())
+                .isEqualTo("a: none -> " + prefix + "… (3 more characters)");
     }
 
     @Test
     void a_short_diff_truncates_the_old_and_new_values_at_100_characters() {
-        String same = "x".repeat(100);
+        String prefix = "x".repeat(100);
 
-        assertThat(new Change("a", Optional.of(same + 1), Optional.of(same + 2), false).line())
-                .isEqualTo("a: " + same + "… -> " + same + "…");
+        assertThat(new Change("a", Optional.of(prefix + 1), Optional.of(prefix + 2), false).line())
+                .isEqualTo("a: " + prefix + "… -> " + prefix + "…");
     }
 }

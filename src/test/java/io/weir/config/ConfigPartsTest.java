@@ -18,29 +18,29 @@ final class ConfigPartsTest {
 
     private static final Map<String, Object> TARGET = Map.of("ip", "10.0.0.1", "port", 80);
     private static final Map<String, Object> LISTEN = Map.of("interfaces", List.of("eth0"), "port", 80);
-    private static final Proxy ON_80 =
+    private static final Proxy PORT_80_PROXY =
             ConfigParts.proxy(Map.of("name", "web", "listen", LISTEN, "default-target", TARGET), Settings.DEFAULT);
 
     @Test
     void a_configuration_round_trips_through_its_json_form() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             var desired = new RandomConfig(random.nextLong()).desired();
-            Edn document = ConfigParts.edn(plain(ConfigTree.of(desired)));
+            Edn document = ConfigParts.edn(toJson(ConfigTree.of(desired)));
             assertThat(ConfigFile.read(document, "").desired()).isEqualTo(desired);
         });
     }
 
     /** Converts a tree to the form that the JSON parser produces. */
-    private static Object plain(Object tree) {
+    private static Object toJson(Object tree) {
         return switch (tree) {
             case Keyword keyword -> keyword.name();
             case Map<?, ?> map -> {
-                Map<String, Object> all = new LinkedHashMap<>();
-                map.forEach((key, value) -> all.put(String.valueOf(key), plain(value)));
-                yield all;
+                Map<String, Object> result = new LinkedHashMap<>();
+                map.forEach((key, value) -> result.put(String.valueOf(key), toJson(value)));
+                yield result;
             }
-            case List<?> list -> list.stream().map(ConfigPartsTest::plain).toList();
-            case Optional<?> optional when optional.isPresent() -> plain(optional.get());
+            case List<?> list -> list.stream().map(ConfigPartsTest::toJson).toList();
+            case Optional<?> optional when optional.isPresent() -> toJson(optional.get());
             default -> tree;
         };
     }
@@ -54,18 +54,18 @@ final class ConfigPartsTest {
         assertThatThrownBy(() -> ConfigParts.group(
                         List.of(Map.of("ip", "10.0.0.1", "port", 80, "weight", 10), Map.of("ip", "x", "port", 0)),
                         Settings.DEFAULT,
-                        ON_80))
+                        PORT_80_PROXY))
                 .isInstanceOfSatisfying(
                         ConfigException.class,
-                        wrong -> assertThat(wrong.errors())
+                        e -> assertThat(e.errors())
                                 .extracting(ConfigError::path)
                                 .containsExactlyInAnyOrder("[1].port", "[1].ip", "[1].weight"));
     }
 
     @Test
     void a_duplicate_target_in_json_is_reported_with_its_json_path() {
-        Map<String, Object> half = Map.of("ip", "10.0.0.1", "port", 80, "weight", 50);
-        assertThatThrownBy(() -> ConfigParts.group(List.of(half, half), Settings.DEFAULT, ON_80))
+        Map<String, Object> target = Map.of("ip", "10.0.0.1", "port", 80, "weight", 50);
+        assertThatThrownBy(() -> ConfigParts.group(List.of(target, target), Settings.DEFAULT, PORT_80_PROXY))
                 .hasMessage("[1]: 10.0.0.1:80 is in this group twice, first as [0]");
     }
 }

@@ -33,16 +33,16 @@ class DamagedFileTest {
                 ":settings | :setings",
                 "\"10.0.0.1\" | 10.0.0.1"
             })
-    void the_admin_api_address_can_be_read_from_a_file_with_errors(String right, String wrong) {
-        assertThat(DamagedFile.location(FILE.replace(right, wrong)))
+    void the_admin_api_address_can_be_read_from_a_file_with_errors(String original, String replacement) {
+        assertThat(DamagedFile.location(FILE.replace(original, replacement)))
                 .isEqualTo(NodeLocation.of(ConfigFile.parse(FILE, "weir.edn").settings()));
     }
 
     @Test
     void the_admin_api_port_and_key_are_read_even_if_the_address_is_invalid() {
-        NodeLocation found = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
-        assertThat(found.adminApi().port()).isEqualTo(9000);
-        assertThat(found.adminApi().apiKey()).contains("correct-{horse");
+        NodeLocation location = DamagedFile.location(FILE.replace("\"192.0.2.1\"", "true"));
+        assertThat(location.adminApi().port()).isEqualTo(9000);
+        assertThat(location.adminApi().apiKey()).contains("correct-{horse");
     }
 
     @Test

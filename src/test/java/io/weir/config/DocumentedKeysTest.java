@@ -25,17 +25,17 @@ final class DocumentedKeysTest {
 
     @TestFactory
     Stream<DynamicTest> the_manual_has_a_matching_row_for_each_declared_key() throws IOException {
-        Map<String, List<Row>> page = TABLE.matcher(Files.readString(Path.of("docs/configuration.md")))
+        Map<String, List<Row>> manualTables = TABLE.matcher(Files.readString(Path.of("docs/configuration.md")))
                 .results()
                 .collect(Collectors.toMap(table -> table.group(1), table -> rows(table.group(2))));
         return KeyTable.all().entrySet().stream()
                 .map(table -> DynamicTest.dynamicTest(table.getKey(), () -> {
-                    List<Row> written = page.getOrDefault(table.getKey(), List.of());
+                    List<Row> documentedRows = manualTables.getOrDefault(table.getKey(), List.of());
                     assertThat(table.getValue())
-                            .filteredOn(row -> written.stream().noneMatch(found -> agrees(found, row)))
+                            .filteredOn(row -> documentedRows.stream().noneMatch(documented -> rowMatches(documented, row)))
                             .as("rows that " + table.getKey() + " in docs/configuration.md lacks")
                             .isEmpty();
-                    assertThat(written)
+                    assertThat(documentedRows)
                             .extracting(Row::key)
                             .isEqualTo(table.getValue().stream().map(Row::key).toList());
                 }));
@@ -50,21 +50,21 @@ final class DocumentedKeysTest {
         return new Row(cells[0].replace("`", ""), cells[1], cells[2]);
     }
 
-    private static boolean agrees(Row found, Row declared) {
-        return found.key().equals(declared.key())
-                && begins(found.meaning(), declared.meaning())
-                && begins(found.missing(), required(declared));
+    private static boolean rowMatches(Row documented, Row declared) {
+        return documented.key().equals(declared.key())
+                && cellStartsWith(documented.meaning(), declared.meaning())
+                && cellStartsWith(documented.defaultText(), expectedDefaultCell(declared));
     }
 
     /**
      * Returns the text that the manual must show for a key: its default and its allowed values. Omits the allowed
      * values of {@code :type}, because docs/health-checks.md lists them.
      */
-    private static String required(Row declared) {
-        return declared.key().equals(":type") ? declared.missing().replaceFirst(";.*", "") : declared.missing();
+    private static String expectedDefaultCell(Row declared) {
+        return declared.key().equals(":type") ? declared.defaultText().replaceFirst(";.*", "") : declared.defaultText();
     }
 
-    private static boolean begins(String cell, String declared) {
+    private static boolean cellStartsWith(String cell, String declared) {
         return cell.startsWith(declared) && cell.substring(declared.length()).matches("|[^\\w`].*");
     }
 }

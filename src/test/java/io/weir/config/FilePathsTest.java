@@ -8,13 +8,13 @@ import org.junit.jupiter.api.Test;
 
 class FilePathsTest {
 
-    private static final String ALL = """
+    private static final String ALL_PATH_SETTINGS = """
             :pin-path "/sys/fs/bpf/p" :dns-cache-path "dns" :vrrp-notify-fifo "/run/fifo"
             :access-log {:path "log"} :cluster {:keyring-file "ring"}
             :admin-api {:api-key-file "all" :read-only-key-file "some" :tls {:cert "cert" :key "secret"}}
             """;
 
-    private static Desired with(String settings) {
+    private static Desired config(String settings) {
         return ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80}"
                         + " :default-target {:ip \"10.0.0.1\" :port 80}}] :settings {" + settings + "}}",
@@ -23,7 +23,7 @@ class FilePathsTest {
 
     @Test
     void the_list_of_file_path_settings_is_complete() {
-        assertThat(FilePaths.of(with(ALL).settings()))
+        assertThat(FilePaths.of(config(ALL_PATH_SETTINGS).settings()))
                 .containsOnlyKeys(
                         "settings.pin-path",
                         "settings.dns-cache-path",
@@ -40,17 +40,17 @@ class FilePathsTest {
 
     @Test
     void changing_a_file_path_through_the_api_causes_an_error_that_names_the_setting() {
-        assertThat(FilePaths.moved(with(""), with(ALL))).hasSize(9);
-        assertThat(FilePaths.moved(with(ALL), with(ALL.replace("\"log\"", "\"/etc/cron.d/x\""))))
+        assertThat(FilePaths.forbiddenChanges(config(""), config(ALL_PATH_SETTINGS))).hasSize(9);
+        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS.replace("\"log\"", "\"/etc/cron.d/x\""))))
                 .containsOnlyKeys("settings.access-log.path")
                 .hasEntrySatisfying(
                         "settings.access-log.path",
-                        why -> assertThat(why).contains("/etc/cron.d/x", "configuration file", "weir reload"));
+                        message -> assertThat(message).contains("/etc/cron.d/x", "configuration file", "weir reload"));
     }
 
     @Test
     void a_new_configuration_may_keep_or_omit_the_current_file_paths() {
-        assertThat(FilePaths.moved(with(ALL), with(ALL))).isEmpty();
-        assertThat(FilePaths.moved(with(ALL), with(""))).isEmpty();
+        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS))).isEmpty();
+        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(""))).isEmpty();
     }
 }

@@ -18,7 +18,7 @@ final class FuzzTest {
             .map(TestFiles::read)
             .toList();
 
-    private static final List<String> PIECES = List.of(
+    private static final List<String> TOKENS = List.of(
             "{",
             "}",
             "[",
@@ -64,28 +64,28 @@ final class FuzzTest {
 
     @Test
     void a_mutated_file_is_either_accepted_or_refused_with_readable_errors() {
-        Seed.times(5000, FuzzTest::mutated);
+        Seed.runCases(5000, FuzzTest::checkMutatedFile);
     }
 
-    private static void mutated(Random random) {
+    private static void checkMutatedFile(Random random) {
         String text = DOCUMENTS.get(random.nextInt(DOCUMENTS.size()));
         for (int i = random.nextInt(8); i >= 0; i--) {
             text = mutate(text, random);
         }
-        assertRefusedInOrderOrAccepted(text);
+        assertAcceptedOrCleanlyRefused(text);
     }
 
     @Test
     void random_tokens_never_crash_the_parser() {
-        Seed.times(2000, FuzzTest::randomTokens);
+        Seed.runCases(2000, FuzzTest::checkRandomTokens);
     }
 
-    private static void randomTokens(Random random) {
+    private static void checkRandomTokens(Random random) {
         StringBuilder text = new StringBuilder();
         for (int i = random.nextInt(60); i >= 0; i--) {
-            text.append(PIECES.get(random.nextInt(PIECES.size()))).append(random.nextBoolean() ? " " : "");
+            text.append(TOKENS.get(random.nextInt(TOKENS.size()))).append(random.nextBoolean() ? " " : "");
         }
-        assertRefusedInOrderOrAccepted(text.toString());
+        assertAcceptedOrCleanlyRefused(text.toString());
     }
 
     private static String mutate(String text, Random random) {
@@ -95,20 +95,20 @@ final class FuzzTest {
         return switch (random.nextInt(5)) {
             case 0 -> head + text.substring(to);
             case 1 -> head + text.substring(from, to) + text.substring(from);
-            case 2 -> head + PIECES.get(random.nextInt(PIECES.size())) + text.substring(to);
+            case 2 -> head + TOKENS.get(random.nextInt(TOKENS.size())) + text.substring(to);
             case 3 -> head + (char) random.nextInt(0x250) + text.substring(Math.min(text.length(), from + 1));
-            default -> head + PIECES.get(random.nextInt(PIECES.size())) + text.substring(from);
+            default -> head + TOKENS.get(random.nextInt(TOKENS.size())) + text.substring(from);
         };
     }
 
-    private static void assertRefusedInOrderOrAccepted(String text) {
+    private static void assertAcceptedOrCleanlyRefused(String text) {
         try {
             assertThat(ConfigFile.parse(text, "config.edn")).isNotNull();
         } catch (ConfigException refused) {
-            int lines =
+            int lineCount =
                     1 + (int) text.chars().filter(c -> c == '\n' || c == '\r').count();
             assertThat(refused.errors()).isNotEmpty().allSatisfy(error -> {
-                assertThat(error.line()).isBetween(1, lines);
+                assertThat(error.line()).isBetween(1, lineCount);
                 assertThat(error.message()).isNotBlank().hasSizeLessThan(400).matches("\\P{Cntrl}*");
             });
             assertThat(refused.errors()).isSortedAccordingTo(java.util.Comparator.comparingInt(ConfigError::line));

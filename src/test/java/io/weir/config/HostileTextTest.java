@@ -16,8 +16,8 @@ final class HostileTextTest {
                     .isInstanceOf(ConfigException.class)
                     .hasMessageContaining("nested deeper than 32 levels");
         }
-        for (String part : List.of("1", "a", ":a", "/")) {
-            assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + part.repeat(500_000), "config.edn"))
+        for (String token : List.of("1", "a", ":a", "/")) {
+            assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + token.repeat(500_000), "config.edn"))
                     .isInstanceOf(ConfigException.class)
                     .hasMessageContaining("longer than 65536 characters");
         }
@@ -33,9 +33,9 @@ final class HostileTextTest {
 
     @Test
     void only_the_first_thousand_errors_are_listed_and_the_rest_are_counted() {
-        ConfigException refused = catchThrowableOfType(
+        ConfigException exception = catchThrowableOfType(
                 ConfigException.class, () -> ConfigFile.parse("{:proxies [" + "1\n".repeat(5000) + "]}", "config.edn"));
-        assertThat(refused.lines())
+        assertThat(exception.lines())
                 .hasSize(1001)
                 .endsWith(
                         "config.edn:1000: proxies[999]: found the number 1; a proxy is a map with :name, :listen and"

@@ -25,7 +25,7 @@ final class PublishedExamplesTest {
                 .map(file -> DynamicTest.dynamicTest(
                         file.getFileName().toString(),
                         () -> assertThat(ConfigFile.parse(
-                                        complete(file), file.getFileName().toString()))
+                                        completeConfig(file), file.getFileName().toString()))
                                 .isNotNull()));
     }
 
@@ -47,13 +47,13 @@ final class PublishedExamplesTest {
         assertThat(TestFiles.ednFiles(TestFiles.resourceFolder("published")))
                 .filteredOn(file -> file.toString().endsWith("sni-routes.edn"))
                 .hasSize(2)
-                .map(file -> ConfigFile.read(complete(file), "sni.edn").runnable())
+                .map(file -> ConfigFile.read(completeConfig(file), "sni.edn").runnable())
                 .allSatisfy(desired ->
                         assertThat(desired.proxies().getFirst().sniRoutes()).isNotEmpty());
     }
 
     /** Embeds an example fragment in a minimal valid configuration. The file's folder tells where the fragment goes. */
-    private static String complete(Path file) {
+    private static String completeConfig(Path file) {
         String text = TestFiles.read(file);
         return switch (file.getParent().getFileName().toString()) {
             case "whole" -> text;

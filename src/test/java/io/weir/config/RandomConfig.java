@@ -59,7 +59,7 @@ final class RandomConfig {
     private int serial;
 
     /** True if the current listener has several ports. Its targets may then omit their port. */
-    private boolean open;
+    private boolean isMultiPort;
 
     RandomConfig(long seed) {
         random = new Random(seed);
@@ -67,18 +67,18 @@ final class RandomConfig {
     }
 
     Desired desired() {
-        return new Desired(several(0, 4, this::proxy), settings().withSourceAddresses(sources()));
+        return new Desired(randomList(0, 4, this::proxy), settings().withSourceAddresses(sources()));
     }
 
     private Proxy proxy() {
         serial++;
-        boolean vip = random.nextBoolean();
+        boolean hasVip = random.nextBoolean();
         List<PortRange> ports = ports();
-        open = ports.size() > 1 || !ports.getFirst().isOnePort();
+        isMultiPort = ports.size() > 1 || !ports.getFirst().isOnePort();
         Listen listen = new Listen(
                 List.of("eth" + serial, "br0." + serial),
                 ports,
-                vip ? Optional.of(v4()) : Optional.empty(),
+                hasVip ? Optional.of(nextIpv4()) : Optional.empty(),
                 pick(Set.of(Protocol.TCP), Set.of(Protocol.TCP, Protocol.UDP)));
         Mode mode = pick(Mode.NAT, Mode.FULL_NAT);
         boolean isPersistent = random.nextBoolean();
@@ -86,8 +86,8 @@ final class RandomConfig {
                         "p" + serial + pick(".a", "_b", "-C"),
                         listen,
                         group(),
-                        several(0, 3, this::sourceRoute),
-                        several(0, 3, this::sniRoute),
+                        randomList(0, 3, this::sourceRoute),
+                        randomList(0, 3, this::sniRoute),
                         isPersistent,
                         maybe(this::breaker),
                         pick(WhenNoTarget.values()))
@@ -103,14 +103,14 @@ final class RandomConfig {
                 .with(ProxyOption.GUE_PORT, random.nextInt(1, 65_536))
                 // Allow local clients only if the proxy has a VIP. Two proxies without a VIP could conflict, because
                 // both could claim the same port on the loopback interface.
-                .with(ProxyOption.LOCAL_CLIENTS, vip && random.nextBoolean())
+                .with(ProxyOption.LOCAL_CLIENTS, hasVip && random.nextBoolean())
                 .with(ProxyOption.HAIRPIN, random.nextBoolean())
                 .with(ProxyOption.SOURCE_ADDRESSES, maybe(this::sources))
                 .with(ProxyOption.PROXY_PROTOCOL, maybe(() -> pick(ProxyProtocol.values())))
                 .with(ProxyOption.ALGORITHM, maybe(() -> pick(ControlPlane.Algorithm.values())))
                 .with(ProxyOption.CONNECTION_TIMEOUT, maybe(() -> seconds(1, 604_800)))
                 .with(ProxyOption.UDP_TIMEOUT, maybe(() -> seconds(1, 604_800)))
-                .with(ProxyOption.HEALTH_CHECK, open ? Optional.empty() : maybe(this::check))
+                .with(ProxyOption.HEALTH_CHECK, isMultiPort ? Optional.empty() : maybe(this::healthCheck))
                 .with(ProxyOption.MIN_TARGETS, number(1, 3))
                 .with(ProxyOption.USE_BACKUPS, pick(UseBackups.values()))
                 .with(ProxyOption.FAILBACK, random.nextBoolean())
@@ -121,18 +121,18 @@ final class RandomConfig {
     }
 
     private Prefixes prefixes() {
-        return Prefixes.of(several(1, 3, () -> io.weir.model.Cidr.of(v4())));
+        return Prefixes.of(randomList(1, 3, () -> io.weir.model.Cidr.of(nextIpv4())));
     }
 
     private List<IpAddress> sources() {
-        return several(0, 3, this::v4).stream().distinct().toList();
+        return randomList(0, 3, this::nextIpv4).stream().distinct().toList();
     }
 
     private SourceRoute sourceRoute() {
         serial++;
         SourceRoute.Source source = random.nextBoolean()
                 ? new SourceRoute.Source.Host("client-" + serial + ".example")
-                : new SourceRoute.Source.Prefix(io.weir.model.Cidr.of(v4()));
+                : new SourceRoute.Source.Prefix(io.weir.model.Cidr.of(nextIpv4()));
         return new SourceRoute(source, group(), random.nextBoolean());
     }
 
@@ -147,13 +147,13 @@ final class RandomConfig {
         Map<Destination, TargetOptions> options = new HashMap<>();
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < size; i++) {
-            Destination destination = i == 0 ? new Destination.Fixed(endpoint(v4())) : destination();
+            Destination destination = i == 0 ? new Destination.Fixed(endpoint(nextIpv4())) : destination();
             targets.add(new Target(
                     destination,
                     number(i == 0 ? 1 : 0, 65535),
                     destination.port() == 0
-                            ? Optional.of(noCheck())
-                            : maybe(() -> check().withProxyProtocol(maybe(random::nextBoolean)))));
+                            ? Optional.of(disabledCheck())
+                            : maybe(() -> healthCheck().withProxyProtocol(maybe(random::nextBoolean)))));
             options.put(
                     destination,
                     new TargetOptions(maybe(() -> "t" + serial++), i > 0 && random.nextBoolean(), number(0, 1000)));
@@ -168,7 +168,7 @@ final class RandomConfig {
     private Destination destination() {
         serial++;
         return switch (random.nextInt(4)) {
-            case 0 -> new Destination.Fixed(endpoint(v4()));
+            case 0 -> new Destination.Fixed(endpoint(nextIpv4()));
             case 1 ->
                 new Destination.Fixed(endpoint(IpAddress.parse("2001:db8::" + Integer.toHexString(serial % 65536))));
             case 2 -> new Destination.Named("host-" + serial + ".example", port(), seconds(1, 86400));
@@ -179,12 +179,12 @@ final class RandomConfig {
     }
 
     private Endpoint endpoint(IpAddress address) {
-        return new Endpoint(address, Optional.empty(), open && random.nextBoolean() ? 0 : port());
+        return new Endpoint(address, Optional.empty(), isMultiPort && random.nextBoolean() ? 0 : port());
     }
 
     /** Returns a disabled health check (type NONE), for use with targets that have no port. */
-    private HealthCheck noCheck() {
-        HealthCheck check = check();
+    private HealthCheck disabledCheck() {
+        HealthCheck check = healthCheck();
         return new HealthCheck(
                         HealthCheck.Type.NONE,
                         check.path(),
@@ -199,7 +199,7 @@ final class RandomConfig {
                 .with(CheckOptions.NONE);
     }
 
-    private HealthCheck check() {
+    private HealthCheck healthCheck() {
         Duration interval = millis(1000, 300_000);
         HealthCheck.Type type =
                 pick(EnumSet.complementOf(EnumSet.of(HealthCheck.Type.COMMAND)).toArray(HealthCheck.Type[]::new));
@@ -210,7 +210,7 @@ final class RandomConfig {
                         millis(100, 60_000),
                         number(1, 10),
                         number(1, 10),
-                        several(1, 4, () -> number(100, 599)),
+                        randomList(1, 4, () -> number(100, 599)),
                         maybe(() -> "check.example"),
                         maybe(this::port),
                         random.nextBoolean())
@@ -219,19 +219,19 @@ final class RandomConfig {
 
     private CheckOptions options(HealthCheck.Type type) {
         boolean isHttp = type == HealthCheck.Type.HTTP || type == HealthCheck.Type.HTTPS;
-        boolean talks = Set.of(HealthCheck.Type.TCP, HealthCheck.Type.TLS, HealthCheck.Type.UDP)
+        boolean supportsSend = Set.of(HealthCheck.Type.TCP, HealthCheck.Type.TLS, HealthCheck.Type.UDP)
                 .contains(type);
         Optional<String> user =
                 maybe(() -> "weir").filter(_ -> type == HealthCheck.Type.MYSQL || type == HealthCheck.Type.POSTGRES);
         return new CheckOptions(
-                several(
+                randomList(
                         0,
-                        talks ? 3 : isHttp ? 1 : 0,
+                        supportsSend ? 3 : isHttp ? 1 : 0,
                         () -> new CheckOptions.Step(
-                                maybe(() -> payload(Form.TEXT, Form.HEX)).filter(_ -> talks),
+                                maybe(() -> payload(Form.TEXT, Form.HEX)).filter(_ -> supportsSend),
                                 Optional.of(payload(Form.values())))),
                 maybe(() -> "HEAD").filter(_ -> isHttp),
-                several(0, isHttp ? 1 : 0, () -> "Accept: */*"),
+                randomList(0, isHttp ? 1 : 0, () -> "Accept: */*"),
                 maybe(() -> "example.com").filter(_ -> type == HealthCheck.Type.DNS),
                 user,
                 user.map(_ -> pick(CheckOptions.Role.values())),
@@ -261,7 +261,7 @@ final class RandomConfig {
                         seconds(1, 604_800), seconds(1, 604_800), seconds(1, 604_800), seconds(1, 604_800)),
                 number(1, 16_777_216),
                 mode,
-                maybe(() -> Stream.concat(Stream.of("eth0"), several(0, 2, () -> "reply" + serial++).stream())
+                maybe(() -> Stream.concat(Stream.of("eth0"), randomList(0, 2, () -> "reply" + serial++).stream())
                         .toList()),
                 maybe(random::nextBoolean),
                 Path.of("/sys/fs/bpf/", pick("weir", "a b", "\"quoted\"", "tab\tline\n")),
@@ -270,12 +270,12 @@ final class RandomConfig {
                         random.nextBoolean(),
                         maybe(() -> new HashSeed("a secret that nobody knows ".replace(' ', '-') + serial++))),
                 new ControlPlane(
-                        new ControlPlane.HealthChecks(random.nextBoolean(), check(), seconds(0, 3600)),
+                        new ControlPlane.HealthChecks(random.nextBoolean(), healthCheck(), seconds(0, 3600)),
                         new ControlPlane.Drains(millis(1000, 3_600_000), millis(100, 60_000)),
                         new ControlPlane.LoadBalancing(
                                 pick(ControlPlane.Algorithm.values()), random.nextBoolean(), millis(100, 60_000)),
                         new ControlPlane.RateLimits(maybe(this::rate), maybe(this::rate)),
-                        new ControlPlane.Metrics(random.nextBoolean(), v4(), number(1, 30_000), "/m"),
+                        new ControlPlane.Metrics(random.nextBoolean(), nextIpv4(), number(1, 30_000), "/m"),
                         adminApi(),
                         new AccessLog(
                                 random.nextBoolean(),
@@ -298,31 +298,31 @@ final class RandomConfig {
         Optional<String> key = maybe(() -> "s3cret;\"\\{}[]");
         return new AdminApi(
                 random.nextBoolean(),
-                key.isPresent() ? v4() : IpAddress.parse(pick("127.0.0.1", "::1")),
+                key.isPresent() ? nextIpv4() : IpAddress.parse(pick("127.0.0.1", "::1")),
                 number(30_001, 65_535),
                 key,
                 key.isPresent() ? Optional.empty() : maybe(() -> Path.of("/etc/weir/key")),
                 maybe(() -> Path.of("/etc/weir/read-only")),
                 maybe(() -> new AdminApi.Tls(Path.of("cert.pem"), Path.of("key.pem"))),
-                maybe(() -> several(0, 2, () -> pick("*", "https://example.com"))));
+                maybe(() -> randomList(0, 2, () -> pick("*", "https://example.com"))));
     }
 
     private Cluster cluster() {
-        Duration ping = millis(100, 30_000);
+        Duration pingInterval = millis(100, 30_000);
         Cluster cluster = new Cluster(
                 random.nextBoolean(),
                 maybe(() -> "lb-" + serial),
-                v4(),
+                nextIpv4(),
                 port(),
-                maybe(this::v4),
-                several(
+                maybe(this::nextIpv4),
+                randomList(
                         0,
                         3,
                         () -> new Cluster.Seed(
                                 pick("10.0.0.1", "lb-2.example", "2001:db8::2", "fe80::2%eth0"), port())),
                 new Cluster.Gossip(millis(50, 10_000), number(1, 10), millis(1000, 60_000)),
                 new Cluster.Detection(
-                        ping, millis(50, (int) Math.min(10_000, ping.toMillis())), number(1, 10), number(1, 10)),
+                        pingInterval, millis(50, (int) Math.min(10_000, pingInterval.toMillis())), number(1, 10), number(1, 10)),
                 sync(),
                 maybe(() -> Path.of("/etc/weir/keyring")),
                 random.nextBoolean());
@@ -330,16 +330,16 @@ final class RandomConfig {
     }
 
     private Cluster.Sync sync() {
-        boolean health = random.nextBoolean();
+        boolean syncHealth = random.nextBoolean();
         return new Cluster.Sync(
-                health,
+                syncHealth,
                 random.nextBoolean(),
                 random.nextBoolean(),
                 random.nextBoolean(),
-                health && random.nextBoolean() ? OptionalInt.of(number(2, 100)) : OptionalInt.empty());
+                syncHealth && random.nextBoolean() ? OptionalInt.of(number(2, 100)) : OptionalInt.empty());
     }
 
-    private IpAddress v4() {
+    private IpAddress nextIpv4() {
         serial++;
         return IpAddress.parse("10." + (serial >> 16 & 255) + "." + (serial >> 8 & 255) + "." + (serial & 255));
     }
@@ -378,7 +378,7 @@ final class RandomConfig {
         return random.nextBoolean() ? Optional.of(value.get()) : Optional.empty();
     }
 
-    private <T> List<T> several(int min, int max, Supplier<T> value) {
+    private <T> List<T> randomList(int min, int max, Supplier<T> value) {
         return IntStream.range(0, random.nextInt(min, max + 1))
                 .mapToObj(i -> value.get())
                 .toList();

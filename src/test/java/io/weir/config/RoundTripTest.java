@@ -10,7 +10,7 @@ final class RoundTripTest {
 
     @Test
     void random_configurations_round_trip_through_text() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             Desired desired = new RandomConfig(random.nextLong()).desired();
             assertThat(ConfigFile.parse(ConfigText.of(desired), "written.edn")).isEqualTo(desired);
         });

@@ -72,7 +72,7 @@ final class RunConditionsTest {
     @Test
     void errors_have_no_line_numbers_if_the_configuration_did_not_come_from_a_file() {
         Desired desired = ConfigFile.parse(EVERY_FEATURE.replace(" :insecure true", ""), "config.edn");
-        assertThat(RunConditions.violated(desired, Lines.NONE))
+        assertThat(RunConditions.violations(desired, Lines.NONE))
                 .hasSize(1)
                 .allSatisfy(error -> assertThat(error.line()).isZero())
                 .extracting(ConfigFinding::path)

@@ -29,7 +29,7 @@ class SharedTextTest {
             """;
 
     private final Desired before = ConfigFile.parse(FILE, "weir.edn");
-    private final String shared = SharedText.of(FILE);
+    private final String sharedText = SharedText.of(FILE);
 
     private Desired read(String text) {
         return SharedText.read(text, "new.edn", before.settings(), Optional.of(Path.of("/etc/weir")), Map.of())
@@ -44,10 +44,10 @@ class SharedTextTest {
 
     @Test
     void the_cluster_wide_configuration_text_keeps_comments_and_omits_node_local_settings() {
-        assertThat(shared)
+        assertThat(sharedText)
                 .contains(";; The shop.", "; old", ":udp-timeout-sec 40 ; for games")
                 .doesNotContain("api-key", ":revisions");
-        assertThat(read(shared)).isEqualTo(before);
+        assertThat(read(sharedText)).isEqualTo(before);
     }
 
     @ParameterizedTest
@@ -63,10 +63,10 @@ class SharedTextTest {
             :udp-timeout-sec 40        | :udp-timeout-sec 50
             """)
     void changing_the_configuration_edits_its_text_in_place_and_keeps_the_comments(String old, String replacement) {
-        String wanted = shared.replace(old, replacement);
-        Desired after = read(wanted);
+        String editedText = sharedText.replace(old, replacement);
+        Desired after = read(editedText);
 
-        String text = SharedText.changed(shared, before, after, this::read);
+        String text = SharedText.patch(sharedText, before, after, this::read);
 
         assertThat(read(text)).isEqualTo(after).isNotEqualTo(before);
         assertThat(text)
@@ -83,9 +83,9 @@ class SharedTextTest {
             :listen {:port 80}  | :listen {:port 80} :deny {:file "/etc/x"} | only files in the directory
             """)
     void a_cluster_wide_configuration_cannot_change_node_settings_or_read_arbitrary_files(
-            String old, String replacement, String why) {
-        assertThatThrownBy(() -> read(shared.replace(old, replacement)))
+            String old, String replacement, String expectedMessage) {
+        assertThatThrownBy(() -> read(sharedText.replace(old, replacement)))
                 .isInstanceOf(ConfigException.class)
-                .hasMessageContainingAll("new.edn:", why);
+                .hasMessageContainingAll("new.edn:", expectedMessage);
     }
 }

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.weir.model.Cidr;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyOption;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -61,6 +61,6 @@ class ShortFormsTest {
     }
 
     private static Proxy proxy(String keys) {
-        return Edns.desired("{:name \"p\" " + keys + "}", "").proxies().getFirst();
+        return EdnFixtures.desired("{:name \"p\" " + keys + "}", "").proxies().getFirst();
     }
 }

@@ -19,23 +19,23 @@ class SizesTest {
 
     private static final long MIB = 1 << 20;
 
-    private static String many(int count, IntFunction<String> item) {
+    private static String ednVector(int count, IntFunction<String> item) {
         return IntStream.rangeClosed(1, count).mapToObj(item).collect(Collectors.joining(" ", "[", "]"));
     }
 
     private static String proxy(int number, int interfaces, int ports) {
         return "{:name \"p%d\" :listen {:interfaces %s :ports %s} :default-target {:ip \"10.0.0.1\" :port 80}}"
                 .formatted(
-                        number, many(interfaces, i -> "\"e" + number + "." + i + "\""), many(ports, String::valueOf));
+                        number, ednVector(interfaces, i -> "\"e" + number + "." + i + "\""), ednVector(ports, String::valueOf));
     }
 
     /** Returns a configuration in which 200 targets inherit a health check with the given HTTP path. */
-    private static Desired inheriting(String path) {
+    private static Desired configWithInheritedCheck(String path) {
         return ConfigFile.parse(
                 """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :default-target %s}]
                  :settings {:health-check-defaults {:path "%s"}}}
-                """.formatted(many(200, i -> "{:ip \"10.0.0." + i + "\" :port 80 :weight 1 :health-check {}}"), path),
+                """.formatted(ednVector(200, i -> "{:ip \"10.0.0." + i + "\" :port 80 :weight 1 :health-check {}}"), path),
                 "weir.edn");
     }
 
@@ -44,15 +44,15 @@ class SizesTest {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + proxy(1, 5000, 5000) + "]}", "weir.edn"))
                 .hasMessageStartingWith(
                         "weir.edn:1: proxies[0].listen: 50000000 listeners are too many: the data path holds 65536");
-        assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + many(50, i -> proxy(i, 200, 200)) + "}", "weir.edn"))
+        assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + ednVector(50, i -> proxy(i, 200, 200)) + "}", "weir.edn"))
                 .hasMessageStartingWith("weir.edn:1: proxies: 4000000 listeners are too many");
     }
 
     @Test
     void the_heap_estimate_includes_health_check_settings_that_targets_inherit() {
-        assertThat(HeapNeed.shortage(inheriting("/"), 0, 64 * MIB)).isEmpty();
-        assertThat(HeapNeed.shortage(inheriting("/"), 64 * MIB, 64 * MIB)).isPresent();
-        assertThat(HeapNeed.shortage(inheriting("/".repeat(60_000)), 0, 64 * MIB)
+        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 0, 64 * MIB)).isEmpty();
+        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 64 * MIB, 64 * MIB)).isPresent();
+        assertThat(HeapNeed.shortage(configWithInheritedCheck("/".repeat(60_000)), 0, 64 * MIB)
                         .orElseThrow())
                 .matches("the configuration needs about 1.. MiB of heap, and the heap is limited to .*");
     }
@@ -60,7 +60,7 @@ class SizesTest {
     @Test
     void a_configuration_that_weir_saved_itself_may_exceed_the_file_size_limit(@TempDir Path directory)
             throws IOException {
-        Desired desired = inheriting("/".repeat(45_000));
+        Desired desired = configWithInheritedCheck("/".repeat(45_000));
         Path file = Files.writeString(directory.resolve("running.edn"), ConfigText.compact(desired));
         assertThatThrownBy(() -> ConfigFile.load(file)).hasMessageEndingWith("is larger than 8 MiB");
         assertThat(ConfigFile.loadWritten(file)).isEqualTo(desired);
@@ -70,11 +70,11 @@ class SizesTest {
     void the_heap_estimate_for_a_host_name_includes_every_proxy_that_uses_it() {
         String proxy =
                 "{:name \"p%d\" :listen {:interfaces [\"eth0\"] :port %<d} :default-target {:host \"web\" :port 80}}";
-        Desired desired = ConfigFile.parse("{:proxies " + many(100, proxy::formatted) + "}", "weir.edn");
-        HeapNeed.AddressRoom room = HeapNeed.AddressRoom.of(desired, 64 * MIB);
+        Desired desired = ConfigFile.parse("{:proxies " + ednVector(100, proxy::formatted) + "}", "weir.edn");
+        HeapNeed.AddressRoom budget = HeapNeed.AddressRoom.of(desired, 64 * MIB);
 
-        assertThat(room.need("web", 1)).isZero();
-        assertThat(room.need("web", 10)).isBetween(MIB, room.bytes());
-        assertThat(room.need("web", 256)).isGreaterThan(64 * MIB);
+        assertThat(budget.need("web", 1)).isZero();
+        assertThat(budget.need("web", 10)).isBetween(MIB, budget.bytes());
+        assertThat(budget.need("web", 256)).isGreaterThan(64 * MIB);
     }
 }

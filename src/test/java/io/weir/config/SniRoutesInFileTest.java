@@ -52,9 +52,9 @@ class SniRoutesInFileTest {
     @Test
     void a_diff_names_an_added_or_removed_sni_route() {
         // Build two configurations: one with the SNI route "a.example", and one without SNI routes.
-        Desired with = file.desired();
-        Desired without = new Desired(List.of(with.proxies().getFirst().withSniRoutes(List.of())), with.settings());
-        assertThat(List.of(Changes.between(without, with), Changes.between(with, without)))
+        Desired withRoute = file.desired();
+        Desired withoutRoute = new Desired(List.of(withRoute.proxies().getFirst().withSniRoutes(List.of())), withRoute.settings());
+        assertThat(List.of(Changes.between(withoutRoute, withRoute), Changes.between(withRoute, withoutRoute)))
                 .allSatisfy(changes -> assertThat(changes)
                         .extracting(Change::path)
                         .containsExactly("proxies[https].sni-routes[a.example]"));
@@ -66,11 +66,11 @@ class SniRoutesInFileTest {
 
     @Test
     void the_error_for_too_many_sni_routes_names_the_first_excess_route() {
-        Proxy one = file.runnable().proxies().getFirst();
-        Proxy many = one.withSniRoutes(
-                Collections.nCopies(SniRoute.MAX_ROUTES, one.sniRoutes().getFirst()));
-        assertThat(RunConditions.violated(
-                        new Desired(List.of(many, one, one), file.desired().settings()), Lines.NONE))
+        Proxy singleRouteProxy = file.runnable().proxies().getFirst();
+        Proxy maxRoutesProxy = singleRouteProxy.withSniRoutes(
+                Collections.nCopies(SniRoute.MAX_ROUTES, singleRouteProxy.sniRoutes().getFirst()));
+        assertThat(RunConditions.violations(
+                        new Desired(List.of(maxRoutesProxy, singleRouteProxy, singleRouteProxy), file.desired().settings()), Lines.NONE))
                 .extracting(ConfigFinding::path)
                 .containsExactly("proxies[1].sni-routes[0]");
     }

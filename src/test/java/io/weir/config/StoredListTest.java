@@ -35,7 +35,7 @@ class StoredListTest {
     private static final String FORMAT_1 =
             ";; weir-list 1 /nowhere/our+staff.txt lb+1 1790000000000 67e011345b138b01 AAkKgCDAAAIBIUIgAQ24AKEgAQ24AAAAAAAAAAAAAAAB\n";
 
-    private static List<Cidr> allowed(String text) {
+    private static List<Cidr> allowedPrefixes(String text) {
         return StoredList.usedBy(SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of())
                         .desired())
                 .get(FILE)
@@ -44,20 +44,20 @@ class StoredListTest {
 
     @Test
     void an_embedded_access_list_in_format_1_is_readable_without_its_source_file() {
-        assertThat(StoredList.attach(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
+        assertThat(StoredList.embed(TEXT, List.of(StoredList.of(LIST, "lb 1", 1_790_000_000_000L))))
                 .isEqualTo(TEXT + FORMAT_1);
-        assertThat(allowed(TEXT + FORMAT_1)).isEqualTo(LIST.all());
+        assertThat(allowedPrefixes(TEXT + FORMAT_1)).isEqualTo(LIST.all());
         assertThat(StoredList.strip(TEXT + FORMAT_1)).isEqualTo(TEXT);
     }
 
     @Test
     void an_embedded_access_list_may_precede_the_configuration_text() {
-        assertThat(allowed(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
+        assertThat(allowedPrefixes(FORMAT_1 + TEXT)).isEqualTo(LIST.all());
     }
 
     @Test
     void embedded_access_lists_are_found_even_if_the_configuration_text_is_indented() {
-        assertThat(allowed((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
+        assertThat(allowedPrefixes((TEXT + FORMAT_1).indent(2))).isEqualTo(LIST.all());
     }
 
     /**
@@ -67,10 +67,10 @@ class StoredListTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
-    void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(String detour, @TempDir Path foreign)
+    void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(String traversal, @TempDir Path otherDirectory)
             throws IOException {
-        Files.writeString(foreign.resolve("list"), "203.0.113.7\n");
-        String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", foreign + detour + "list");
+        Files.writeString(otherDirectory.resolve("list"), "203.0.113.7\n");
+        String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", otherDirectory + traversal + "list");
 
         assertThatThrownBy(() -> SharedText.read(text, "revision 2", Settings.DEFAULT, Optional.empty(), Map.of()))
                 .hasMessageContaining("a revision can name only files in the directory of the node's own file");
@@ -78,7 +78,7 @@ class StoredListTest {
 
     @Test
     void an_empty_access_list_is_stored() {
-        assertThat(allowed(StoredList.attach(TEXT, List.of(StoredList.of(Prefixes.of(List.of(), FILE))))))
+        assertThat(allowedPrefixes(StoredList.embed(TEXT, List.of(StoredList.of(Prefixes.of(List.of(), FILE))))))
                 .isEmpty();
     }
 
@@ -89,7 +89,7 @@ class StoredListTest {
                 FORMAT_1.substring(0, 30),
                 FORMAT_1.replace(" AAkK", " AAkL"),
                 FORMAT_1.replace("weir-list 1", "weir-list 2"))) {
-            assertThatThrownBy(() -> allowed(TEXT + line))
+            assertThatThrownBy(() -> allowedPrefixes(TEXT + line))
                     .isInstanceOf(ConfigException.class)
                     .hasMessageContaining("is damaged");
         }

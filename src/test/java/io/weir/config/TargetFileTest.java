@@ -97,10 +97,10 @@ class TargetFileTest {
 
     @Test
     void a_json_file_that_is_truncated_at_any_position_is_refused() {
-        String whole = "[{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}, {\"targets\": []}]";
-        IntStream.range(0, whole.length())
-                .mapToObj(length -> whole.substring(0, length))
-                .forEach(part -> assertThatThrownBy(() -> read(part), part).isInstanceOf(InvalidFileException.class));
+        String json = "[{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}, {\"targets\": []}]";
+        IntStream.range(0, json.length())
+                .mapToObj(length -> json.substring(0, length))
+                .forEach(truncated -> assertThatThrownBy(() -> read(truncated), truncated).isInstanceOf(InvalidFileException.class));
     }
 
     /**

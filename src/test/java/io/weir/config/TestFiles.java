@@ -20,8 +20,8 @@ final class TestFiles {
     static String resource(String name) {
         try (InputStream stream = Objects.requireNonNull(TestFiles.class.getResourceAsStream(name), name)) {
             return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -37,8 +37,8 @@ final class TestFiles {
     static String read(Path file) {
         try {
             return Files.readString(file);
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -48,8 +48,8 @@ final class TestFiles {
             return files.filter(file -> file.toString().endsWith(".edn"))
                     .sorted()
                     .toList();
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

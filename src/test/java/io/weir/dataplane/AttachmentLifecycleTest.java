@@ -23,24 +23,24 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
 
     @Test
     void a_renamed_interface_stays_attached() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             Image.Hook hook = new Image.Hook(index, XdpMode.NATIVE);
-            int program;
+            int programId;
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach("front", hook));
-                program = Xdp.query(index).orElseThrow().programId();
-                namespaces.in("lb", "ip link set front down; ip link set front name other; ip link set other up");
+                programId = Xdp.query(index).orElseThrow().programId();
+                namespaces.run("lb", "ip link set front down; ip link set front name other; ip link set other up");
                 dataplane.networkChanged();
                 dataplane.apply(new Write.Attach("other", hook));
                 dataplane.apply(new Write.Detach("front"));
-                assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(program);
+                assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(programId);
                 assertThat(dataplane.read().hooks()).containsOnly(Map.entry("other", hook));
                 assertThat(dataplane.attachments()).containsOnlyKeys("other");
             }
-            namespaces.in("lb", "ip link set other down; ip link set other name front; ip link set front up");
-            try (KernelDataplane next = open(settings)) {
-                assertThat(next.read().hooks()).containsOnly(Map.entry("front", hook));
+            namespaces.run("lb", "ip link set other down; ip link set other name front; ip link set front up");
+            try (KernelDataplane restarted = open(settings)) {
+                assertThat(restarted.read().hooks()).containsOnly(Map.entry("front", hook));
             }
             return null;
         });
@@ -48,14 +48,14 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
 
     @Test
     void a_restart_replaces_the_xdp_program_on_an_attached_interface() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (KernelDataplane first = open(settings)) {
                 first.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
             }
-            int program = Xdp.query(index).orElseThrow().programId();
+            int programId = Xdp.query(index).orElseThrow().programId();
             try (KernelDataplane second = open(settings)) {
-                assertThat(Xdp.query(index).orElseThrow().programId()).isNotEqualTo(program);
+                assertThat(Xdp.query(index).orElseThrow().programId()).isNotEqualTo(programId);
                 assertThat(second.read().hooks()).containsOnlyKeys("front");
             }
             return null;
@@ -65,9 +65,9 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     @Test
     void detaching_removes_programs_pins_and_qdiscs_and_restores_the_sysctls() throws Exception {
         String before = sysctls();
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
+                writeSampleConfig(dataplane);
                 dataplane.apply(new Write.PutTarget(5, Endpoint.of("127.0.0.1", 80)));
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
@@ -75,17 +75,17 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
                 assertThat(before).contains("ipv4/conf/front/forwarding 0");
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 1");
             }
-            assertThat(Detach.everythingUnder(pins))
+            assertThat(Detach.everythingUnder(pinPath))
                     .contains("detached xdp@front", "detached tc-egress@front")
                     .anyMatch(line -> line.contains("restored net.ipv6.conf.all.forwarding = 0"));
             assertThat(Xdp.query(NetworkInterfaces.index("front").orElseThrow()))
                     .isEmpty();
-            assertThat(Detach.everythingUnder(pins)).isEmpty();
+            assertThat(Detach.everythingUnder(pinPath)).isEmpty();
             return null;
         });
         assertThat(sysctls()).isEqualTo(before);
-        assertThat(pins).doesNotExist();
-        assertThat(namespaces.in("lb", "tc qdisc show dev front; bpftool net show dev front | grep -c weir || true"))
+        assertThat(pinPath).doesNotExist();
+        assertThat(namespaces.run("lb", "tc qdisc show dev front; bpftool net show dev front | grep -c weir || true"))
                 .doesNotContain("clsact")
                 .endsWith("0\n");
     }
@@ -93,45 +93,45 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     /** A restart reuses the veth pair. If the pair is deleted, Weir creates it again. */
     @Test
     void the_veth_pair_that_queues_fragments_exists_until_the_data_path_is_detached() throws Exception {
-        String links = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
-        String made = inside(() -> {
+        String listCommand = "ip -br link | grep -o 'weir-[0-9a-f]*-[01]@' | sort";
+        String vethNames = inNamespace(() -> {
             open(settings).close();
-            return namespaces.in("lb", links);
+            return namespaces.run("lb", listCommand);
         });
-        assertThat(made.lines()).hasSize(2);
-        String line = made.substring(0, made.indexOf('@'));
-        inside(() -> {
-            int index = NetworkInterfaces.index(line).orElseThrow();
+        assertThat(vethNames.lines()).hasSize(2);
+        String veth = vethNames.substring(0, vethNames.indexOf('@'));
+        inNamespace(() -> {
+            int index = NetworkInterfaces.index(veth).orElseThrow();
             open(settings).close();
-            assertThat(NetworkInterfaces.index(line))
+            assertThat(NetworkInterfaces.index(veth))
                     .as("a restart reuses the veth pair")
                     .hasValue(index);
-            namespaces.in("lb", "ip link delete " + line);
+            namespaces.run("lb", "ip link delete " + veth);
             try (KernelDataplane dataplane = open(settings)) {
-                namespaces.in("lb", "ip link delete " + line);
+                namespaces.run("lb", "ip link delete " + veth);
                 dataplane.networkChanged();
-                assertThat(NetworkInterfaces.index(line))
+                assertThat(NetworkInterfaces.index(veth))
                         .as("a deleted veth pair is recreated")
                         .isPresent();
             }
-            assertThat(Detach.everythingUnder(pins)).contains("removed the interface " + line);
-            assertThat(NetworkInterfaces.index(line)).isEmpty();
+            assertThat(Detach.everythingUnder(pinPath)).contains("removed the interface " + veth);
+            assertThat(NetworkInterfaces.index(veth)).isEmpty();
             return null;
         });
     }
 
     @Test
     void route_localnet_is_enabled_for_a_loopback_target_and_disabled_on_detach() throws Exception {
-        inside(() -> {
-            String localnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
+        inNamespace(() -> {
+            String readLocalnet = "cat /proc/sys/net/ipv4/conf/front/route_localnet";
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
-                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("0");
+                assertThat(namespaces.run("lb", readLocalnet).strip()).isEqualTo("0");
                 dataplane.apply(new Write.PutTarget(1, Endpoint.of("127.0.0.1", 8080)));
-                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("1");
+                assertThat(namespaces.run("lb", readLocalnet).strip()).isEqualTo("1");
                 dataplane.apply(new Write.Detach("front"));
-                assertThat(namespaces.in("lb", localnet).strip()).isEqualTo("0");
+                assertThat(namespaces.run("lb", readLocalnet).strip()).isEqualTo("0");
             }
             return null;
         });
@@ -139,16 +139,16 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
 
     @Test
     void adding_a_nat_listener_after_a_restart_enables_ip_forwarding() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.NATIVE)));
             }
             // Turn IP forwarding off. This simulates a node that has had only full NAT listeners so far.
-            namespaces.in("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
-            try (KernelDataplane next = open(settings)) {
+            namespaces.run("lb", "echo 0 >/proc/sys/net/ipv4/conf/front/forwarding");
+            try (KernelDataplane restarted = open(settings)) {
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 0");
-                next.apply(new Write.PutService(
+                restarted.apply(new Write.PutService(
                         new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP),
                         new Image.Service(4, 3, serviceOptions(Set.of(), Duration.ZERO))));
                 assertThat(sysctls()).contains("ipv4/conf/front/forwarding 1");
@@ -158,7 +158,7 @@ class AttachmentLifecycleTest extends KernelDataplaneFixture {
     }
 
     private String sysctls() {
-        return namespaces.in(
+        return namespaces.run(
                 "lb",
                 "for f in /proc/sys/net/ipv4/conf/*/forwarding /proc/sys/net/ipv4/conf/*/route_localnet"
                         + " /proc/sys/net/ipv6/conf/*/forwarding; do echo $f $(cat $f); done");

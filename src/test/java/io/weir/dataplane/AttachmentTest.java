@@ -53,16 +53,16 @@ class AttachmentTest {
             """;
 
     private final Namespaces namespaces = new Namespaces("at");
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-at-" + ProcessHandle.current().pid());
     private KernelDataplane dataplane;
 
     @BeforeAll
     void load() throws Exception {
-        namespaces.make("lb");
-        namespaces.make("peer");
-        dataplane = inside(() -> KernelDataplane.open(
-                Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000), ObjectFiles.shipped(), Set.of()));
+        namespaces.create("lb");
+        namespaces.create("peer");
+        dataplane = inNamespace(() -> KernelDataplane.open(
+                Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000), ObjectFiles.bundled(), Set.of()));
     }
 
     @BeforeEach
@@ -72,11 +72,11 @@ class AttachmentTest {
 
     @AfterEach
     void removeInterfaces() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             dataplane.read().hooks().keySet().forEach(name -> dataplane.apply(new Write.Detach(name)));
             Stream.of("front", "tunnel", "tun0")
                     .filter(name -> NetworkInterfaces.index(name).isPresent())
-                    .forEach(name -> namespaces.in("lb", "ip link delete " + name));
+                    .forEach(name -> namespaces.run("lb", "ip link delete " + name));
             return null;
         });
     }
@@ -87,13 +87,13 @@ class AttachmentTest {
             if (dataplane != null) {
                 dataplane.close();
             }
-            inside(() -> Detach.everythingUnder(pins));
+            inNamespace(() -> Detach.everythingUnder(pinPath));
         }
     }
 
     @Test
     void attach_mode_of_a_veth_can_be_switched_between_tc_and_both_xdp_modes() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {
                 XdpMode.AUTO, XdpMode.NATIVE, XdpMode.GENERIC, XdpMode.TC, XdpMode.GENERIC, XdpMode.NATIVE, XdpMode.AUTO
@@ -103,7 +103,7 @@ class AttachmentTest {
                 assertThat(dataplane.read().hooks()).isEqualTo(Map.of("front", new Image.Hook(index, expected)));
                 assertThat(dataplane.attachments().get("front").mode()).isEqualTo(expected);
             }
-            assertThat(dataplane.attachments().get("front").why()).contains("veth");
+            assertThat(dataplane.attachments().get("front").reason()).contains("veth");
             dataplane.apply(new Write.Detach("front"));
             assertThat(dataplane.read().hooks()).isEmpty();
             return null;
@@ -112,8 +112,8 @@ class AttachmentTest {
 
     @Test
     void the_program_stays_attached_in_its_old_xdp_mode_if_the_driver_refuses_the_new_mode() throws Exception {
-        namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
-        inside(() -> {
+        namespaces.run("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();
             Image.Hook generic = new Image.Hook(index, XdpMode.GENERIC);
             dataplane.apply(new Write.Attach("tunnel", generic));
@@ -122,7 +122,7 @@ class AttachmentTest {
                     .hasMessageContaining("interface tunnel cannot run native XDP: the driver vxlan refused XDP");
             assertThat(dataplane.read().hooks()).containsOnly(Map.entry("tunnel", generic));
             assertThat(dataplane.attachments().get("tunnel").mode()).isEqualTo(XdpMode.GENERIC);
-            assertThat(new PinDirectory(pins).links().keySet())
+            assertThat(new PinDirectory(pinPath).links().keySet())
                     .containsExactlyInAnyOrder(
                             new LinkName(LinkName.Hook.XDP, "tunnel"),
                             new LinkName(LinkName.Hook.INGRESS, "tunnel"),
@@ -133,35 +133,35 @@ class AttachmentTest {
 
     @Test
     void a_failed_first_attach_leaves_no_hooks_or_pins() throws Exception {
-        namespaces.in("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
-        inside(() -> {
+        namespaces.run("lb", "ip link add tunnel type vxlan id 7 dstport 4789");
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("tunnel").orElseThrow();
             assertThatThrownBy(() -> dataplane.apply(new Write.Attach("tunnel", new Image.Hook(index, XdpMode.NATIVE))))
                     .isInstanceOf(DataplaneException.class);
             assertThat(dataplane.read().hooks()).isEmpty();
-            assertThat(new PinDirectory(pins).links()).isEmpty();
+            assertThat(new PinDirectory(pinPath).links()).isEmpty();
             return null;
         });
     }
 
     @Test
     void xdp_is_reattached_when_the_mtu_changes() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE)));
-            int before = xdpLink();
+            int before = xdpLinkId();
             dataplane.networkChanged();
-            assertThat(xdpLink()).isEqualTo(before);
-            namespaces.in("lb", "ip link set front mtu 1400");
+            assertThat(xdpLinkId()).isEqualTo(before);
+            namespaces.run("lb", "ip link set front mtu 1400");
             dataplane.networkChanged();
-            assertThat(xdpLink()).isNotEqualTo(before);
+            assertThat(xdpLinkId()).isNotEqualTo(before);
             assertThat(dataplane.attachments().get("front").mode()).isEqualTo(XdpMode.NATIVE);
             return null;
         });
     }
 
-    private int xdpLink() {
-        try (BpfLink link = BpfLink.open(new PinDirectory(pins).link(new LinkName(LinkName.Hook.XDP, "front")))) {
+    private int xdpLinkId() {
+        try (BpfLink link = BpfLink.open(new PinDirectory(pinPath).link(new LinkName(LinkName.Hook.XDP, "front")))) {
             return link.info().id();
         }
     }
@@ -172,8 +172,8 @@ class AttachmentTest {
      */
     @Test
     void xdp_can_be_attached_to_a_parent_interface_even_if_its_macvlan_already_has_xdp() throws Exception {
-        inside(() -> {
-            namespaces.in("lb", "ip link add link front name above type macvlan mode bridge");
+        inNamespace(() -> {
+            namespaces.run("lb", "ip link add link front name above type macvlan mode bridge");
             for (String name : List.of("above", "front")) {
                 int index = NetworkInterfaces.index(name).orElseThrow();
                 dataplane.apply(new Write.Attach(name, new Image.Hook(index, XdpMode.GENERIC)));
@@ -187,20 +187,20 @@ class AttachmentTest {
 
     @Test
     void status_reports_a_foreign_tc_program_that_runs_before_weir() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             Await.until(
                     "front has a carrier",
                     () -> HostLinks.read().named("front").orElseThrow().isUp());
             try (BpfProgram foreign = foreignProgram(BpfObjects.EGRESS)) {
-                BpfLink behind = BpfLink.tcx(foreign, index, TcDirection.INGRESS);
+                BpfLink foreignLink = BpfLink.tcx(foreign, index, TcDirection.INGRESS);
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
-                assertThat(dataplane.attachments().get("front").why()).isEqualTo("set by :xdp-mode");
-                behind.close();
+                assertThat(dataplane.attachments().get("front").reason()).isEqualTo("set by :xdp-mode");
+                foreignLink.close();
                 try (BpfLink _ = BpfLink.tcx(foreign, index, TcDirection.INGRESS)) {
                     dataplane.apply(new Write.Attach(
                             "front", new Image.Hook(index, XdpMode.TC))); // attaching again refreshes the status
-                    assertThat(dataplane.attachments().get("front").why())
+                    assertThat(dataplane.attachments().get("front").reason())
                             .contains("(weir_egress) runs before weir at TC");
                 }
             }
@@ -210,16 +210,16 @@ class AttachmentTest {
 
     @Test
     void foreign_xdp_program_is_reported_and_stays_attached() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             try (BpfProgram foreign = foreignProgram(BpfObjects.XDP);
                     BpfLink link = BpfLink.xdp(foreign, index, Xdp.Mode.NATIVE)) {
-                int program = link.info().programId();
+                int programId = link.info().programId();
                 assertThatThrownBy(
                                 () -> dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.NATIVE))))
                         .isInstanceOf(DataplaneException.class)
-                        .hasMessageContaining("already has an XDP program with id " + program);
-                assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(program);
+                        .hasMessageContaining("already has an XDP program with id " + programId);
+                assertThat(Xdp.query(index).orElseThrow().programId()).isEqualTo(programId);
                 return null;
             }
         });
@@ -227,8 +227,8 @@ class AttachmentTest {
 
     @Test
     void attaching_to_a_missing_or_non_ethernet_interface_fails_with_an_explanation() throws Exception {
-        namespaces.in("lb", "ip tuntap add dev tun0 mode tun; ip link set tun0 up");
-        inside(() -> {
+        namespaces.run("lb", "ip tuntap add dev tun0 mode tun; ip link set tun0 up");
+        inNamespace(() -> {
             assertThatThrownBy(() -> dataplane.apply(new Write.Attach("nix", new Image.Hook(7, XdpMode.AUTO))))
                     .isInstanceOf(DataplaneException.class)
                     .hasMessageContaining("there is no interface nix");
@@ -241,9 +241,9 @@ class AttachmentTest {
 
     @Test
     void an_interface_that_vanishes_and_returns_can_be_attached_again() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             attachFront();
-            namespaces.in("lb", "ip link delete front");
+            namespaces.run("lb", "ip link delete front");
             assertThat(dataplane.read().hooks()).isEmpty();
             dataplane.apply(new Write.Detach("front"));
             namespaces.connect("lb", "front", "peer", "eth0");
@@ -259,13 +259,13 @@ class AttachmentTest {
     }
 
     private static BpfProgram foreignProgram(String name) {
-        try (BpfObject object = BpfObject.open("foreign", Clang.object(FOREIGN_PROGRAMS))) {
+        try (BpfObject object = BpfObject.open("foreign", Clang.compileBpf(FOREIGN_PROGRAMS))) {
             object.load();
             return object.program(name).loaded();
         }
     }
 
-    private <T> T inside(Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), work);
+    private <T> T inNamespace(Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), task);
     }
 }

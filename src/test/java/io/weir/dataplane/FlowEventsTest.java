@@ -6,7 +6,7 @@ import io.weir.dataplane.abi.AbiCheck;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
-import io.weir.dataplane.upgrade.EarlierFlow;
+import io.weir.dataplane.upgrade.OldFlow;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
 import io.weir.model.Endpoint;
@@ -32,32 +32,32 @@ class FlowEventsTest {
     private static final int FLOWS = 45_000;
 
     /** An age in jiffies that exceeds every timeout. */
-    private static final long LONG_AGO = 100_000_000L;
+    private static final long EXPIRED_AGE_JIFFIES = 100_000_000L;
 
     private static final Endpoint TARGET = Endpoint.of("10.0.0.1", 8080);
 
-    private static final Duration DEADLINE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-fe-" + ProcessHandle.current().pid());
 
     @AfterEach
     void cleanUp() {
-        Detach.everythingUnder(pins);
+        Detach.everythingUnder(pinPath);
     }
 
     @Test
     void an_event_that_does_not_fit_into_the_buffer_is_counted_as_lost() {
-        Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(FLOWS);
-        try (KernelDataplane before = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
-            before.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
-            before.apply(new Write.PutTarget(1, TARGET));
+        Settings settings = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(FLOWS);
+        try (KernelDataplane previous = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
+            previous.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
+            previous.apply(new Write.PutTarget(1, TARGET));
         }
-        install();
+        addExpiredFlows();
         try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
-            long until = System.nanoTime() + DEADLINE.toNanos();
+            long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
             while (dataplane.counters().expiry().expired() < FLOWS) {
-                assertThat(System.nanoTime()).as("expiry ends all flows").isLessThan(until);
+                assertThat(System.nanoTime()).as("expiry ends all flows").isLessThan(deadlineNanos);
                 LockSupport.parkNanos(1_000_000);
             }
             List<RawEvent> events = new ArrayList<>();
@@ -68,18 +68,18 @@ class FlowEventsTest {
             }
             assertThat(events).allSatisfy(event -> {
                 assertThat(event.target()).isEqualTo(1);
-                assertThat(((RawEvent.End) event.what()).ending()).isEqualTo(FlowEvent.Ending.TIMEOUT);
+                assertThat(((RawEvent.End) event.change()).ending()).isEqualTo(FlowEvent.Ending.TIMEOUT);
             });
             assertThat(events).extracting(event -> event.client().port()).doesNotHaveDuplicates();
         }
     }
 
     /** Adds flows that have long timed out. */
-    private void install() {
-        List<EarlierFlow> flows = new ArrayList<>();
+    private void addExpiredFlows() {
+        List<OldFlow> flows = new ArrayList<>();
         for (int port = 1; port <= FLOWS; port++) {
-            flows.add(AdoptedFlows.flow("192.0.2.1", port, TARGET, 1, LONG_AGO));
+            flows.add(AdoptedFlows.flow("192.0.2.1", port, TARGET, 1, EXPIRED_AGE_JIFFIES));
         }
-        AdoptedFlows.put(pins.resolve(AbiCheck.hash()), flows);
+        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), flows);
     }
 }

@@ -13,7 +13,7 @@ import io.weir.dataplane.flows.HalfOpenTargets;
 import io.weir.dataplane.host.MapSets;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.AdoptedFlows;
-import io.weir.dataplane.upgrade.EarlierFlow;
+import io.weir.dataplane.upgrade.OldFlow;
 import io.weir.engine.image.Write;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.model.Endpoint;
@@ -38,9 +38,9 @@ class HalfOpenTargetsTest {
 
     private static final Endpoint TARGET = Endpoint.of("10.0.0.7", 8080);
 
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-ho-" + ProcessHandle.current().pid());
-    private final Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
+    private final Settings settings = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000);
 
     private KernelDataplane dataplane;
     private Map<String, BpfMap> maps = Map.of();
@@ -49,7 +49,7 @@ class HalfOpenTargetsTest {
     void openDataplane() {
         dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of());
         dataplane.apply(new Write.PutTarget(7, TARGET));
-        maps = MapSets.open(pins.resolve(AbiCheck.hash()));
+        maps = MapSets.open(pinPath.resolve(AbiCheck.hash()));
     }
 
     @AfterEach
@@ -57,19 +57,19 @@ class HalfOpenTargetsTest {
         try (var _ = dataplane) {
             maps.values().forEach(BpfMap::close);
         } finally {
-            Detach.everythingUnder(pins);
+            Detach.everythingUnder(pinPath);
         }
     }
 
     @Test
     void half_open_flow_is_counted_for_its_target_and_proxy() {
-        put(halfOpen(40000, Protocol.UDP, FlowState.UDP_NEW, EarlierFlow.Translation.NONE));
+        put(halfOpen(40000, Protocol.UDP, FlowState.UDP_NEW, OldFlow.Translation.NONE));
 
         assertThat(dataplane.flowsOn(7)).isEqualTo(1);
         assertThat(dataplane.flowsOn(8)).isZero();
         assertThat(dataplane.flowsOn(3, 7)).isEqualTo(1);
         assertThat(dataplane.flowsOn(4, 7)).isZero();
-        assertSlowWalksAreFarApart();
+        assertSlowScansAreThrottled();
     }
 
     /**
@@ -78,12 +78,12 @@ class HalfOpenTargetsTest {
      */
     @Test
     void a_drain_does_not_wait_for_dsr_flows_that_began_without_a_syn() {
-        var dsr = new EarlierFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
+        var dsr = new OldFlow.Translation(FlowAbi.MODE_DSR, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
                 halfOpen(40001, Protocol.TCP, FlowState.PICKED_UP, dsr),
                 halfOpen(40002, Protocol.TCP, FlowState.PICKED_UP_FIN, dsr),
                 halfOpen(40003, Protocol.TCP, FlowState.SYN_SENT, dsr),
-                halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, EarlierFlow.Translation.NONE));
+                halfOpen(40004, Protocol.TCP, FlowState.PICKED_UP, OldFlow.Translation.NONE));
 
         assertThat(dataplane.flowsOn(3, 7)).isEqualTo(2);
         assertThat(dataplane.flowsOn(7))
@@ -93,17 +93,17 @@ class HalfOpenTargetsTest {
 
     @Test
     void a_drain_waits_at_most_30_seconds_for_a_target_to_acknowledge_a_proxy_protocol_header() {
-        var header = new EarlierFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
+        var proxyProtocol = new OldFlow.Translation(FlowAbi.MODE_PROXY_V2, FlowAbi.SOURCE_NONE, 0, 0, 0);
         put(
-                halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, header),
-                halfOpen(40002, Protocol.TCP, FlowState.GUEST, header));
+                halfOpen(40001, Protocol.TCP, FlowState.SYN_RECEIVED, proxyProtocol),
+                halfOpen(40002, Protocol.TCP, FlowState.GUEST, proxyProtocol));
 
         assertThat(countAfterIdleTime(Duration.ofSeconds(29))).isEqualTo(2);
         assertThat(countAfterIdleTime(Duration.ofSeconds(31))).isEqualTo(1);
     }
 
-    private void put(EarlierFlow... flows) {
-        AdoptedFlows.put(pins.resolve(AbiCheck.hash()), List.of(flows));
+    private void put(OldFlow... flows) {
+        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), List.of(flows));
     }
 
     private HalfOpenTargets halfOpenTargets(LongSupplier jiffies, LongSupplier nanoseconds) {
@@ -112,29 +112,29 @@ class HalfOpenTargetsTest {
 
     /** Counts the half-open flows as if they had been idle for the given duration. */
     private long countAfterIdleTime(Duration idle) {
-        long[] seen = {0};
+        long[] lastSeenJiffies = {0};
         FlowTable.walkRecords(maps.get(MapShape.FLOWS), stored -> {
-            seen[0] = stored.get(FlowAbi.Flow.SEEN);
+            lastSeenJiffies[0] = stored.get(FlowAbi.Flow.SEEN);
             return true;
         });
-        long now = seen[0] + Jiffies.FASTEST.of(idle);
-        return halfOpenTargets(() -> now, System::nanoTime).on(3, 7);
+        long now = lastSeenJiffies[0] + Jiffies.FASTEST.of(idle);
+        return halfOpenTargets(() -> now, System::nanoTime).count(3, 7);
     }
 
-    private void assertSlowWalksAreFarApart() {
+    private void assertSlowScansAreThrottled() {
         // The fake clock returns these times in order. HalfOpenTargets reads the clock once in its constructor,
         // once in each call of on(), and once after each scan of the flow table.
         Iterator<Long> seconds = List.of(0L, 0L, 2L, 2L, 21L, 22L, 24L).iterator();
         HalfOpenTargets slow = halfOpenTargets(() -> 0, () -> seconds.next() * 1_000_000_000L);
-        assertThat(LongStream.generate(() -> slow.on(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
+        assertThat(LongStream.generate(() -> slow.count(4, 7)).limit(4)).containsExactly(0L, 0L, 1L, 0L);
         assertThat(seconds).isExhausted();
     }
 
     /** Returns a flow that has seen no reply yet and belongs to the proxy with number 3. */
-    private static EarlierFlow halfOpen(
-            int clientPort, Protocol protocol, FlowState state, EarlierFlow.Translation translation) {
-        EarlierFlow flow = AdoptedFlows.flow("192.0.2.1", clientPort, TARGET, 7, 0);
-        return new EarlierFlow(
+    private static OldFlow halfOpen(
+            int clientPort, Protocol protocol, FlowState state, OldFlow.Translation translation) {
+        OldFlow flow = AdoptedFlows.flow("192.0.2.1", clientPort, TARGET, 7, 0);
+        return new OldFlow(
                 flow.client(),
                 flow.vip(),
                 flow.target(),
@@ -148,7 +148,7 @@ class HalfOpenTargetsTest {
                 0,
                 0,
                 0,
-                EarlierFlow.UNCOUNTED,
+                OldFlow.NO_TOTALS,
                 translation);
     }
 }

@@ -44,32 +44,32 @@ abstract class KernelDataplaneFixture {
             Map.of(),
             Map.of(7, Set.of(3, 4), 8, Set.of()));
 
-    static final Endpoint V4 = Endpoint.of("10.0.2.2", 8080);
-    static final Endpoint V6 = Endpoint.of("2001:db8::2", 8080);
+    static final Endpoint V4_TARGET = Endpoint.of("10.0.2.2", 8080);
+    static final Endpoint V6_TARGET = Endpoint.of("2001:db8::2", 8080);
     static final Image.Slice SLICE = new Image.Slice(100, 3);
 
     final Namespaces namespaces = new Namespaces("dp");
-    final Path pins =
+    final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-dp-" + ProcessHandle.current().pid());
-    final Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
+    final Settings settings = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000);
 
     @BeforeEach
     void prepare() {
-        namespaces.make("lb");
-        namespaces.make("peer");
+        namespaces.create("lb");
+        namespaces.create("peer");
         namespaces.connect("lb", "front", "peer", "eth0");
     }
 
     @AfterEach
     void cleanUp() throws Exception {
-        inside(() -> Detach.everythingUnder(pins));
+        inNamespace(() -> Detach.everythingUnder(pinPath));
         namespaces.close();
     }
 
-    static void write(KernelDataplane dataplane) {
+    static void writeSampleConfig(KernelDataplane dataplane) {
         dataplane.apply(new Write.PutParameters(PARAMETERS));
-        dataplane.apply(new Write.PutTarget(1, V4));
-        dataplane.apply(new Write.PutTarget(2, V6));
+        dataplane.apply(new Write.PutTarget(1, V4_TARGET));
+        dataplane.apply(new Write.PutTarget(2, V6_TARGET));
         dataplane.apply(new Write.PutSlots(SLICE, Image.Slots.of(1, 1, 2)));
         dataplane.apply(new Write.PutGroup(new Image.GroupKey(3, IpAddress.Family.V6), SLICE));
         dataplane.apply(new Write.PutPort(80, 3));
@@ -96,8 +96,8 @@ abstract class KernelDataplaneFixture {
         return KernelDataplane.open(settings, StubPrograms.files(), Set.of());
     }
 
-    <T> T inside(Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), work);
+    <T> T inNamespace(Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), task);
     }
 
     /** Returns the options of a proxy without source NAT, tunnel, retries or access list. */

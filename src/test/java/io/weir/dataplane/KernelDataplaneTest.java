@@ -11,7 +11,7 @@ import io.weir.dataplane.abi.Sizes;
 import io.weir.dataplane.abi.TargetAbi;
 import io.weir.dataplane.attach.Detach;
 import io.weir.dataplane.upgrade.AdoptedFlows;
-import io.weir.dataplane.upgrade.EarlierFlow;
+import io.weir.dataplane.upgrade.OldFlow;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.Write;
@@ -42,13 +42,13 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void the_configuration_is_read_back_from_the_maps_after_a_restart() throws Exception {
-        Image written = inside(() -> {
+        Image written = inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
+                writeSampleConfig(dataplane);
                 return dataplane.read();
             }
         });
-        assertThat(written.targets()).containsOnly(Map.entry(1, V4), Map.entry(2, V6));
+        assertThat(written.targets()).containsOnly(Map.entry(1, V4_TARGET), Map.entry(2, V6_TARGET));
         assertThat(written.slots()).containsOnly(Map.entry(SLICE, Image.Slots.of(1, 1, 2)));
         assertThat(written.groups()).containsOnly(Map.entry(new Image.GroupKey(3, IpAddress.Family.V6), SLICE));
         assertThat(written.services()).hasSize(2);
@@ -58,7 +58,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                         Map.entry(new Image.RouteKey(4, Cidr.parse("2001:db8:1::/48")), new Image.Route(3, false)));
         assertThat(written.ports()).containsOnly(Map.entry(80, 3), Map.entry(8080, 4), Map.entry(65535, 8));
         assertThat(written.parameters()).isEqualTo(PARAMETERS);
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 assertThat(dataplane.read()).isEqualTo(written);
                 return null;
@@ -72,7 +72,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         Image.SniKey longest = new Image.SniKey(5, "abc.".repeat(63) + "d");
         Map<Image.SniKey, Image.Route> routes =
                 Map.of(wildcard, new Image.Route(3, true), longest, new Image.Route(7, false));
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 routes.forEach((key, route) -> dataplane.apply(new Write.PutRoute(key, route)));
             }
@@ -87,10 +87,10 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void the_configuration_in_the_kernel_is_empty_after_all_entries_are_removed() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 Image empty = dataplane.read();
-                write(dataplane);
+                writeSampleConfig(dataplane);
                 Image full = dataplane.read();
                 full.services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
                 full.routes().keySet().forEach(key -> dataplane.apply(new Write.RemoveRoute(key)));
@@ -108,21 +108,21 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     void stale_connection_counters_are_eventually_deleted() throws Exception {
         // Weir does not delete the counters of a removed target at once. It cleans up after every 256 removals, and
         // before it gives a removed target's index to a new target.
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
-                count(5, 1);
-                for (int gone = 0; gone < 256; gone++) {
+                writeSampleConfig(dataplane);
+                putConnectionCount(5, 1);
+                for (int i = 0; i < 256; i++) {
                     dataplane.apply(new Write.RemoveTarget(7, Endpoint.of("10.0.2.9", 8080)));
                 }
                 assertThat(dataplane.counters().connections())
                         .as("after 256 removals")
                         .isEmpty();
 
-                count(4, 1);
-                count(4, 2);
-                count(5, 1);
-                dataplane.apply(new Write.RemoveTarget(2, V6));
+                putConnectionCount(4, 1);
+                putConnectionCount(4, 2);
+                putConnectionCount(5, 1);
+                dataplane.apply(new Write.RemoveTarget(2, V6_TARGET));
                 dataplane.apply(new Write.PutTarget(2, Endpoint.of("10.0.2.9", 8080)));
                 assertThat(dataplane.counters().connections())
                         .as("after index 2 is reused")
@@ -133,8 +133,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     /** Writes a count of one connection for this proxy and target into the first CPU's counters. */
-    private void count(int proxy, int target) {
-        try (BpfMap connections = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
+    private void putConnectionCount(int proxy, int target) {
+        try (BpfMap connections = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.CONNECTIONS));
                 Arena arena = Arena.ofConfined()) {
             MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);
             TargetAbi.ConnectionKey.PROXY.set(key, proxy);
@@ -150,59 +150,59 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         assertThatThrownBy(() -> open(settings.withPinPath(Path.of("/tmp/weir-pins"))))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining("does not lie in a BPF file system");
-        Files.createDirectories(pins.resolve("somebody"));
+        Files.createDirectories(pinPath.resolve("somebody"));
         try {
             assertThatThrownBy(() -> open(settings))
                     .isInstanceOf(DataplaneException.class)
                     .hasMessageContaining("contains 'somebody', which is not weir's");
-            Detach.everythingUnder(pins);
-            assertThat(pins.resolve("somebody")).exists();
+            Detach.everythingUnder(pinPath);
+            assertThat(pinPath.resolve("somebody")).exists();
         } finally {
-            Files.delete(pins.resolve("somebody"));
+            Files.delete(pinPath.resolve("somebody"));
         }
     }
 
     @Test
     void an_address_stays_in_the_target_hosts_map_until_its_last_target_is_removed() throws Exception {
-        inside(() -> {
-            Endpoint neighbour = Endpoint.of("10.0.2.2", 9090);
+        inNamespace(() -> {
+            Endpoint sameHostTarget = Endpoint.of("10.0.2.2", 9090);
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
-                dataplane.apply(new Write.PutTarget(5, neighbour));
-                assertThat(protectedHosts()).containsExactlyInAnyOrder(V4.address(), V6.address());
+                writeSampleConfig(dataplane);
+                dataplane.apply(new Write.PutTarget(5, sameHostTarget));
+                assertThat(targetHosts()).containsExactlyInAnyOrder(V4_TARGET.address(), V6_TARGET.address());
                 dataplane.apply(new Write.PutTarget(6, Endpoint.of("10.0.2.3", 80)));
-                dataplane.apply(new Write.PutTarget(6, V6)); // reuses target index 6
-                dataplane.apply(new Write.RemoveTarget(5, neighbour));
-                assertThat(protectedHosts()).containsExactlyInAnyOrder(V4.address(), V6.address());
+                dataplane.apply(new Write.PutTarget(6, V6_TARGET)); // reuses target index 6
+                dataplane.apply(new Write.RemoveTarget(5, sameHostTarget));
+                assertThat(targetHosts()).containsExactlyInAnyOrder(V4_TARGET.address(), V6_TARGET.address());
             }
             try (KernelDataplane dataplane = open(settings)) { // reopening simulates a restart
                 Map<Integer, Endpoint> targets = dataplane.read().targets();
                 targets.forEach((index, target) -> {
-                    if (target.equals(V4)) {
+                    if (target.equals(V4_TARGET)) {
                         dataplane.apply(new Write.RemoveTarget(index, target));
                     }
                 });
-                assertThat(protectedHosts()).containsExactly(V6.address());
+                assertThat(targetHosts()).containsExactly(V6_TARGET.address());
             }
             return null;
         });
     }
 
-    private Set<IpAddress> protectedHosts() {
-        Path maps = pins.resolve(AbiCheck.hash());
+    private Set<IpAddress> targetHosts() {
+        Path maps = pinPath.resolve(AbiCheck.hash());
         try (BpfMap hosts = BpfMap.open(maps.resolve(MapShape.TARGET_HOSTS))) {
-            Set<IpAddress> found = new HashSet<>();
+            Set<IpAddress> addresses = new HashSet<>();
             hosts.forEach(
-                    (key, _) -> found.add(Addresses.read(key, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY)));
-            return found;
+                    (key, _) -> addresses.add(Addresses.read(key, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY)));
+            return addresses;
         }
     }
 
     @Test
     void flows_survive_a_resize_of_the_table() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
+                writeSampleConfig(dataplane);
             }
             addFlows(40000, 40001);
             Settings larger = settings.withMaxConnections(50_000);
@@ -214,7 +214,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 assertThat(dataplane.read().targets()).hasSize(2);
                 assertThat(dataplane.read().parameters().seed()).isEqualTo(77);
             }
-            try (BpfMap flows = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+            try (BpfMap flows = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
                 assertThat(flows.info().maxEntries()).isEqualTo(new Sizes(50_000).buckets());
             }
             return null;
@@ -223,21 +223,21 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void maps_with_another_abi_are_migrated_and_then_deleted() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
-                write(dataplane);
+                writeSampleConfig(dataplane);
                 dataplane.apply(
                         new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, false, false, 5)));
             }
             addFlows(40002);
-            try (BpfMap verdicts = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.VERDICTS));
+            try (BpfMap verdicts = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.VERDICTS));
                     Arena arena = Arena.ofConfined()) {
                 MemorySegment counts = arena.allocate(verdicts.valueSize(), 8).fill((byte) 1);
                 verdicts.update(arena.allocateFrom(ValueLayout.JAVA_INT, Reason.NO_TARGET.ordinal()), counts);
             }
-            Path other = pins.resolve("0123456789ab");
+            Path oldAbiDirectory = pinPath.resolve("0123456789ab");
             long before = generation();
-            Files.move(pins.resolve(AbiCheck.hash()), other);
+            Files.move(pinPath.resolve(AbiCheck.hash()), oldAbiDirectory);
             try (KernelDataplane dataplane = open(settings)) {
                 assertThat(generation()).as("cached next hops are invalidated").isGreaterThan(before);
                 assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
@@ -246,7 +246,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
                 assertThat(dataplane.counters().expiry().flows()).isEqualTo(1);
                 assertThat(dataplane.counters().active(1)).isEqualTo(1);
                 assertThat(dataplane.counters().packetsByReason()).isEmpty();
-                assertThat(other).doesNotExist();
+                assertThat(oldAbiDirectory).doesNotExist();
             }
             return null;
         });
@@ -254,7 +254,7 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
 
     @Test
     void a_network_change_invalidates_the_cached_next_hops() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(settings)) {
                 long before = generation();
                 dataplane.networkChanged();
@@ -265,16 +265,16 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
     }
 
     private long generation() {
-        try (BpfMap settingsMap = BpfMap.open(pins.resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap settingsMap = BpfMap.open(pinPath.resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Settings.GENERATION.get(settingsMap.element(arena));
+            return NodeAbi.Settings.GENERATION.get(settingsMap.firstValue(arena));
         }
     }
 
     private void addFlows(int... ports) {
-        List<EarlierFlow> flows = IntStream.of(ports)
-                .mapToObj(port -> AdoptedFlows.flow("192.0.2.1", port, V4, 1, 0))
+        List<OldFlow> flows = IntStream.of(ports)
+                .mapToObj(port -> AdoptedFlows.flow("192.0.2.1", port, V4_TARGET, 1, 0))
                 .toList();
-        AdoptedFlows.put(pins.resolve(AbiCheck.hash()), flows);
+        AdoptedFlows.put(pinPath.resolve(AbiCheck.hash()), flows);
     }
 }

@@ -29,23 +29,23 @@ abstract class PeerFlowsFixture {
     /** More flows than fit into one batch of a table scan. */
     static final int FLOWS = 10_000;
 
-    final Path pins =
+    final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-pf-" + ProcessHandle.current().pid());
 
     @AfterEach
     void cleanUp() {
-        Detach.everythingUnder(pins);
+        Detach.everythingUnder(pinPath);
     }
 
-    Settings settings(int connections) {
+    Settings settings(int maxConnections) {
         return Settings.DEFAULT
-                .withPinPath(pins)
-                .withMaxConnections(connections)
+                .withPinPath(pinPath)
+                .withMaxConnections(maxConnections)
                 .withControl(control());
     }
 
-    KernelDataplane open(int connections) {
-        KernelDataplane dataplane = KernelDataplane.open(settings(connections), StubPrograms.files(), Set.of());
+    KernelDataplane open(int maxConnections) {
+        KernelDataplane dataplane = KernelDataplane.open(settings(maxConnections), StubPrograms.files(), Set.of());
         dataplane.apply(new Write.PutTarget(1, target(0)));
         dataplane.apply(new Write.PutTarget(2, target(1)));
         return dataplane;
@@ -53,40 +53,40 @@ abstract class PeerFlowsFixture {
 
     /** Returns the default control plane settings, but with clustering enabled. */
     private static ControlPlane control() {
-        ControlPlane usual = ControlPlane.DEFAULT;
-        Cluster lone = Cluster.DEFAULT;
+        ControlPlane defaults = ControlPlane.DEFAULT;
+        Cluster defaultCluster = Cluster.DEFAULT;
         return new ControlPlane(
-                usual.health(),
-                usual.drains(),
-                usual.loadBalancing(),
-                usual.rateLimits(),
-                usual.metrics(),
-                usual.adminApi(),
-                usual.accessLog(),
-                usual.dnsCache(),
-                usual.circuitBreaker(),
+                defaults.health(),
+                defaults.drains(),
+                defaults.loadBalancing(),
+                defaults.rateLimits(),
+                defaults.metrics(),
+                defaults.adminApi(),
+                defaults.accessLog(),
+                defaults.dnsCache(),
+                defaults.circuitBreaker(),
                 new Cluster(
                         true,
-                        lone.nodeId(),
-                        lone.bindAddress(),
-                        lone.bindPort(),
-                        lone.advertiseAddress(),
-                        lone.seeds(),
-                        lone.gossip(),
-                        lone.detection(),
-                        lone.sync(),
-                        lone.keyringFile(),
-                        lone.insecure()),
+                        defaultCluster.nodeId(),
+                        defaultCluster.bindAddress(),
+                        defaultCluster.bindPort(),
+                        defaultCluster.advertiseAddress(),
+                        defaultCluster.seeds(),
+                        defaultCluster.gossip(),
+                        defaultCluster.detection(),
+                        defaultCluster.sync(),
+                        defaultCluster.keyringFile(),
+                        defaultCluster.insecure()),
                 Optional.empty());
     }
 
     /** Creates an IPv4 flow for an even number, and an IPv6 flow for an odd number. */
     static FlowRecord flow(int number) {
-        boolean v4 = number % 2 == 0;
+        boolean isIpv4 = number % 2 == 0;
         return new FlowRecord(
                 number % 3 == 0 ? Protocol.UDP : Protocol.TCP,
-                new Flow.Peer(IpAddress.parse(v4 ? "192.0.2.10" : "2001:db8:c::10"), 1 + number),
-                new Flow.Peer(IpAddress.parse(v4 ? "203.0.113.1" : "2001:db8:a::1"), 80),
+                new Flow.Peer(IpAddress.parse(isIpv4 ? "192.0.2.10" : "2001:db8:c::10"), 1 + number),
+                new Flow.Peer(IpAddress.parse(isIpv4 ? "203.0.113.1" : "2001:db8:a::1"), 80),
                 target(number),
                 "web",
                 Duration.ofMinutes(2),

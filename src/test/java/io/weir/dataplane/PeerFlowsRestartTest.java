@@ -9,7 +9,7 @@ import io.weir.dataplane.abi.FlowState;
 import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.attach.TcHook;
 import io.weir.dataplane.flows.FlowTable;
-import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.dataplane.maps.StubPrograms;
 import io.weir.dataplane.upgrade.LoadedPrograms;
 import io.weir.dataplane.upgrade.Takeover;
@@ -45,14 +45,14 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
     void a_replicated_flow_keeps_its_tcp_sequence_offsets() {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(0xfedcba98, 0xc8));
         try (KernelDataplane first = open(100)) {
-            ShadowTable shadows = first.shadows(() -> PROXIES);
-            shadows.put(PEER, List.of(FlowCopies.withSplice(flow(1), splice)));
+            KernelReplicaTable replicas = first.replicas(() -> PROXIES);
+            replicas.put(PEER, List.of(FlowCopies.withSplice(flow(1), splice)));
         }
         try (KernelDataplane second = open(100);
                 EventSource source = second.events()) {
-            ShadowTable shadows = second.shadows(() -> PROXIES);
+            KernelReplicaTable replicas = second.replicas(() -> PROXIES);
             second.apply(new Write.PutParameters(new Image.Parameters(Settings.Timeouts.DEFAULT, true, false, 0)));
-            assertThat(shadows.claim(PEER, flow -> flow.splice().equals(splice)))
+            assertThat(replicas.claim(PEER, flow -> flow.splice().equals(splice)))
                     .isEqualTo(1);
             List<RawEvent> events = new ArrayList<>();
             source.read(events::add, 10);
@@ -66,38 +66,38 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
 
     @Test
     void replicated_flows_survive_a_restart_and_a_resize_of_the_flow_table() {
-        NodeId another = new NodeId("x".repeat(64));
-        long table;
+        NodeId otherPeer = new NodeId("x".repeat(64));
+        long tableId;
         try (KernelDataplane before = open(100)) {
-            ShadowTable shadows = before.shadows(() -> PROXIES);
-            shadows.noteTable(PEER, -4711);
-            shadows.put(PEER, List.of(flow(0), flow(1)));
-            shadows.put(another, List.of(flow(2)));
-            table = before.ownFlows(() -> PROXIES).table();
-            assertThat(shadows.capacity()).isEqualTo(100);
+            KernelReplicaTable replicas = before.replicas(() -> PROXIES);
+            replicas.setTableId(PEER, -4711);
+            replicas.put(PEER, List.of(flow(0), flow(1)));
+            replicas.put(otherPeer, List.of(flow(2)));
+            tableId = before.ownFlows(() -> PROXIES).tableId();
+            assertThat(replicas.capacity()).isEqualTo(100);
         }
-        assertThat(shadows()).isEqualTo(3);
+        assertThat(replicaCount()).isEqualTo(3);
         try (KernelDataplane after = open(100)) {
-            ShadowTable shadows = after.shadows(() -> PROXIES);
-            assertThat(after.ownFlows(() -> PROXIES).table()).isEqualTo(table);
-            assertThat(shadows.owners()).containsExactly(PEER, another);
-            assertThat(shadows.count(PEER)).isEqualTo(2);
-            assertThat(shadows.table(PEER)).hasValue(-4711);
-            assertThat(shadows.table(another)).isEmpty();
-            shadows.put(new NodeId("new"), List.of(flow(3)));
-            assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(2);
-            assertThat(shadows.owners()).containsExactly(new NodeId("new"), another);
+            KernelReplicaTable replicas = after.replicas(() -> PROXIES);
+            assertThat(after.ownFlows(() -> PROXIES).tableId()).isEqualTo(tableId);
+            assertThat(replicas.owners()).containsExactly(PEER, otherPeer);
+            assertThat(replicas.count(PEER)).isEqualTo(2);
+            assertThat(replicas.tableId(PEER)).hasValue(-4711);
+            assertThat(replicas.tableId(otherPeer)).isEmpty();
+            replicas.put(new NodeId("new"), List.of(flow(3)));
+            assertThat(replicas.claim(PEER, flow -> true)).isEqualTo(2);
+            assertThat(replicas.owners()).containsExactly(new NodeId("new"), otherPeer);
         }
         // Restart with a higher connection limit, so that the flows move to a larger table. The limit must be much
         // higher, because all small limits result in the same minimum table size.
         try (KernelDataplane larger = open(10 * FLOWS)) {
-            ShadowTable shadows = larger.shadows(() -> PROXIES);
-            assertThat(shadows.capacity()).isEqualTo(10 * FLOWS);
-            assertThat(larger.ownFlows(() -> PROXIES).table()).isEqualTo(table);
-            assertThat(shadows.size()).isEqualTo(2);
-            assertThat(shadows.count(another)).isEqualTo(1);
-            assertThat(shadows.put(PEER, List.of(flow(4))).stored()).isEqualTo(1);
-            assertThat(shadows.size()).isEqualTo(3);
+            KernelReplicaTable replicas = larger.replicas(() -> PROXIES);
+            assertThat(replicas.capacity()).isEqualTo(10 * FLOWS);
+            assertThat(larger.ownFlows(() -> PROXIES).tableId()).isEqualTo(tableId);
+            assertThat(replicas.size()).isEqualTo(2);
+            assertThat(replicas.count(otherPeer)).isEqualTo(1);
+            assertThat(replicas.put(PEER, List.of(flow(4))).stored()).isEqualTo(1);
+            assertThat(replicas.size()).isEqualTo(3);
         }
     }
 
@@ -110,11 +110,11 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
                         flow(2),
                         Optional.of(new TranslatedSource(new Flow.Peer(IpAddress.parse("10.0.0.9"), 20_000), false))));
         try (KernelDataplane before = open(100)) {
-            before.shadows(() -> PROXIES).put(PEER, sent);
+            before.replicas(() -> PROXIES).put(PEER, sent);
         }
         try (KernelDataplane larger = open(10 * FLOWS)) {
             List<FlowRecord> copied = new ArrayList<>();
-            assertThat(larger.shadows(() -> PROXIES).claim(PEER, copied::add)).isEqualTo(3);
+            assertThat(larger.replicas(() -> PROXIES).claim(PEER, copied::add)).isEqualTo(3);
             assertThat(copied)
                     .usingRecursiveFieldByFieldElementComparatorIgnoringFields("ageMillis", "idleMillis")
                     .containsExactlyInAnyOrderElementsOf(sent)
@@ -126,19 +126,19 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
     @Test
     void a_node_keeps_a_flow_that_it_takes_over_from_a_peer_during_a_table_resize() {
         try (KernelDataplane before = open(100)) {
-            ShadowTable old = before.shadows(() -> PROXIES);
-            old.put(PEER, List.of(flow(1), flow(2)));
+            KernelReplicaTable oldReplicas = before.replicas(() -> PROXIES);
+            oldReplicas.put(PEER, List.of(flow(1), flow(2)));
             LoadedPrograms.Options options =
                     new LoadedPrograms.Options(StubPrograms.files(), TcHook.Kind.ofKernel(), Set.of(), step -> {
                         if (step == Takeover.Step.COPIED) {
-                            assertThat(old.claim(PEER, flow -> flow.client().equals(flow(1).client())))
+                            assertThat(oldReplicas.claim(PEER, flow -> flow.client().equals(flow(1).client())))
                                     .isEqualTo(1);
                         }
                     });
             try (KernelDataplane larger = KernelDataplane.open(settings(10 * FLOWS), options)) {
                 assertThat(larger.ownFlows(() -> PROXIES).find(flow(1))).isPresent();
                 assertThat(larger.ownFlows(() -> PROXIES).find(flow(2))).isEmpty();
-                assertThat(larger.shadows(() -> PROXIES).count(PEER)).isEqualTo(1);
+                assertThat(larger.replicas(() -> PROXIES).count(PEER)).isEqualTo(1);
             }
         }
     }
@@ -152,44 +152,44 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
         try (KernelDataplane before = open(100);
                 BpfMap owners = BpfMap.open(pin(MapShape.SHADOW_OWNERS));
                 Arena arena = Arena.ofConfined()) {
-            ShadowTable shadows = before.shadows(() -> PROXIES);
-            shadows.put(PEER, List.of(flow(0), flow(1)));
-            shadows.put(new NodeId("another"), List.of(flow(2)));
+            KernelReplicaTable replicas = before.replicas(() -> PROXIES);
+            replicas.put(PEER, List.of(flow(0), flow(1)));
+            replicas.put(new NodeId("another"), List.of(flow(2)));
             owners.update(
                     arena.allocateFrom(ValueLayout.JAVA_INT, 1), FlowCommandAbi.ShadowOwner.LAYOUT.allocate(arena));
         }
         try (KernelDataplane after = open(100)) {
-            ShadowTable shadows = after.shadows(() -> PROXIES);
-            assertThat(shadows.owners()).containsExactly(new NodeId("another"));
-            assertThat(shadows.size()).isEqualTo(1);
-            assertThat(shadows()).isEqualTo(1);
-            shadows.put(PEER, List.of(flow(0), flow(1)));
+            KernelReplicaTable replicas = after.replicas(() -> PROXIES);
+            assertThat(replicas.owners()).containsExactly(new NodeId("another"));
+            assertThat(replicas.size()).isEqualTo(1);
+            assertThat(replicaCount()).isEqualTo(1);
+            replicas.put(PEER, List.of(flow(0), flow(1)));
         }
 
-        Settings alone = Settings.DEFAULT.withPinPath(pins).withMaxConnections(100);
-        try (KernelDataplane _ = KernelDataplane.open(alone, StubPrograms.files(), Set.of())) {
-            assertThat(shadows()).as("without a cluster").isZero();
+        Settings standalone = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(100);
+        try (KernelDataplane _ = KernelDataplane.open(standalone, StubPrograms.files(), Set.of())) {
+            assertThat(replicaCount()).as("without a cluster").isZero();
         }
-        try (KernelDataplane again = open(100)) {
-            ShadowTable shadows = again.shadows(() -> PROXIES);
-            assertThat(shadows.size()).isZero();
-            assertThat(shadows.owners()).isEmpty();
+        try (KernelDataplane restarted = open(100)) {
+            KernelReplicaTable replicas = restarted.replicas(() -> PROXIES);
+            assertThat(replicas.size()).isZero();
+            assertThat(replicas.owners()).isEmpty();
         }
     }
 
     /** Returns the number of replicas in the flow table. */
-    private int shadows() {
-        int[] found = {0};
+    private int replicaCount() {
+        int[] count = {0};
         try (BpfMap flows = BpfMap.open(pin(MapShape.FLOWS))) {
             FlowTable.walkRecords(flows, stored -> {
-                found[0] += stored.state() == FlowState.SHADOWED ? 1 : 0;
+                count[0] += stored.state() == FlowState.SHADOWED ? 1 : 0;
                 return true;
             });
         }
-        return found[0];
+        return count[0];
     }
 
     private Path pin(String map) {
-        return pins.resolve(AbiCheck.hash()).resolve(map);
+        return pinPath.resolve(AbiCheck.hash()).resolve(map);
     }
 }

@@ -2,7 +2,7 @@ package io.weir.dataplane;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.engine.image.Write;
 import io.weir.flow.FlowCopies;
 import io.weir.flow.FlowRecord;
@@ -34,8 +34,8 @@ class PeerFlowsTest extends PeerFlowsFixture {
     @Test
     void replicated_flows_are_listed_as_local_flows_after_a_takeover() {
         try (KernelDataplane dataplane = open(FLOWS)) {
-            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
-            try (OwnFlows.Walk unfinished = dataplane.ownFlows(() -> PROXIES).walk()) {
+            KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
+            try (OwnFlows.Scan unfinished = dataplane.ownFlows(() -> PROXIES).scan()) {
                 assertThat(unfinished.next(flow -> {}))
                         .as("a scan can be closed before its end")
                         .isTrue();
@@ -45,19 +45,19 @@ class PeerFlowsTest extends PeerFlowsFixture {
             for (int flow = 0; flow < FLOWS; flow++) {
                 sent.add(flow(flow));
             }
-            assertThat(shadows.put(PEER, sent).stored()).isEqualTo(FLOWS);
-            assertThat(shadows.claim(PEER, flow -> true)).isEqualTo(FLOWS);
-            OwnFlows own = dataplane.ownFlows(() -> PROXIES);
+            assertThat(replicas.put(PEER, sent).stored()).isEqualTo(FLOWS);
+            assertThat(replicas.claim(PEER, flow -> true)).isEqualTo(FLOWS);
+            OwnFlows localFlows = dataplane.ownFlows(() -> PROXIES);
             Await.until(
                     "the expiry clock has passed the insertion of the last flow",
-                    () -> own.find(flow(FLOWS - 1)).orElseThrow().age().compareTo(Duration.ofMinutes(2)) >= 0);
+                    () -> localFlows.find(flow(FLOWS - 1)).orElseThrow().age().compareTo(Duration.ofMinutes(2)) >= 0);
             List<FlowRecord> found = new ArrayList<>();
-            try (OwnFlows.Walk walk = own.walk()) {
-                int slices = 1;
+            try (OwnFlows.Scan walk = localFlows.scan()) {
+                int batches = 1;
                 while (walk.next(found::add)) {
-                    slices++;
+                    batches++;
                 }
-                assertThat(slices).isGreaterThan(2);
+                assertThat(batches).isGreaterThan(2);
                 assertThat(walk.next(found::add)).isFalse();
             }
             assertThat(found).hasSize(FLOWS);
@@ -69,9 +69,9 @@ class PeerFlowsTest extends PeerFlowsFixture {
             assertThat(dataplane.flowsOn(1)).isEqualTo(FLOWS / 2);
             assertThat(sent)
                     .allSatisfy(flow -> assertThat(withoutAgeAndIdleTime(
-                                    own.find(flow).stream().toList()))
+                                    localFlows.find(flow).stream().toList()))
                             .isEqualTo(withoutAgeAndIdleTime(List.of(flow))));
-            assertThat(own.find(flow(FLOWS))).isEmpty();
+            assertThat(localFlows.find(flow(FLOWS))).isEmpty();
         }
     }
 
@@ -82,11 +82,11 @@ class PeerFlowsTest extends PeerFlowsFixture {
     @Test
     void a_lookup_by_keys_returns_only_local_flows() {
         try (KernelDataplane dataplane = open(FLOWS)) {
-            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
-            shadows.put(
+            KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
+            replicas.put(
                     PEER,
                     IntStream.range(0, 900).mapToObj(PeerFlowsFixture::flow).toList());
-            assertThat(shadows.claim(PEER, flow -> flow.client().port() % 9 != 0))
+            assertThat(replicas.claim(PEER, flow -> flow.client().port() % 9 != 0))
                     .isEqualTo(800);
             List<TrackedFlow> scanned = new ArrayList<>();
             dataplane.walk(_ -> true, scanned::add);
@@ -112,11 +112,11 @@ class PeerFlowsTest extends PeerFlowsFixture {
         Optional<TranslatedSource> source =
                 Optional.of(new TranslatedSource(new Flow.Peer(vip.address(), 20_000), false));
         try (KernelDataplane dataplane = open(100)) {
-            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
-            assertThat(shadows.put(PEER, List.of(FlowCopies.withSource(flow(1), source)))
+            KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
+            assertThat(replicas.put(PEER, List.of(FlowCopies.withSource(flow(1), source)))
                             .refused())
                     .isEmpty();
-            assertThat(shadows.claim(PEER, flow -> flow.source().equals(source)))
+            assertThat(replicas.claim(PEER, flow -> flow.source().equals(source)))
                     .isEqualTo(1);
         }
     }
@@ -124,18 +124,18 @@ class PeerFlowsTest extends PeerFlowsFixture {
     @Test
     void target_with_only_replicated_flows_counts_as_in_use() {
         try (KernelDataplane dataplane = open(100)) {
-            ShadowTable shadows = dataplane.shadows(() -> PROXIES);
+            KernelReplicaTable replicas = dataplane.replicas(() -> PROXIES);
             assertThat(dataplane.flowsOn(1)).isZero();
-            shadows.put(PEER, List.of(flow(0), flow(2)));
+            replicas.put(PEER, List.of(flow(0), flow(2)));
             // Until Weir has scanned the replicated flows, it assumes that every target is in use. That includes target
             // 2, which has no flows.
             assertThat(dataplane.flowsOn(2)).isPositive();
             Await.until("target 2 is reported as unused", () -> dataplane.flowsOn(2) == 0);
             assertThat(dataplane.flowsOn(1)).isPositive();
-            assertThat(shadows.usedAmong(Set.of(target(0), target(1)))).containsExactly(target(0));
+            assertThat(replicas.usedTargets(Set.of(target(0), target(1)))).containsExactly(target(0));
             dataplane.apply(new Write.PutTarget(3, Endpoint.of("10.0.0.3", 8080)));
             assertThat(dataplane.flowsOn(3)).isPositive(); // a new target counts as in use until the next table scan
-            shadows.forget(PEER);
+            replicas.removeAll(PEER);
             assertThat(dataplane.flowsOn(1)).isZero();
         }
     }
@@ -155,7 +155,7 @@ class PeerFlowsTest extends PeerFlowsFixture {
 
     private static TrackedFlow withoutAgeAndIdleTime(TrackedFlow tracked) {
         Flow flow = tracked.flow();
-        Flow withoutAgeAndIdleTime = new Flow(
+        Flow normalized = new Flow(
                 flow.client(),
                 flow.vip(),
                 flow.target(),
@@ -167,6 +167,6 @@ class PeerFlowsTest extends PeerFlowsFixture {
                 flow.splice(),
                 flow.sniRoute());
         return new TrackedFlow(
-                withoutAgeAndIdleTime, tracked.proxy(), tracked.target(), tracked.silent(), tracked.source());
+                normalized, tracked.proxy(), tracked.target(), tracked.isHidden(), tracked.source());
     }
 }

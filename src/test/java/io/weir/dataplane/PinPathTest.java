@@ -29,37 +29,37 @@ import org.junit.jupiter.api.io.TempDir;
 class PinPathTest {
 
     private final Namespaces namespaces = new Namespaces("pp");
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-pp-" + ProcessHandle.current().pid());
-    private final Path alias = pins.resolveSibling(pins.getFileName() + "-alias");
+    private final Path symlink = pinPath.resolveSibling(pinPath.getFileName() + "-alias");
 
     @BeforeEach
     void prepare() throws Exception {
-        namespaces.make("lb");
-        namespaces.make("peer");
+        namespaces.create("lb");
+        namespaces.create("peer");
         namespaces.connect("lb", "front", "peer", "eth0");
-        Files.createDirectories(pins);
-        Files.createSymbolicLink(alias, pins);
+        Files.createDirectories(pinPath);
+        Files.createSymbolicLink(symlink, pinPath);
     }
 
     @AfterEach
     void cleanUp() throws Exception {
-        NetworkNamespace.run(namespaces.path("lb"), () -> Detach.everythingUnder(pins));
-        Files.deleteIfExists(alias);
+        NetworkNamespace.run(namespaces.path("lb"), () -> Detach.everythingUnder(pinPath));
+        Files.deleteIfExists(symlink);
         namespaces.close();
     }
 
     @Test
     void a_data_path_pinned_through_a_symlink_can_be_detached_by_its_real_path() throws Exception {
-        Settings settings = Settings.DEFAULT.withPinPath(alias).withMaxConnections(1000);
-        List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
+        Settings settings = Settings.DEFAULT.withPinPath(symlink).withMaxConnections(1000);
+        List<String> report = NetworkNamespace.run(namespaces.path("lb"), () -> {
             try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                 int index = NetworkInterfaces.index("front").orElseThrow();
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
-            return Detach.everythingUnder(pins);
+            return Detach.everythingUnder(pinPath);
         });
-        assertThat(done).contains("restored net.ipv4.conf.front.forwarding = 0");
+        assertThat(report).contains("restored net.ipv4.conf.front.forwarding = 0");
     }
 
     @Test
@@ -67,7 +67,7 @@ class PinPathTest {
         Run.command("mount", "-t", "bpf", "bpf", mount.toString());
         try {
             Settings settings = Settings.DEFAULT.withPinPath(mount).withMaxConnections(1000);
-            List<String> done = NetworkNamespace.run(namespaces.path("lb"), () -> {
+            List<String> report = NetworkNamespace.run(namespaces.path("lb"), () -> {
                 for (int process = 1; process <= 2; process++) {
                     try (KernelDataplane dataplane = KernelDataplane.open(settings, StubPrograms.files(), Set.of())) {
                         int index = NetworkInterfaces.index("front").orElseThrow();
@@ -77,9 +77,9 @@ class PinPathTest {
                 }
                 return Detach.everythingUnder(mount);
             });
-            assertThat(done).contains("detached xdp@front", "removed " + mount.resolve("links"));
+            assertThat(report).contains("detached xdp@front", "removed " + mount.resolve("links"));
             assertThat(PinDirectory.children(mount))
-                    .allMatch(kernels -> PinDirectory.name(kernels).contains("."));
+                    .allMatch(entry -> PinDirectory.name(entry).contains("."));
             assertThat(Pins.isBpfFileSystem(mount)).isTrue();
         } finally {
             Run.command("umount", mount.toString());
@@ -88,7 +88,7 @@ class PinPathTest {
 
     @Test
     void a_pin_path_is_canonicalized_even_if_it_does_not_exist_yet() {
-        assertThat(Pins.canonical(alias.resolve("later/../below"))).isEqualTo(pins.resolve("below"));
+        assertThat(Pins.canonical(symlink.resolve("later/../below"))).isEqualTo(pinPath.resolve("below"));
         assertThat(Pins.canonical(Path.of("/sys/fs/bpf/x/y"))).isEqualTo(Path.of("/sys/fs/bpf/x/y"));
     }
 }

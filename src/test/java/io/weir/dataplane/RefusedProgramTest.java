@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class RefusedProgramTest {
 
-    private final byte[] unchecked = Clang.object("""
+    private final byte[] unsafeObject = Clang.compileBpf("""
             #include "abi/maps.h"
             #define UNCHECKED(name) __attribute__((section("xdp"))) int name(struct xdp_md *c) { return *(char *)(long)c->data; }
             UNCHECKED(weir_xdp)
@@ -45,7 +45,7 @@ class RefusedProgramTest {
 
     @Test
     void automatic_attach_mode_falls_back_to_tc_and_reports_the_xdp_verifier_error() {
-        NetworkLink card = new NetworkLink(
+        NetworkLink nic = new NetworkLink(
                 2,
                 "eth0",
                 NetworkInterfaces.ARPHRD_ETHER,
@@ -58,8 +58,8 @@ class RefusedProgramTest {
                 false,
                 Optional.of("pci"));
         try (BpfObjects objects = LoadedObjects.load(
-                new ObjectFiles(List.of("weir_xdp"), Map.of("weir_xdp", unchecked)), new Sizes(1000), Map.of())) {
-            assertThat(ModeChoice.loaded(card, XdpMode.AUTO, ModeChoice.of(card, XdpMode.AUTO, false), objects))
+                new ObjectFiles(List.of("weir_xdp"), Map.of("weir_xdp", unsafeObject)), new Sizes(1000), Map.of())) {
+            assertThat(ModeChoice.loadOrFallBack(nic, XdpMode.AUTO, ModeChoice.of(nic, XdpMode.AUTO, false), objects))
                     .isEqualTo(new Attachment(
                             XdpMode.TC,
                             "the kernel refused to load the program weir_xdp: EACCES; see the log for details"));
@@ -69,14 +69,14 @@ class RefusedProgramTest {
     @Test
     void attaching_in_an_explicit_xdp_mode_fails_if_the_verifier_rejects_the_program() throws Exception {
         Map<String, byte[]> elf = new LinkedHashMap<>(StubPrograms.files().replacements());
-        elf.put("weir_xdp", unchecked);
-        var how = new LoadedPrograms.Options(
+        elf.put("weir_xdp", unsafeObject);
+        var options = new LoadedPrograms.Options(
                 new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), _ -> {});
-        Path pins = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
+        Path pinPath = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
         try (Namespaces namespaces = new Namespaces("rp")) {
-            NetworkNamespace.run(namespaces.make("lb"), () -> {
+            NetworkNamespace.run(namespaces.create("lb"), () -> {
                 try (KernelDataplane dataplane =
-                        KernelDataplane.open(Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000), how)) {
+                        KernelDataplane.open(Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000), options)) {
                     assertThatThrownBy(
                                     () -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.GENERIC))))
                             .hasMessageContaining("the kernel refused to load the program weir_xdp_generic")
@@ -84,7 +84,7 @@ class RefusedProgramTest {
                             .hasStackTraceContaining("invalid access to packet");
                     assertThat(dataplane.read().hooks()).isEmpty();
                 } finally {
-                    Detach.everythingUnder(pins);
+                    Detach.everythingUnder(pinPath);
                 }
                 return null;
             });

@@ -47,12 +47,12 @@ abstract class TakeoverFixture {
 
     TrafficLab lab;
     ServerSocket server;
-    final List<TrafficLab.Conversation> conversations = new ArrayList<>();
-    private final Set<Integer> maps = new TreeSet<>();
-    private final Set<Integer> programs = new TreeSet<>();
+    final List<TrafficLab.Connection> connections = new ArrayList<>();
+    private final Set<Integer> mapIds = new TreeSet<>();
+    private final Set<Integer> programIds = new TreeSet<>();
 
     /** Thrown between two migration steps to simulate a crash of the process. */
-    private static final class Killed extends RuntimeException {
+    private static final class SimulatedCrash extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
 
@@ -64,32 +64,32 @@ abstract class TakeoverFixture {
 
     @AfterAll
     void cleanUp() throws Exception {
-        closeConversations();
+        closeConnections();
         server.close();
-        lab.takeDown();
+        lab.tearDown();
     }
 
     /** Detaches any data path from an earlier test, and attaches a new data path. */
     void start(XdpMode mode) throws Exception {
         detach();
-        lab.inside("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
+        lab.inNamespace("lb", () -> lab.open(mode, TrafficLab.VIP, TrafficLab.TARGET))
                 .close();
     }
 
     void detach() throws Exception {
-        closeConversations();
-        lab.inside("lb", () -> Detach.everythingUnder(lab.pins()));
+        closeConnections();
+        lab.inNamespace("lb", () -> Detach.everythingUnder(lab.pinPath()));
     }
 
-    void closeConversations() throws IOException {
-        for (TrafficLab.Conversation conversation : conversations) {
-            conversation.close();
+    void closeConnections() throws IOException {
+        for (TrafficLab.Connection connection : connections) {
+            connection.close();
         }
-        conversations.clear();
+        connections.clear();
     }
 
     private int expiryPausedUntil() {
-        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             return memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
         }
@@ -99,112 +99,112 @@ abstract class TakeoverFixture {
      * Runs a BPF map migration, and simulates a crash partway through. Each call crashes one step later than the
      * previous call.
      *
-     * @param earlier the steps at which previous calls crashed. This call adds its own step
+     * @param crashSteps the steps at which previous calls crashed. This call adds its own step
      * @return false if the migration finished without a crash
      */
-    boolean killAfter(List<Step> earlier, Settings settings) throws Exception {
-        int wanted = earlier.size();
+    boolean crashAtNextStep(List<Step> crashSteps, Settings settings) throws Exception {
+        int crashIndex = crashSteps.size();
         // If the crash comes before Step.REPLACED, the new programs are never attached and forward nothing. Use stubs
         // in that case, because they load faster.
-        ObjectFiles files = wanted < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.shipped();
+        ObjectFiles files = crashIndex < Step.REPLACED.ordinal() ? StubPrograms.files() : ObjectFiles.bundled();
         List<Step> steps = new ArrayList<>();
         try {
-            lab.inside(
+            lab.inNamespace(
                             "lb",
                             () -> TrafficLab.reopen(settings, files, step -> {
                                 steps.add(step);
-                                if (steps.size() > wanted) {
-                                    throw new Killed();
+                                if (steps.size() > crashIndex) {
+                                    throw new SimulatedCrash();
                                 }
                             }))
                     .close();
             return false;
-        } catch (Killed killed) {
-            earlier.add(steps.getLast());
+        } catch (SimulatedCrash crash) {
+            crashSteps.add(steps.getLast());
             return true;
         }
     }
 
-    void restart(Settings settings, List<Step> killedAfter) throws Exception {
-        String when = "killed after " + killedAfter;
-        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
+    void restart(Settings settings, List<Step> crashSteps) throws Exception {
+        String description = "killed after " + crashSteps;
+        try (KernelDataplane dataplane = lab.inNamespace("lb", () -> TrafficLab.reopen(settings))) {
             exchange();
             assertThat(ConfirmedFlows.of(dataplane))
-                    .as(when)
+                    .as(description)
                     .extracting(Flow::client)
                     .extracting(Flow.Peer::port)
-                    .containsExactlyInAnyOrderElementsOf(conversations.stream()
-                            .map(TrafficLab.Conversation::clientPort)
+                    .containsExactlyInAnyOrderElementsOf(connections.stream()
+                            .map(TrafficLab.Connection::clientPort)
                             .toList());
-            assertThat(lab.inside("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
-            assertThat(names(lab.pins())).as(when).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
-            assertThat(names(lab.pins().resolve(AbiCheck.hash())))
+            assertThat(lab.inNamespace("lb", dataplane::read).hooks()).containsOnlyKeys("front", "back");
+            assertThat(names(lab.pinPath())).as(description).containsExactlyInAnyOrder(AbiCheck.hash(), "links");
+            assertThat(names(lab.pinPath().resolve(AbiCheck.hash())))
                     .hasSize(Abi.maps().size());
-            assertThat(dataplane.flowsOn(1)).as(when).isEqualTo(conversations.size());
-            assertThat(expiryPausedUntil()).as(when).isZero();
+            assertThat(dataplane.flowsOn(1)).as(description).isEqualTo(connections.size());
+            assertThat(expiryPausedUntil()).as(description).isZero();
         }
-        Set<Integer> earlierMaps = Set.copyOf(maps);
-        Set<Integer> earlierPrograms = Set.copyOf(programs);
-        maps.clear();
-        programs.clear();
-        note();
-        Set<Integer> usedMaps = Set.copyOf(maps);
-        Set<Integer> usedPrograms = Set.copyOf(programs);
-        maps.addAll(earlierMaps);
-        programs.addAll(earlierPrograms);
-        assertNoneIsLeft(usedMaps, usedPrograms);
+        Set<Integer> earlierMaps = Set.copyOf(mapIds);
+        Set<Integer> earlierPrograms = Set.copyOf(programIds);
+        mapIds.clear();
+        programIds.clear();
+        recordObjectIds();
+        Set<Integer> usedMaps = Set.copyOf(mapIds);
+        Set<Integer> usedPrograms = Set.copyOf(programIds);
+        mapIds.addAll(earlierMaps);
+        programIds.addAll(earlierPrograms);
+        assertNoLeaks(usedMaps, usedPrograms);
     }
 
     void exchange() throws IOException {
-        for (TrafficLab.Conversation conversation : conversations) {
-            conversation.exchange(7);
+        for (TrafficLab.Connection connection : connections) {
+            connection.exchange(7);
         }
     }
 
     /** Records the ids of all pinned or attached BPF maps and programs, for a later leak check. */
-    void note() {
-        List<Path> pins = PinDirectory.children(lab.pins()).stream()
+    void recordObjectIds() {
+        List<Path> pins = PinDirectory.children(lab.pinPath()).stream()
                 .flatMap(directory -> PinDirectory.children(directory).stream())
                 .toList();
         for (Path pin : pins) {
             if (pin.getParent().endsWith("links")) {
                 try (BpfLink link = BpfLink.open(pin);
                         BpfProgram program = BpfProgram.ofId(link.info().programId())) {
-                    programs.add(link.info().programId());
+                    programIds.add(link.info().programId());
                     for (int map : MapIds.usedBy(program)) {
-                        maps.add(map);
+                        mapIds.add(map);
                     }
                 }
             } else {
                 try (BpfMap map = BpfMap.open(pin)) {
-                    maps.add(map.info().id());
+                    mapIds.add(map.info().id());
                 }
             }
         }
     }
 
     /** Asserts that no BPF map or program has leaked. It polls, because the kernel frees them asynchronously. */
-    void assertNoneIsLeft(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
-        maps.removeAll(usedMaps);
-        programs.removeAll(usedPrograms);
+    void assertNoLeaks(Set<Integer> usedMaps, Set<Integer> usedPrograms) {
+        mapIds.removeAll(usedMaps);
+        programIds.removeAll(usedPrograms);
         TrafficLab.await(() -> {
-            maps.removeIf(id -> isGone(() -> MapIds.open(id)));
-            programs.removeIf(id -> isGone(() -> BpfProgram.ofId(id)));
-            return maps.isEmpty() && programs.isEmpty();
+            mapIds.removeIf(id -> isFreed(() -> MapIds.open(id)));
+            programIds.removeIf(id -> isFreed(() -> BpfProgram.ofId(id)));
+            return mapIds.isEmpty() && programIds.isEmpty();
         });
-        maps.addAll(usedMaps);
-        programs.addAll(usedPrograms);
+        mapIds.addAll(usedMaps);
+        programIds.addAll(usedPrograms);
     }
 
-    private interface Opening {
+    private interface Opener {
         AutoCloseable open();
     }
 
-    private static boolean isGone(Opening opening) {
+    private static boolean isFreed(Opener opener) {
         try {
-            opening.open().close();
+            opener.open().close();
             return false;
-        } catch (KernelException gone) {
+        } catch (KernelException notFound) {
             return true;
         } catch (Exception impossible) {
             throw new AssertionError(impossible);

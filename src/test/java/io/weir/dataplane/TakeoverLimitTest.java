@@ -31,10 +31,10 @@ class TakeoverLimitTest extends TakeoverFixture {
     void the_connection_limit_cannot_be_lowered_below_the_current_flow_count() throws Exception {
         start(XdpMode.TC);
         for (int i = 0; i < 3; i++) {
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            connections.add(lab.new Connection(server, TrafficLab.VIP));
         }
-        Settings less = lab.settings().withMaxConnections(2);
-        assertThatThrownBy(() -> lab.inside("lb", () -> TrafficLab.reopen(less, StubPrograms.files(), _ -> {})))
+        Settings lowerLimit = lab.settings().withMaxConnections(2);
+        assertThatThrownBy(() -> lab.inNamespace("lb", () -> TrafficLab.reopen(lowerLimit, StubPrograms.files(), _ -> {})))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
                         + " or wait until enough have ended");
@@ -45,14 +45,14 @@ class TakeoverLimitTest extends TakeoverFixture {
     @Test
     @Order(2)
     void a_restart_finishes_an_interrupted_migration_and_then_applies_a_new_connection_limit() throws Exception {
-        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
-        killAfter(killedAfter, lab.settings().withMaxConnections(2000));
-        assertThat(new PinDirectory(lab.pins()).sets().isInterrupted()).isTrue();
+        List<Step> crashSteps = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+        crashAtNextStep(crashSteps, lab.settings().withMaxConnections(2000));
+        assertThat(new PinDirectory(lab.pinPath()).sets().isInterrupted()).isTrue();
 
         Settings settings = lab.settings().withMaxConnections(3000);
-        restart(settings, killedAfter);
+        restart(settings, crashSteps);
 
-        try (BpfMap flows = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+        try (BpfMap flows = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
             assertThat(Sizes.of(settings).of(MapShape.FLOWS))
                     .contains(flows.info().maxEntries());
         }
@@ -62,12 +62,12 @@ class TakeoverLimitTest extends TakeoverFixture {
     @Order(3)
     void a_restart_that_crashes_leaves_the_old_connection_limit_in_effect() throws Exception {
         // The new process crashes before it has replaced the BPF programs.
-        Settings more = lab.settings().withMaxConnections(20_000);
-        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE));
-        assertThat(killAfter(killedAfter, more)).isTrue();
-        assertThat(killedAfter).endsWith(Step.COPIED);
+        Settings higherLimit = lab.settings().withMaxConnections(20_000);
+        List<Step> crashSteps = new ArrayList<>(List.of(Step.MADE));
+        assertThat(crashAtNextStep(crashSteps, higherLimit)).isTrue();
+        assertThat(crashSteps).endsWith(Step.COPIED);
         assertThat(limits()).isEqualTo(new Sizes(3000));
-        restart(more, killedAfter);
+        restart(higherLimit, crashSteps);
         assertThat(limits()).isEqualTo(new Sizes(20_000));
     }
 
@@ -76,16 +76,16 @@ class TakeoverLimitTest extends TakeoverFixture {
     void flows_deleted_by_an_operator_do_not_prevent_lowering_the_connection_limit() throws Exception {
         detach();
         try (KernelDataplane dataplane =
-                lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
+                lab.inNamespace("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET))) {
             for (int i = 0; i < 2; i++) {
-                try (TrafficLab.Conversation ended = lab.new Conversation(server, TrafficLab.VIP)) {
-                    ended.exchange(1);
+                try (TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
+                    connection.exchange(1);
                     dataplane.end(ConfirmedFlows.of(dataplane));
                 }
             }
         }
-        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()))) {
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+        try (KernelDataplane dataplane = lab.inNamespace("lb", () -> TrafficLab.reopen(lab.settings()))) {
+            connections.add(lab.new Connection(server, TrafficLab.VIP));
             assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
         }
         restart(lab.settings().withMaxConnections(2), List.of());
@@ -93,7 +93,7 @@ class TakeoverLimitTest extends TakeoverFixture {
 
     /** Reads the current connection limits from the BPF settings map. */
     private Sizes limits() {
-        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.SETTINGS));
                 MappedArray memory = map.map()) {
             Sizes sizes = new Sizes(memory.readInt(0, NodeAbi.Settings.MAX_FLOWS.offset()));
             assertThat(memory.readInt(0, NodeAbi.Settings.HIGH_WATERMARK.offset()))

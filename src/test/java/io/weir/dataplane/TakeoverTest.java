@@ -46,7 +46,7 @@ class TakeoverTest extends TakeoverFixture {
     @ParameterizedTest(name = "another {0}, {1}")
     @CsvSource("ABI, NATIVE")
     void no_flow_is_lost_if_an_upgrade_crashes_after_any_step(Change change, XdpMode mode) throws Exception {
-        killAfterEachStep(change, mode);
+        crashAfterEachStep(change, mode);
     }
 
     @ParameterizedTest(name = "another {0}, {1}")
@@ -54,45 +54,45 @@ class TakeoverTest extends TakeoverFixture {
     @Tag("slow")
     void no_flow_is_lost_if_a_resize_or_an_upgrade_crashes_after_any_step(Change change, XdpMode mode)
             throws Exception {
-        killAfterEachStep(change, mode);
+        crashAfterEachStep(change, mode);
     }
 
-    private void killAfterEachStep(Change change, XdpMode mode) throws Exception {
+    private void crashAfterEachStep(Change change, XdpMode mode) throws Exception {
         start(mode);
-        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-        List<Step> killedAfter = new ArrayList<>();
-        for (boolean killed = true; killed; ) {
-            note();
-            Settings settings = prepare(change, killedAfter.size());
-            killed = killAfter(killedAfter, settings);
+        connections.add(lab.new Connection(server, TrafficLab.VIP));
+        List<Step> crashSteps = new ArrayList<>();
+        for (boolean crashed = true; crashed; ) {
+            recordObjectIds();
+            Settings settings = prepareMigration(change, crashSteps.size());
+            crashed = crashAtNextStep(crashSteps, settings);
             assertExpiryResumes();
             exchange();
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            connections.add(lab.new Connection(server, TrafficLab.VIP));
             exchange();
-            note();
-            restart(settings, killedAfter);
+            recordObjectIds();
+            restart(settings, crashSteps);
         }
-        assertThat(killedAfter).startsWith(Step.MADE, Step.COPIED, Step.ANNOUNCED, Step.REPLACED);
-        assertThat(killedAfter).endsWith(Step.RETIRED, Step.ENFORCED, Step.TIDIED);
+        assertThat(crashSteps).startsWith(Step.MADE, Step.COPIED, Step.ANNOUNCED, Step.REPLACED);
+        assertThat(crashSteps).endsWith(Step.RETIRED, Step.ENFORCED, Step.TIDIED);
         detach();
-        assertNoneIsLeft(Set.of(), Set.of());
+        assertNoLeaks(Set.of(), Set.of());
     }
 
     @Test
     @Order(1)
     void a_flow_opened_during_an_upgrade_is_counted_and_expires_normally() throws Exception {
         start(XdpMode.NATIVE);
-        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-        Settings settings = prepare(Change.ABI, 0);
-        try (KernelDataplane dataplane = lab.inside("lb", () -> TrafficLab.reopen(settings, this::converseAfter))) {
+        connections.add(lab.new Connection(server, TrafficLab.VIP));
+        Settings settings = prepareMigration(Change.ABI, 0);
+        try (KernelDataplane dataplane = lab.inNamespace("lb", () -> TrafficLab.reopen(settings, this::connectAfter))) {
             exchange();
-            assertThat(conversations).hasSize(3);
+            assertThat(connections).hasSize(3);
             assertThat(dataplane.counters().active(1)).isEqualTo(3);
             assertThat(dataplane.counters().expiry().flows()).isEqualTo(3);
             long slices = dataplane.counters().expiry().slices();
             TrafficLab.await(() -> dataplane.counters().expiry().slices() > slices);
-            for (TrafficLab.Conversation conversation : conversations) {
-                conversation.hangUp();
+            for (TrafficLab.Connection connection : connections) {
+                connection.disconnect();
             }
             TrafficLab.await(() -> dataplane.counters().expiry().flows() == 0);
             assertThat(dataplane.counters().active(1)).isZero();
@@ -101,13 +101,13 @@ class TakeoverTest extends TakeoverFixture {
     }
 
     /** Opens a connection at two points of the migration: before the programs switch to the new maps, and after. */
-    private void converseAfter(Step step) {
+    private void connectAfter(Step step) {
         if (step == Step.COPIED || step == Step.EXPIRY) {
             try {
-                conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-                conversations.getLast().exchange(7);
-            } catch (Exception failed) {
-                throw new AssertionError("cannot connect after " + step, failed);
+                connections.add(lab.new Connection(server, TrafficLab.VIP));
+                connections.getLast().exchange(7);
+            } catch (Exception e) {
+                throw new AssertionError("cannot connect after " + step, e);
             }
         }
     }
@@ -120,19 +120,19 @@ class TakeoverTest extends TakeoverFixture {
     @EnumSource(Change.class)
     @Order(2)
     void flows_that_end_during_a_migration_are_reported_once_and_leave_no_records(Change change) throws Exception {
-        closeConversations();
+        closeConnections();
         for (int i = 0; i < 4; i++) {
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
+            connections.add(lab.new Connection(server, TrafficLab.VIP));
         }
-        Settings settings = prepare(change, 0);
-        Path before = lab.pins().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
+        Settings settings = prepareMigration(change, 0);
+        Path oldMaps = lab.pinPath().resolve(change == Change.ABI ? OTHER_ABI.toString() : AbiCheck.hash());
         try (KernelDataplane dataplane =
-                lab.inside("lb", () -> TrafficLab.reopen(settings, step -> endAfter(step, before)))) {
-            assertThat(conversations).hasSize(6);
-            for (TrafficLab.Conversation conversation : conversations) {
-                conversation.hangUp();
+                lab.inNamespace("lb", () -> TrafficLab.reopen(settings, step -> closeFlowsAfter(step, oldMaps)))) {
+            assertThat(connections).hasSize(6);
+            for (TrafficLab.Connection connection : connections) {
+                connection.disconnect();
             }
-            TrafficLab.await(() -> records() == 0);
+            TrafficLab.await(() -> recordCount() == 0);
             assertThat(dataplane.counters().expiry().flows()).isZero();
             assertThat(dataplane.counters().active(1)).isZero();
             assertThat(dataplane.counters().open(1, 1)).isZero();
@@ -143,13 +143,13 @@ class TakeoverTest extends TakeoverFixture {
             if (change == Change.ABI) {
                 // Expect no end event for connection 4. It closed before the switch to the new BPF maps, so its event
                 // went to the old ring buffer.
-                conversations.remove(4);
+                connections.remove(4);
             }
             assertThat(events)
-                    .filteredOn(event -> event.what() instanceof RawEvent.End)
+                    .filteredOn(event -> event.change() instanceof RawEvent.End)
                     .extracting(event -> event.client().port())
-                    .containsExactlyInAnyOrderElementsOf(conversations.stream()
-                            .map(TrafficLab.Conversation::clientPort)
+                    .containsExactlyInAnyOrderElementsOf(connections.stream()
+                            .map(TrafficLab.Connection::clientPort)
                             .toList());
         }
     }
@@ -161,52 +161,52 @@ class TakeoverTest extends TakeoverFixture {
      * <p>It acts at only two steps: COPIED, which comes before the switch to the new maps, and EXPIRY, which comes
      * after it.
      */
-    private void endAfter(Step step, Path before) {
+    private void closeFlowsAfter(Step step, Path oldMaps) {
         if (step != Step.COPIED && step != Step.EXPIRY) {
             return;
         }
-        try (BpfMap expiry = BpfMap.open(before.resolve(MapShape.EXPIRY_STATE));
-                BpfMap parameters = BpfMap.open(before.resolve(MapShape.SETTINGS));
+        try (BpfMap expiry = BpfMap.open(oldMaps.resolve(MapShape.EXPIRY_STATE));
+                BpfMap parameters = BpfMap.open(oldMaps.resolve(MapShape.SETTINGS));
                 SettingsTable settings = new SettingsTable(parameters)) {
-            conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-            conversations.getLast().hangUp();
-            conversations.get(step == Step.COPIED ? 0 : 1).hangUp();
-            long closed = new Counters(_ -> expiry).jiffies();
-            TrafficLab.await(() -> new Counters(_ -> expiry).jiffies() - closed
+            connections.add(lab.new Connection(server, TrafficLab.VIP));
+            connections.getLast().disconnect();
+            connections.get(step == Step.COPIED ? 0 : 1).disconnect();
+            long closedJiffies = new Counters(_ -> expiry).jiffies();
+            TrafficLab.await(() -> new Counters(_ -> expiry).jiffies() - closedJiffies
                     > 2L * settings.jiffies().hz());
-        } catch (Exception failed) {
-            throw new AssertionError("cannot close flows after" + step, failed);
+        } catch (Exception e) {
+            throw new AssertionError("cannot close flows after" + step, e);
         }
     }
 
     /** Counts the flow records in the current BPF flow map, except for half-open flows. */
-    private int records() {
-        int[] records = {0};
-        try (BpfMap map = BpfMap.open(lab.pins().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
+    private int recordCount() {
+        int[] count = {0};
+        try (BpfMap map = BpfMap.open(lab.pinPath().resolve(AbiCheck.hash()).resolve(MapShape.FLOWS))) {
             FlowTable.walkRecords(map, stored -> {
-                records[0] += stored.state().isHalfOpen() ? 0 : 1;
+                count[0] += stored.state().isHalfOpen() ? 0 : 1;
                 return true;
             });
         }
-        return records[0];
+        return count[0];
     }
 
     @Test
     void flows_survive_an_upgrade_that_follows_an_interrupted_migration() throws Exception {
         start(XdpMode.TC);
-        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-        List<Step> killedAfter = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
-        assertThat(killAfter(killedAfter, lab.settings().withMaxConnections(20_000)))
+        connections.add(lab.new Connection(server, TrafficLab.VIP));
+        List<Step> crashSteps = new ArrayList<>(List.of(Step.MADE, Step.COPIED));
+        assertThat(crashAtNextStep(crashSteps, lab.settings().withMaxConnections(20_000)))
                 .isTrue();
-        assertThat(killedAfter).endsWith(Step.ANNOUNCED);
-        for (Path set : PinDirectory.children(lab.pins())) {
+        assertThat(crashSteps).endsWith(Step.ANNOUNCED);
+        for (Path set : PinDirectory.children(lab.pinPath())) {
             if (MapSets.isSet(set)) {
-                String other = PinDirectory.name(set).replace(AbiCheck.hash(), OTHER_ABI.toString());
-                Files.move(set, set.resolveSibling(other));
+                String otherAbiName = PinDirectory.name(set).replace(AbiCheck.hash(), OTHER_ABI.toString());
+                Files.move(set, set.resolveSibling(otherAbiName));
             }
         }
-        conversations.add(lab.new Conversation(server, TrafficLab.VIP));
-        restart(lab.settings(), killedAfter);
+        connections.add(lab.new Connection(server, TrafficLab.VIP));
+        restart(lab.settings(), crashSteps);
     }
 
     /**
@@ -214,7 +214,7 @@ class TakeoverTest extends TakeoverFixture {
      * migration must not leave it paused.
      */
     private void assertExpiryResumes() {
-        List<Path> sets = PinDirectory.children(lab.pins()).stream()
+        List<Path> sets = PinDirectory.children(lab.pinPath()).stream()
                 .filter(MapSets::isSet)
                 .toList();
         for (Path set : sets) {
@@ -222,9 +222,9 @@ class TakeoverTest extends TakeoverFixture {
                     BpfMap map = BpfMap.open(set.resolve(MapShape.SETTINGS));
                     MappedArray memory = map.map();
                     SettingsTable settings = new SettingsTable(map)) {
-                int until = memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
-                assertThat(until == 0
-                                || until - (int) new Counters(_ -> expiry).jiffies()
+                int pausedUntilJiffies = memory.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
+                assertThat(pausedUntilJiffies == 0
+                                || pausedUntilJiffies - (int) new Counters(_ -> expiry).jiffies()
                                         <= (NodeAbi.EXPIRY_PAUSE_SECONDS + 1)
                                                 * settings.jiffies().hz())
                         .as("the expiry pause of " + set)
@@ -241,9 +241,9 @@ class TakeoverTest extends TakeoverFixture {
      *   <li>{@code SIZE} resizes the flow table, by changing the connection limit.
      * </ul>
      */
-    private Settings prepare(Change change, int round) throws IOException {
+    private Settings prepareMigration(Change change, int round) throws IOException {
         if (change == Change.ABI) {
-            Files.move(lab.pins().resolve(AbiCheck.hash()), lab.pins().resolve(OTHER_ABI));
+            Files.move(lab.pinPath().resolve(AbiCheck.hash()), lab.pinPath().resolve(OTHER_ABI));
             return lab.settings();
         }
         return lab.settings().withMaxConnections(round % 2 == 0 ? 50_000 : 1000);

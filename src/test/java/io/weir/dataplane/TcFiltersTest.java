@@ -36,26 +36,26 @@ import org.junit.jupiter.api.Test;
 class TcFiltersTest {
 
     private final Namespaces namespaces = new Namespaces("tf");
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirtest-tf-" + ProcessHandle.current().pid());
-    private final Settings settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
+    private final Settings settings = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000);
 
     @BeforeEach
     void prepare() {
-        namespaces.make("lb");
-        namespaces.make("peer");
+        namespaces.create("lb");
+        namespaces.create("peer");
         namespaces.connect("lb", "front", "peer", "eth0");
     }
 
     @AfterEach
     void cleanUp() throws Exception {
-        inside(() -> Detach.everythingUnder(pins));
+        inNamespace(() -> Detach.everythingUnder(pinPath));
         namespaces.close();
     }
 
     @Test
     void tc_filters_can_be_attached_replaced_and_detached_with_or_without_xdp() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
             for (XdpMode mode : new XdpMode[] {XdpMode.TC, XdpMode.TC, XdpMode.NATIVE, XdpMode.TC}) {
                 try (KernelDataplane dataplane = open(StubPrograms.files())) {
@@ -63,39 +63,39 @@ class TcFiltersTest {
                     assertThat(dataplane.read().hooks()).containsOnly(Map.entry("front", new Image.Hook(index, mode)));
                 }
             }
-            assertThat(namespaces.in("lb", "tc filter show dev front ingress; tc filter show dev front egress"))
+            assertThat(namespaces.run("lb", "tc filter show dev front ingress; tc filter show dev front egress"))
                     .contains("weir_ingress", "weir_egress");
-            assertThat(Detach.everythingUnder(pins)).contains("removed clsact from front");
-            assertThat(namespaces.in("lb", "tc qdisc show dev front")).doesNotContain("clsact");
+            assertThat(Detach.everythingUnder(pinPath)).contains("removed clsact from front");
+            assertThat(namespaces.run("lb", "tc qdisc show dev front")).doesNotContain("clsact");
             return null;
         });
     }
 
     @Test
     void a_restart_keeps_using_existing_tc_filters_even_if_the_kernel_supports_tcx() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             Image.Hook hook = new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC);
-            try (KernelDataplane earlier = open(StubPrograms.files())) {
-                earlier.apply(new Write.Attach("front", hook));
+            try (KernelDataplane previous = open(StubPrograms.files())) {
+                previous.apply(new Write.Attach("front", hook));
             }
-            String before = namespaces.in("lb", "tc filter show dev front ingress");
+            String before = namespaces.run("lb", "tc filter show dev front ingress");
             try (KernelDataplane upgraded = open(StubPrograms.files(), TcHook.Kind.LINK)) {
                 assertThat(upgraded.read().hooks()).containsOnly(Map.entry("front", hook));
             }
-            assertThat(new PinDirectory(pins).links()).isEmpty();
-            assertThat(namespaces.in("lb", "tc filter show dev front ingress"))
+            assertThat(new PinDirectory(pinPath).links()).isEmpty();
+            assertThat(namespaces.run("lb", "tc filter show dev front ingress"))
                     .as("the filter has the new program")
                     .contains("weir_ingress")
                     .isNotEqualTo(before);
-            assertThat(Detach.everythingUnder(pins)).contains("removed clsact from front");
+            assertThat(Detach.everythingUnder(pinPath)).contains("removed clsact from front");
             return null;
         });
     }
 
     @Test
     void a_shared_tc_filter_block_does_not_prevent_restarting_or_detaching_with_tcx() throws Exception {
-        namespaces.in("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
-        inside(() -> {
+        namespaces.run("lb", "tc qdisc add dev front ingress_block 1 egress_block 2 clsact");
+        inNamespace(() -> {
             assumeTrue(TcHook.Kind.ofKernel() == TcHook.Kind.LINK, "the kernel lacks TCX");
             Image.Hook hook = new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC);
             try (KernelDataplane first = open(StubPrograms.files(), TcHook.Kind.LINK)) {
@@ -104,8 +104,8 @@ class TcFiltersTest {
             try (KernelDataplane restarted = open(StubPrograms.files(), TcHook.Kind.LINK)) {
                 assertThat(restarted.read().hooks()).containsOnly(Map.entry("front", hook));
             }
-            Detach.everythingUnder(pins);
-            assertThat(pins).doesNotExist();
+            Detach.everythingUnder(pinPath);
+            assertThat(pinPath).doesNotExist();
             return null;
         });
     }
@@ -113,44 +113,44 @@ class TcFiltersTest {
     @Test
     void the_readiness_script_detects_attached_tc_filters() throws Exception {
         namespaces.connect("lb", "back", "peer", "eth1");
-        Supplier<Boolean> isSeen = () ->
-                !Run.shell("cluster-config/weir-ready " + pins + " || true").contains("no data path is attached");
-        inside(() -> {
+        Supplier<Boolean> isDetected = () ->
+                !Run.shell("cluster-config/weir-ready " + pinPath + " || true").contains("no data path is attached");
+        inNamespace(() -> {
             try (KernelDataplane dataplane = open(StubPrograms.files())) {
-                assertThat(isSeen.get()).isFalse();
+                assertThat(isDetected.get()).isFalse();
                 for (String name : List.of("front", "back")) {
                     dataplane.apply(new Write.Attach(
                             name, new Image.Hook(NetworkInterfaces.index(name).orElseThrow(), XdpMode.TC)));
                 }
                 dataplane.apply(new Write.Detach("back"));
-                assertThat(isSeen.get()).isTrue();
+                assertThat(isDetected.get()).isTrue();
                 dataplane.apply(new Write.Detach("front"));
-                assertThat(isSeen.get()).isFalse();
+                assertThat(isDetected.get()).isFalse();
                 dataplane.apply(new Write.Attach(
                         "front", new Image.Hook(NetworkInterfaces.index("front").orElseThrow(), XdpMode.TC)));
             }
             // simulates an older version, which did not record its TC filters
-            new PinDirectory(pins).markFilters(false);
+            new PinDirectory(pinPath).markFilters(false);
             open(StubPrograms.files()).close();
-            assertThat(isSeen.get()).isTrue();
-            Detach.everythingUnder(pins);
-            assertThat(pins).doesNotExist();
+            assertThat(isDetected.get()).isTrue();
+            Detach.everythingUnder(pinPath);
+            assertThat(pinPath).doesNotExist();
             return null;
         });
     }
 
     @Test
     void detaching_keeps_a_clsact_qdisc_that_weir_did_not_create() throws Exception {
-        namespaces.in("lb", "tc qdisc add dev front clsact");
-        inside(() -> {
+        namespaces.run("lb", "tc qdisc add dev front clsact");
+        inNamespace(() -> {
             int index = NetworkInterfaces.index("front").orElseThrow();
-            try (KernelDataplane dataplane = open(ObjectFiles.shipped())) {
+            try (KernelDataplane dataplane = open(ObjectFiles.bundled())) {
                 dataplane.apply(new Write.Attach("front", new Image.Hook(index, XdpMode.TC)));
             }
-            assertThat(Detach.everythingUnder(pins)).isNotEmpty();
+            assertThat(Detach.everythingUnder(pinPath)).isNotEmpty();
             return null;
         });
-        assertThat(namespaces.in("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
+        assertThat(namespaces.run("lb", "tc qdisc show dev front; tc filter show dev front ingress"))
                 .contains("clsact")
                 .doesNotContain("weir");
     }
@@ -163,7 +163,7 @@ class TcFiltersTest {
         return KernelDataplane.open(settings, new LoadedPrograms.Options(files, kind, Set.of(), _ -> {}));
     }
 
-    private <T> T inside(Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path("lb"), work);
+    private <T> T inNamespace(Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path("lb"), task);
     }
 }

@@ -44,32 +44,32 @@ final class TrafficLab {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final Settings.Timeouts SHORT = new Settings.Timeouts(
+    private static final Settings.Timeouts TIMEOUTS = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(30), Duration.ofSeconds(1));
     static final ServiceOptions NO_OPTIONS = KernelDataplaneFixture.serviceOptions(Set.of(), Duration.ZERO);
 
     private final Namespaces namespaces;
-    private final Path pins;
+    private final Path pinPath;
     private final Settings settings;
 
     /** @param prefix the prefix of the namespaces' names */
     TrafficLab(String prefix) {
         namespaces = new Namespaces(prefix);
-        pins = Path.of(
+        pinPath = Path.of(
                 "/sys/fs/bpf/weirtest-" + prefix + "-" + ProcessHandle.current().pid());
-        settings = Settings.DEFAULT.withPinPath(pins).withMaxConnections(1000);
-        namespaces.make("client");
-        namespaces.make("lb");
-        namespaces.make("target");
+        settings = Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000);
+        namespaces.create("client");
+        namespaces.create("lb");
+        namespaces.create("target");
         namespaces.connect("client", "eth0", "lb", "front");
         namespaces.connect("target", "eth0", "lb", "back");
-        namespaces.in("lb", address("front", "1", "1") + address("back", "2", "1") + "true");
-        namespaces.in("client", address("eth0", "1", "2") + routes("1"));
-        namespaces.in("target", address("eth0", "2", "2") + routes("2"));
+        namespaces.run("lb", addressCommands("front", "1", "1") + addressCommands("back", "2", "1") + "true");
+        namespaces.run("client", addressCommands("eth0", "1", "2") + routeCommands("1"));
+        namespaces.run("target", addressCommands("eth0", "2", "2") + routeCommands("2"));
     }
 
-    Path pins() {
-        return pins;
+    Path pinPath() {
+        return pinPath;
     }
 
     Settings settings() {
@@ -77,8 +77,8 @@ final class TrafficLab {
     }
 
     /** Detaches the data path and removes the namespaces. */
-    void takeDown() throws Exception {
-        inside("lb", () -> Detach.everythingUnder(pins));
+    void tearDown() throws Exception {
+        inNamespace("lb", () -> Detach.everythingUnder(pinPath));
         namespaces.close();
     }
 
@@ -90,7 +90,7 @@ final class TrafficLab {
     static KernelDataplane configure(KernelDataplane dataplane, XdpMode mode, String vip, String target) {
         IpAddress.Family family = IpAddress.parse(vip).family();
         Image.Slice slice = new Image.Slice(8, 2);
-        dataplane.apply(new Write.PutParameters(new Image.Parameters(SHORT, true, true, 0)));
+        dataplane.apply(new Write.PutParameters(new Image.Parameters(TIMEOUTS, true, true, 0)));
         dataplane.apply(new Write.PutTarget(1, Endpoint.of(target, 8080)));
         dataplane.apply(new Write.PutSlots(slice, Image.Slots.of(1, 1)));
         dataplane.apply(new Write.PutGroup(new Image.GroupKey(1, family), slice));
@@ -111,14 +111,14 @@ final class TrafficLab {
      * neighbour cache. After the next {@code configure}, the proxy and target counters start at zero.
      */
     void reset(KernelDataplane dataplane) throws Exception {
-        inside("lb", () -> {
+        inNamespace("lb", () -> {
             Image image = dataplane.read();
             image.hooks().keySet().forEach(name -> dataplane.apply(new Write.Detach(name)));
             image.services().keySet().forEach(key -> dataplane.apply(new Write.RemoveService(key)));
             image.targets().forEach((index, target) -> dataplane.apply(new Write.RemoveTarget(index, target)));
             return null;
         });
-        namespaces.in("lb", "ip neighbour flush all");
+        namespaces.run("lb", "ip neighbour flush all");
     }
 
     /** Opens the data path as a restarted node does. */
@@ -126,17 +126,17 @@ final class TrafficLab {
         return reopen(settings, _ -> {});
     }
 
-    static KernelDataplane reopen(Settings settings, Consumer<Takeover.Step> steps) {
-        return reopen(settings, ObjectFiles.shipped(), steps);
+    static KernelDataplane reopen(Settings settings, Consumer<Takeover.Step> onStep) {
+        return reopen(settings, ObjectFiles.bundled(), onStep);
     }
 
-    static KernelDataplane reopen(Settings settings, ObjectFiles files, Consumer<Takeover.Step> steps) {
+    static KernelDataplane reopen(Settings settings, ObjectFiles files, Consumer<Takeover.Step> onStep) {
         return KernelDataplane.open(
-                settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), Set.of("front"), steps));
+                settings, new LoadedPrograms.Options(files, TcHook.Kind.ofKernel(), Set.of("front"), onStep));
     }
 
     ServerSocket listen(String target) throws Exception {
-        return inside("target", () -> {
+        return inNamespace("target", () -> {
             ServerSocket server = new ServerSocket();
             server.bind(new InetSocketAddress(target, 8080));
             return server;
@@ -144,19 +144,19 @@ final class TrafficLab {
     }
 
     /** Both ends of a connection. */
-    final class Conversation implements AutoCloseable {
+    final class Connection implements AutoCloseable {
 
         private final Socket client;
         private final Socket server;
 
-        Conversation(ServerSocket listening, String vip) throws Exception {
-            listening.setSoTimeout(10_000);
-            this.client = inside("client", () -> {
+        Connection(ServerSocket listener, String vip) throws Exception {
+            listener.setSoTimeout(10_000);
+            this.client = inNamespace("client", () -> {
                 Socket socket = new Socket();
                 socket.connect(new InetSocketAddress(vip, 80), 10_000);
                 return socket;
             });
-            this.server = listening.accept();
+            this.server = listener.accept();
             client.setSoTimeout(10_000);
             server.setSoTimeout(10_000);
             assertThat(server.getInetAddress()).isEqualTo(client.getLocalAddress());
@@ -174,14 +174,14 @@ final class TrafficLab {
             return client.getLocalPort();
         }
 
-        void hangUp() throws IOException {
+        void disconnect() throws IOException {
             client.close();
             server.close();
         }
 
         @Override
         public void close() throws IOException {
-            hangUp();
+            disconnect();
         }
     }
 
@@ -195,17 +195,17 @@ final class TrafficLab {
         }
     }
 
-    private static String address(String device, String network, String host) {
+    private static String addressCommands(String device, String network, String host) {
         return "ip address add 10.0." + network + "." + host + "/24 dev " + device + "; ip address add 2001:db8:"
                 + network + "::" + host + "/64 dev " + device + " nodad; ";
     }
 
-    private static String routes(String network) {
+    private static String routeCommands(String network) {
         return "ip route add default via 10.0." + network + ".1; ip -6 route add default via 2001:db8:" + network
                 + "::1";
     }
 
-    <T> T inside(String role, Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path(role), work);
+    <T> T inNamespace(String role, Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path(role), task);
     }
 }

@@ -23,7 +23,7 @@ class TrafficRestartTest {
 
     @AfterEach
     void cleanUp() throws Exception {
-        lab.takeDown();
+        lab.tearDown();
     }
 
     /**
@@ -32,22 +32,22 @@ class TrafficRestartTest {
      */
     @Test
     void a_connection_survives_a_restart_even_if_its_listener_was_removed() throws Exception {
-        Image.ServiceKey anywhere = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
-        KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
+        Image.ServiceKey wildcardKey = new Image.ServiceKey(Optional.empty(), 2, 80, 0, Protocol.TCP);
+        KernelDataplane first = lab.inNamespace("lb", () -> lab.open(XdpMode.TC, TrafficLab.VIP, TrafficLab.TARGET));
         try (ServerSocket server = lab.listen(TrafficLab.TARGET);
-                TrafficLab.Conversation conversation = lab.new Conversation(server, TrafficLab.VIP)) {
+                TrafficLab.Connection connection = lab.new Connection(server, TrafficLab.VIP)) {
             try (first) {
                 // Make the restarted node rebuild its Bloom filter of VIPs, as it must after an upgrade from Weir's
                 // first release. A node rebuilds the filter if it is all zeros. To zero the filter, briefly add a
                 // wildcard listener.
-                first.apply(new Write.PutService(anywhere, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
-                first.apply(new Write.RemoveService(anywhere));
+                first.apply(new Write.PutService(wildcardKey, new Image.Service(1, 1, TrafficLab.NO_OPTIONS)));
+                first.apply(new Write.RemoveService(wildcardKey));
                 first.apply(new Write.RemoveService(
                         new Image.ServiceKey(Optional.of(IpAddress.parse(TrafficLab.VIP)), 0, 80, 0, Protocol.TCP)));
-                conversation.exchange(1);
+                connection.exchange(1);
             }
-            try (KernelDataplane _ = lab.inside("lb", () -> TrafficLab.reopen(settings))) {
-                conversation.exchange(2);
+            try (KernelDataplane _ = lab.inNamespace("lb", () -> TrafficLab.reopen(settings))) {
+                connection.exchange(2);
             }
         }
     }
@@ -55,21 +55,21 @@ class TrafficRestartTest {
     @Test
     void a_connection_survives_restarts_that_resize_the_flow_table() throws Exception {
         try (ServerSocket server = lab.listen("10.0.2.2")) {
-            KernelDataplane first = lab.inside("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
-            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
-                conversation.exchange(1);
+            KernelDataplane first = lab.inNamespace("lb", () -> lab.open(XdpMode.NATIVE, "10.0.1.1", "10.0.2.2"));
+            try (TrafficLab.Connection connection = lab.new Connection(server, "10.0.1.1")) {
+                connection.exchange(1);
                 first.close();
-                conversation.exchange(2);
+                connection.exchange(2);
                 try (KernelDataplane second =
-                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
-                    conversation.exchange(3);
+                        lab.inNamespace("lb", () -> TrafficLab.reopen(settings.withMaxConnections(3000)))) {
+                    connection.exchange(3);
                     assertThat(ConfirmedFlows.of(second)).hasSize(1);
                     assertThat(second.flowsOn(1)).isEqualTo(1);
                 }
                 try (KernelDataplane third =
-                        lab.inside("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
-                    conversation.exchange(4);
-                    conversation.hangUp();
+                        lab.inNamespace("lb", () -> TrafficLab.reopen(settings.withMaxConnections(20_000)))) {
+                    connection.exchange(4);
+                    connection.disconnect();
                     // Resizing the table must not corrupt the flow counters. They must return to zero when the closed
                     // flow expires.
                     TrafficLab.await(() -> ConfirmedFlows.of(third).isEmpty() && third.flowsOn(1) == 0);

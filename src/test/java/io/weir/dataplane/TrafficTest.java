@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @LabTest
 class TrafficTest {
 
-    private static final Duration DEADLINE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static TrafficLab lab;
     private static KernelDataplane dataplane;
@@ -58,7 +58,7 @@ class TrafficTest {
     @BeforeAll
     static void load() throws Exception {
         lab = new TrafficLab("tr");
-        dataplane = lab.inside("lb", () -> TrafficLab.reopen(lab.settings()));
+        dataplane = lab.inNamespace("lb", () -> TrafficLab.reopen(lab.settings()));
     }
 
     @AfterEach
@@ -75,7 +75,7 @@ class TrafficTest {
         if (dataplane != null) {
             dataplane.close();
         }
-        lab.takeDown();
+        lab.tearDown();
     }
 
     @ParameterizedTest
@@ -88,7 +88,7 @@ class TrafficTest {
     })
     void the_data_path_tracks_a_connection_until_it_is_closed_or_deleted(XdpMode mode, String vip, String target)
             throws Exception {
-        lab.inside("lb", () -> TrafficLab.configure(dataplane, mode, vip, target));
+        lab.inNamespace("lb", () -> TrafficLab.configure(dataplane, mode, vip, target));
         try (ServerSocket server = lab.listen(target)) {
             assertFirstConnectionIsTrackedUntilItCloses(server, vip, target);
             assertDeletedConnectionsAreNoLongerCountedOrListed(server, vip, target);
@@ -98,13 +98,13 @@ class TrafficTest {
     private void assertFirstConnectionIsTrackedUntilItCloses(ServerSocket server, String vip, String target)
             throws Exception {
         // Flows that earlier tests deleted still occupy the flow table. Add them to the expected table usage below.
-        long deleted = dataplane.counters().expiry().flows();
-        try (FlowStream stream = new FlowStream(dataplane.events(), names(target), event -> {}, Optional.empty())) {
-            try (TrafficLab.Conversation conversation = lab.new Conversation(server, vip)) {
-                conversation.exchange(42);
+        long deletedFlows = dataplane.counters().expiry().flows();
+        try (FlowStream stream = new FlowStream(dataplane.events(), indexLookup(target), event -> {}, Optional.empty())) {
+            try (TrafficLab.Connection connection = lab.new Connection(server, vip)) {
+                connection.exchange(42);
                 Flow flow = ConfirmedFlows.of(dataplane).getFirst();
                 assertThat(ConfirmedFlows.of(dataplane)).hasSize(1);
-                assertThat(flow.client().port()).isEqualTo(conversation.clientPort());
+                assertThat(flow.client().port()).isEqualTo(connection.clientPort());
                 assertThat(flow.vip()).isEqualTo(new Flow.Peer(IpAddress.parse(vip), 80));
                 assertThat(flow.target()).isEqualTo(new Flow.Peer(IpAddress.parse(target), 8080));
                 assertThat(flow.protocol()).isEqualTo(Protocol.TCP);
@@ -119,14 +119,14 @@ class TrafficTest {
                 assertThat(dataplane.counters().connections())
                         .isEqualTo(Map.of(new DataPathCounts.Place(1, 1), new DataPathCounts.Connections(1, 1)));
                 assertThat(dataplane.counters().tables().get("flows"))
-                        .isEqualTo(new DataPathCounts.Table(2 * deleted + 2, 2000));
+                        .isEqualTo(new DataPathCounts.Table(2 * deletedFlows + 2, 2000));
             }
             TrafficLab.await(() ->
                     dataplane.flowsOn(1) == 0 && ConfirmedFlows.of(dataplane).isEmpty());
             Subscription<FlowEvent> events = stream.subscribe(10);
             stream.start(); // reads the events that have been waiting in the ring buffer
-            Opened opened = (Opened) events.next(DEADLINE).orElseThrow();
-            Closed closed = (Closed) events.next(DEADLINE).orElseThrow();
+            Opened opened = (Opened) events.next(TIMEOUT).orElseThrow();
+            Closed closed = (Closed) events.next(TIMEOUT).orElseThrow();
             assertThat(closed.connection()).isEqualTo(opened.connection());
             assertThat(closed.connection().vip()).isEqualTo(new Flow.Peer(IpAddress.parse(vip), 80));
             assertThat(closed.connection().proxy()).contains("proxy 1");
@@ -141,15 +141,15 @@ class TrafficTest {
     private void assertDeletedConnectionsAreNoLongerCountedOrListed(ServerSocket server, String vip, String target)
             throws Exception {
         try (EventSource events = dataplane.events();
-                TrafficLab.Conversation ended = lab.new Conversation(server, vip);
-                TrafficLab.Conversation kept = lab.new Conversation(server, vip)) {
-            ended.exchange(1);
+                TrafficLab.Connection toDelete = lab.new Connection(server, vip);
+                TrafficLab.Connection kept = lab.new Connection(server, vip)) {
+            toDelete.exchange(1);
             kept.exchange(2);
-            Connections connections = new TrackedConnections(dataplane, names(target));
-            List<Flow> both = ConfirmedFlows.of(dataplane);
-            assertThat(both).hasSize(2);
-            dataplane.end(both.stream()
-                    .filter(flow -> flow.client().port() == ended.clientPort())
+            Connections connections = new TrackedConnections(dataplane, indexLookup(target));
+            List<Flow> flows = ConfirmedFlows.of(dataplane);
+            assertThat(flows).hasSize(2);
+            dataplane.end(flows.stream()
+                    .filter(flow -> flow.client().port() == toDelete.clientPort())
                     .toList());
             assertThat(connections
                             .list(ConnectionFilter.ALL, Optional.empty(), 10)
@@ -162,19 +162,19 @@ class TrafficTest {
             assertThat(connections.end(ConnectionFilter.ALL)).isEqualTo(1);
             assertThat(dataplane.counters().active(1)).isZero();
             assertThat(connections.totals(ConnectionFilter.ALL).connections()).isZero();
-            assertThat(ends(events)).containsExactly(Ending.DELETED, Ending.DELETED);
+            assertThat(endReasons(events)).containsExactly(Ending.DELETED, Ending.DELETED);
         }
     }
 
     @Test
     void a_new_connection_wakes_a_thread_that_waits_for_flow_events() throws Exception {
-        lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.TC, "10.0.1.1", "10.0.2.2"));
+        lab.inNamespace("lb", () -> TrafficLab.configure(dataplane, XdpMode.TC, "10.0.1.1", "10.0.2.2"));
         try (ServerSocket server = lab.listen("10.0.2.2");
                 EventSource events = dataplane.events()) {
             Thread reader = startWaitingReader(events);
-            try (TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
-                conversation.exchange(1);
-                assertThat(reader.join(DEADLINE)).isTrue();
+            try (TrafficLab.Connection connection = lab.new Connection(server, "10.0.1.1")) {
+                connection.exchange(1);
+                assertThat(reader.join(TIMEOUT)).isTrue();
                 assertThat(events.read(_ -> {}, 1)).isEqualTo(1);
             }
         }
@@ -197,54 +197,54 @@ class TrafficTest {
         return info == null || info.isInNative();
     }
 
-    private static List<Ending> ends(EventSource events) {
-        List<Ending> ends = new ArrayList<>();
+    private static List<Ending> endReasons(EventSource events) {
+        List<Ending> reasons = new ArrayList<>();
         events.read(
                 event -> {
-                    if (event.what() instanceof RawEvent.End end) {
-                        ends.add(end.ending());
+                    if (event.change() instanceof RawEvent.End end) {
+                        reasons.add(end.ending());
                     }
                 },
                 1000);
-        return ends;
+        return reasons;
     }
 
     @Test
     void connection_survives_changes_of_the_xdp_mode() throws Exception {
-        lab.inside("lb", () -> TrafficLab.configure(dataplane, XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
+        lab.inNamespace("lb", () -> TrafficLab.configure(dataplane, XdpMode.GENERIC, "10.0.1.1", "10.0.2.2"));
         try (ServerSocket server = lab.listen("10.0.2.2");
-                TrafficLab.Conversation conversation = lab.new Conversation(server, "10.0.1.1")) {
-            AtomicBoolean over = new AtomicBoolean();
+                TrafficLab.Connection connection = lab.new Connection(server, "10.0.1.1")) {
+            AtomicBoolean stop = new AtomicBoolean();
             // Keep sending during the changes. If no program were attached for a moment, the host would send an RST.
-            CompletableFuture<Integer> talk = CompletableFuture.supplyAsync(() -> exchangeUntil(over, conversation));
+            CompletableFuture<Integer> traffic = CompletableFuture.supplyAsync(() -> exchangeUntil(stop, connection));
             TrafficLab.await(() -> dataplane.counters().target(1).packetsToTarget() > 10);
-            int front = lab.inside("lb", () -> NetworkInterfaces.index("front").orElseThrow());
+            int frontIfindex = lab.inNamespace("lb", () -> NetworkInterfaces.index("front").orElseThrow());
             for (int change = 0; change < 10; change++) {
                 XdpMode mode = change % 2 == 0 ? XdpMode.NATIVE : XdpMode.GENERIC;
-                lab.inside("lb", () -> {
-                    dataplane.apply(new Write.Attach("front", new Image.Hook(front, mode)));
-                    assertThat(dataplane.read().hooks()).containsEntry("front", new Image.Hook(front, mode));
+                lab.inNamespace("lb", () -> {
+                    dataplane.apply(new Write.Attach("front", new Image.Hook(frontIfindex, mode)));
+                    assertThat(dataplane.read().hooks()).containsEntry("front", new Image.Hook(frontIfindex, mode));
                     return mode;
                 });
             }
-            over.set(true);
-            assertThat(talk.get(DEADLINE.toSeconds(), TimeUnit.SECONDS)).isPositive();
+            stop.set(true);
+            assertThat(traffic.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isPositive();
         }
     }
 
-    private static int exchangeUntil(AtomicBoolean over, TrafficLab.Conversation conversation) {
+    private static int exchangeUntil(AtomicBoolean stop, TrafficLab.Connection connection) {
         try {
             int exchanges = 0;
-            for (; !over.get(); exchanges++) {
-                conversation.exchange(exchanges % 100);
+            for (; !stop.get(); exchanges++) {
+                connection.exchange(exchanges % 100);
             }
             return exchanges;
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private static IndexLookup names(String target) {
+    private static IndexLookup indexLookup(String target) {
         return new IndexLookup() {
             @Override
             public Optional<String> proxy(int number) {

@@ -36,17 +36,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 @LabTest
 class TwoDataPathsTest {
 
-    private static final Endpoint LOCAL = Endpoint.of("127.0.0.1", 8080);
-    private static final Endpoint V6 = Endpoint.of("2001:db8::2", 8080);
+    private static final Endpoint LOOPBACK_TARGET = Endpoint.of("127.0.0.1", 8080);
+    private static final Endpoint V6_TARGET = Endpoint.of("2001:db8::2", 8080);
 
     private final Namespaces namespaces = new Namespaces("tw");
-    private final List<Path> pins = List.of(pins("one"), pins("two"));
+    private final List<Path> pinPaths = List.of(pinPath("one"), pinPath("two"));
 
     @BeforeEach
     void prepare() {
-        namespaces.make("lb");
-        namespaces.make("other");
-        namespaces.make("peer");
+        namespaces.create("lb");
+        namespaces.create("other");
+        namespaces.create("peer");
         namespaces.connect("lb", "front0", "peer", "eth0");
         namespaces.connect("lb", "front1", "peer", "eth1");
         namespaces.connect("other", "front0", "peer", "eth2");
@@ -54,8 +54,8 @@ class TwoDataPathsTest {
 
     @AfterEach
     void cleanUp() throws Exception {
-        for (Path each : pins) {
-            inside("lb", () -> Detach.everythingUnder(each));
+        for (Path path : pinPaths) {
+            inNamespace("lb", () -> Detach.everythingUnder(path));
         }
         namespaces.close();
     }
@@ -69,9 +69,9 @@ class TwoDataPathsTest {
         assertThat(sysctl("net.ipv6.conf.all.forwarding")).isEqualTo("1");
 
         int last = 1 - first;
-        List<String> done = inside("lb", () -> Detach.everythingUnder(pins.get(first)));
-        assertThat(done)
-                .contains("left net.ipv6.conf.all.forwarding: the data path under " + pins.get(last) + " needs it");
+        List<String> report = inNamespace("lb", () -> Detach.everythingUnder(pinPaths.get(first)));
+        assertThat(report)
+                .contains("left net.ipv6.conf.all.forwarding: the data path under " + pinPaths.get(last) + " needs it");
         assertThat(sysctl("net.ipv6.conf.all.forwarding")).isEqualTo("1");
         for (String name : List.of("ipv4.conf.%s.forwarding", "ipv4.conf.%s.route_localnet")) {
             assertThat(sysctl("net." + name.formatted("front" + first))).isEqualTo("0");
@@ -79,7 +79,7 @@ class TwoDataPathsTest {
         }
         assertThat(sysctl("net.ipv6.conf.front" + last + ".forwarding")).isEqualTo("1");
 
-        inside("lb", () -> Detach.everythingUnder(pins.get(last)));
+        inNamespace("lb", () -> Detach.everythingUnder(pinPaths.get(last)));
         assertThat(sysctls()).isEqualTo(before);
     }
 
@@ -88,14 +88,14 @@ class TwoDataPathsTest {
     void the_attach_error_names_the_other_weir_instance_that_already_uses_the_interface(TcHook.Kind kind)
             throws Exception {
         attach(0, "front0", kind);
-        inside("lb", () -> {
+        inNamespace("lb", () -> {
             try (KernelDataplane second = openWithTargets(1, kind)) {
                 assertThatThrownBy(() -> attach(second, "front0"))
                         .isInstanceOf(DataplaneException.class)
-                        .hasMessageContaining("interface front0 is held by the data path under " + pins.getFirst());
+                        .hasMessageContaining("interface front0 is held by the data path under " + pinPaths.getFirst());
                 assertThat(isAttached(0, kind)).isTrue();
 
-                Detach.everythingUnder(pins.getFirst());
+                Detach.everythingUnder(pinPaths.getFirst());
                 attach(second, "front0");
                 return null;
             }
@@ -107,29 +107,29 @@ class TwoDataPathsTest {
     void detach_removes_only_the_tc_filters_of_its_own_data_path() throws Exception {
         attach(0, "front0", TcHook.Kind.FILTER);
         attach(1, "front1", TcHook.Kind.FILTER);
-        assertThat(inside("lb", () -> Detach.everythingUnder(pins.getFirst())))
+        assertThat(inNamespace("lb", () -> Detach.everythingUnder(pinPaths.getFirst())))
                 .contains("detached TC ingress from front0")
                 .noneMatch(line -> line.matches("(detached|removed) .*front1"));
-        assertThat(namespaces.in("lb", "tc filter show dev front1 ingress")).contains("weir_ingress");
-        assertThat(namespaces.in("lb", "tc qdisc show dev front0")).doesNotContain("clsact");
+        assertThat(namespaces.run("lb", "tc filter show dev front1 ingress")).contains("weir_ingress");
+        assertThat(namespaces.run("lb", "tc qdisc show dev front0")).doesNotContain("clsact");
     }
 
     @Test
     void another_network_namespace_can_inspect_a_data_path_but_cannot_change_it() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
 
-        assertOtherNamespaceLearnsWhereItIsAttached();
+        assertOtherNamespaceGetsHint();
         assertOtherNamespaceCannotOpenOrDetach();
         assertSameNameInOtherNamespaceDoesNotConflict();
     }
 
     private void assertOtherNamespaceCannotOpenOrDetach() throws Exception {
-        String elsewhere = "the data path under " + pins.getFirst() + " is attached in another network namespace";
-        assertThatThrownBy(() -> inside("other", () -> open(0, TcHook.Kind.LINK)))
+        String expectedMessage = "the data path under " + pinPaths.getFirst() + " is attached in another network namespace";
+        assertThatThrownBy(() -> inNamespace("other", () -> open(0, TcHook.Kind.LINK)))
                 .isInstanceOf(DataplaneException.class)
-                .hasMessageContaining(elsewhere);
-        assertThatThrownBy(() -> inside("other", () -> Detach.everythingUnder(pins.getFirst())))
-                .hasMessageContaining(elsewhere)
+                .hasMessageContaining(expectedMessage);
+        assertThatThrownBy(() -> inNamespace("other", () -> Detach.everythingUnder(pinPaths.getFirst())))
+                .hasMessageContaining(expectedMessage)
                 .hasMessageContaining("nsenter --net=" + namespaces.path("lb"));
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
     }
@@ -138,37 +138,37 @@ class TwoDataPathsTest {
      * The data path is attached to "front0" in the namespace "lb". The namespace "other" also has a "front0". Asserts
      * that a query from "other" does not confuse the two interfaces, and directs the user to "lb".
      */
-    private void assertOtherNamespaceLearnsWhereItIsAttached() throws Exception {
-        assertThat(inside("lb", () -> elsewhere(0))).isEmpty();
-        assertThat(inside("lb", () -> hooks(0))).containsExactly("front0");
-        assertThat(inside("other", () -> elsewhere(0)))
+    private void assertOtherNamespaceGetsHint() throws Exception {
+        assertThat(inNamespace("lb", () -> otherNamespaceHint(0))).isEmpty();
+        assertThat(inNamespace("lb", () -> hooks(0))).containsExactly("front0");
+        assertThat(inNamespace("other", () -> otherNamespaceHint(0)))
                 .hasValue("is attached in another network namespace: enter that namespace (nsenter --net="
                         + namespaces.path("lb") + ")");
-        assertThat(inside("other", () -> hooks(0))).isEmpty();
-        assertThat(inside("other", () -> DataPathLocations.absence(pins.getLast())))
-                .startsWith("nothing is pinned under " + pins.getLast())
-                .contains("other pin paths on this host: ", pins.getFirst().toString());
+        assertThat(inNamespace("other", () -> hooks(0))).isEmpty();
+        assertThat(inNamespace("other", () -> DataPathLocations.missingMessage(pinPaths.getLast())))
+                .startsWith("nothing is pinned under " + pinPaths.getLast())
+                .contains("other pin paths on this host: ", pinPaths.getFirst().toString());
     }
 
     private void assertSameNameInOtherNamespaceDoesNotConflict() throws Exception {
-        inside("other", () -> {
+        inNamespace("other", () -> {
             try (KernelDataplane dataplane = open(1, TcHook.Kind.LINK)) {
                 attach(dataplane, "front0");
             }
-            return Detach.everythingUnder(pins.getLast());
+            return Detach.everythingUnder(pinPaths.getLast());
         });
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
         assertThat(sysctl("net.ipv6.conf.all.forwarding")).isEqualTo("1");
     }
 
-    private Optional<String> elsewhere(int number) {
-        try (PinnedDataplane pinned = PinnedDataplane.open(pins.get(number)).orElseThrow()) {
-            return pinned.elsewhere();
+    private Optional<String> otherNamespaceHint(int instance) {
+        try (PinnedDataplane pinned = PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
+            return pinned.otherNamespaceHint();
         }
     }
 
-    private Set<String> hooks(int number) {
-        try (PinnedDataplane pinned = PinnedDataplane.open(pins.get(number)).orElseThrow()) {
+    private Set<String> hooks(int instance) {
+        try (PinnedDataplane pinned = PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
             return pinned.read().hooks().keySet();
         }
     }
@@ -177,21 +177,21 @@ class TwoDataPathsTest {
     void a_data_path_can_be_attached_again_after_its_network_namespace_was_deleted() throws Exception {
         attach(0, "front0", TcHook.Kind.LINK);
         namespaces.remove("lb");
-        namespaces.make("lb");
+        namespaces.create("lb");
         // The old veth peer may still exist, because the kernel deletes namespaces asynchronously. Use a new name.
         namespaces.connect("lb", "front0", "peer", "again");
         String before = sysctls();
         attach(0, "front0", TcHook.Kind.LINK);
         assertThat(isAttached(0, TcHook.Kind.LINK)).isTrue();
-        inside("lb", () -> Detach.everythingUnder(pins.getFirst()));
+        inNamespace("lb", () -> Detach.everythingUnder(pinPaths.getFirst()));
         assertThat(sysctls()).isEqualTo(before);
     }
 
-    private void attach(int number, String name, TcHook.Kind kind) throws Exception {
-        inside("lb", () -> {
-            try (KernelDataplane dataplane = openWithTargets(number, kind)) {
+    private void attach(int instance, String name, TcHook.Kind kind) throws Exception {
+        inNamespace("lb", () -> {
+            try (KernelDataplane dataplane = openWithTargets(instance, kind)) {
                 attach(dataplane, name);
-                return number;
+                return instance;
             }
         });
     }
@@ -201,42 +201,42 @@ class TwoDataPathsTest {
         dataplane.apply(new Write.Attach(name, new Image.Hook(index, XdpMode.TC)));
     }
 
-    private KernelDataplane openWithTargets(int number, TcHook.Kind kind) {
-        KernelDataplane dataplane = open(number, kind);
-        dataplane.apply(new Write.PutTarget(1, LOCAL));
-        dataplane.apply(new Write.PutTarget(2, V6));
+    private KernelDataplane openWithTargets(int instance, TcHook.Kind kind) {
+        KernelDataplane dataplane = open(instance, kind);
+        dataplane.apply(new Write.PutTarget(1, LOOPBACK_TARGET));
+        dataplane.apply(new Write.PutTarget(2, V6_TARGET));
         return dataplane;
     }
 
-    private KernelDataplane open(int number, TcHook.Kind kind) {
-        Settings settings = Settings.DEFAULT.withPinPath(pins.get(number)).withMaxConnections(1000);
+    private KernelDataplane open(int instance, TcHook.Kind kind) {
+        Settings settings = Settings.DEFAULT.withPinPath(pinPaths.get(instance)).withMaxConnections(1000);
         return KernelDataplane.open(
                 settings, new LoadedPrograms.Options(StubPrograms.files(), kind, Set.of(), _ -> {}));
     }
 
     /** Returns whether the data path is attached to the interface "front0" in the namespace "lb". */
-    private boolean isAttached(int number, TcHook.Kind kind) throws Exception {
-        return inside("lb", () -> {
-            TcHook hook = new TcHook(new HostRecord(pins.get(number)), kind);
+    private boolean isAttached(int instance, TcHook.Kind kind) throws Exception {
+        return inNamespace("lb", () -> {
+            TcHook hook = new TcHook(new HostRecord(pinPaths.get(instance)), kind);
             return hook.isAttached("front0", NetworkInterfaces.index("front0").orElseThrow(), TcDirection.INGRESS);
         });
     }
 
     private String sysctl(String name) {
-        return namespaces.in("lb", "sysctl -n " + name).strip();
+        return namespaces.run("lb", "sysctl -n " + name).strip();
     }
 
     private String sysctls() {
-        return namespaces.in(
+        return namespaces.run(
                 "lb", "sysctl -a 2>/dev/null | grep -E '^net.ipv[46].conf.*(forwarding|route_localnet) =' | sort");
     }
 
-    private static Path pins(String name) {
+    private static Path pinPath(String name) {
         return Path.of("/sys/fs/bpf/weirtest-tw-" + name + "-"
                 + ProcessHandle.current().pid());
     }
 
-    private <T> T inside(String role, Callable<T> work) throws Exception {
-        return NetworkNamespace.run(namespaces.path(role), work);
+    private <T> T inNamespace(String role, Callable<T> task) throws Exception {
+        return NetworkNamespace.run(namespaces.path(role), task);
     }
 }

@@ -9,7 +9,7 @@ import io.weir.engine.Snapshot.SniRouteStatus;
 import io.weir.engine.Snapshot.TargetStatus;
 import io.weir.model.Proxy;
 import io.weir.policy.Weights;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import io.weir.testing.Seed;
 import java.util.List;
 import java.util.Optional;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class ProxyStatusTest {
 
-    private static final Proxy PROXY = Edns.desired("""
+    private static final Proxy PROXY = EdnFixtures.desired("""
             {:name "web" :listen {:address "192.0.2.1" :port 80} :default-target "10.0.0.1:80"
              :source-routes [{:source "10.9.0.0/16" :target "10.0.0.1:80"}]
              :sni-routes [{:sni-hostname "example.com" :target "10.0.0.1:80"}]}""", "").proxies().getFirst();
@@ -30,10 +30,10 @@ class ProxyStatusTest {
 
     @Test
     void the_fast_weight_comparison_agrees_with_a_plain_list_comparison() {
-        Seed.times(2000, random -> {
-            ProxyStatus one = status(random);
-            ProxyStatus other = status(random);
-            assertThat(one.hasWeightsOf(other)).isEqualTo(weights(one).equals(weights(other)));
+        Seed.runCases(2000, random -> {
+            ProxyStatus first = randomStatus(random);
+            ProxyStatus second = randomStatus(random);
+            assertThat(first.hasWeightsOf(second)).isEqualTo(weights(first).equals(weights(second)));
         });
     }
 
@@ -41,7 +41,7 @@ class ProxyStatusTest {
         return status.allTargets().map(TargetStatus::weight).toList();
     }
 
-    private static ProxyStatus status(Random random) {
+    private static ProxyStatus randomStatus(Random random) {
         Supplier<List<TargetStatus>> groups = () -> GROUPS.get(random.nextInt(GROUPS.size()));
         return new ProxyStatus(
                 PROXY,

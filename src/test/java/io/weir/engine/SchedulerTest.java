@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(30)
 class SchedulerTest {
 
-    private static final Duration SHORT = Duration.ofMillis(1);
+    private static final Duration INTERVAL = Duration.ofMillis(1);
 
     private final Scheduler scheduler = new Scheduler();
     private final Semaphore runs = new Semaphore(0);
@@ -33,14 +33,14 @@ class SchedulerTest {
 
     @Test
     void a_blocked_task_does_not_delay_other_tasks() throws InterruptedException {
-        scheduler.loop("blocked", new CountDownLatch(1)::await).every("other", SHORT, runs::release);
+        scheduler.loop("blocked", new CountDownLatch(1)::await).every("other", INTERVAL, runs::release);
 
         runs.acquire(3);
     }
 
     @Test
     void a_periodic_task_keeps_being_scheduled_after_it_throws() throws InterruptedException {
-        scheduler.every("failing", SHORT, () -> {
+        scheduler.every("failing", INTERVAL, () -> {
             runs.release();
             throw new IllegalStateException("expected by the test");
         });
@@ -80,19 +80,19 @@ class SchedulerTest {
             throws InterruptedException {
         CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
         AtomicBoolean endedUninterrupted = new AtomicBoolean();
-        scheduler.every("slow", SHORT, () -> {
+        scheduler.every("slow", INTERVAL, () -> {
             runs.release();
             endedUninterrupted.set(mayEnd.join() && !Thread.currentThread().isInterrupted());
         });
         runs.acquire();
 
-        Thread closing = Thread.ofPlatform().start(scheduler::close);
+        Thread closer = Thread.ofPlatform().start(scheduler::close);
         if (callerIsInterrupted) {
-            closing.interrupt();
+            closer.interrupt();
         }
-        boolean returnedEarly = closing.join(Duration.ofMillis(200));
+        boolean returnedEarly = closer.join(Duration.ofMillis(200));
         mayEnd.complete(true);
-        closing.join();
+        closer.join();
 
         assertThat(returnedEarly).isFalse();
         assertThat(endedUninterrupted).isTrue();
@@ -125,15 +125,15 @@ class SchedulerTest {
     @Test
     void a_task_runs_on_a_platform_thread_that_inherits_the_context_of_the_caller() {
         InheritableThreadLocal<String> parent = new InheritableThreadLocal<>();
-        CompletableFuture<String> seen = new CompletableFuture<>();
-        scheduler.every("earlier", SHORT, () -> {});
+        CompletableFuture<String> inherited = new CompletableFuture<>();
+        scheduler.every("earlier", INTERVAL, () -> {});
 
         Thread.ofPlatform().start(() -> {
             parent.set("adder");
             scheduler.every(
-                    "child", SHORT, () -> seen.complete(Thread.currentThread().isVirtual() ? "virtual" : parent.get()));
+                    "child", INTERVAL, () -> inherited.complete(Thread.currentThread().isVirtual() ? "virtual" : parent.get()));
         });
 
-        assertThat(seen.join()).isEqualTo("adder");
+        assertThat(inherited.join()).isEqualTo("adder");
     }
 }

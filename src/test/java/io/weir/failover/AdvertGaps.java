@@ -21,55 +21,55 @@ final class AdvertGaps {
      * A gap between VRRP adverts is ignored if it is longer than this. Such a gap means that the sender was in the
      * backup state, where it sends no adverts.
      */
-    private static final Duration ABSENCE = Duration.ofSeconds(2);
+    private static final Duration MAX_GAP = Duration.ofSeconds(2);
 
-    private final Map<String, Instant> last = new HashMap<>();
-    private Duration sent = Duration.ZERO;
-    private Duration heard = Duration.ZERO;
+    private final Map<String, Instant> lastAdvertTimes = new HashMap<>();
+    private Duration longestSentGap = Duration.ZERO;
+    private Duration longestReceivedGap = Duration.ZERO;
 
     /** A gap between two VRRP adverts, with the time at which it ended. */
-    record Gap(boolean sent, String device, String sender, Instant end, Duration length) {
+    record Gap(boolean outgoing, String device, String sender, Instant end, Duration length) {
 
-        String words() {
+        String describe() {
             return String.format(
-                    "%s %s no advert of %s for %d ms", device, sent ? "sent" : "received", sender, length.toMillis());
+                    "%s %s no advert of %s for %d ms", device, outgoing ? "sent" : "received", sender, length.toMillis());
         }
     }
 
     /**
      * Parses a tcpdump line. If it is a VRRP advert, returns the time since the same sender's previous advert. Returns
-     * empty for other lines, and if there was no previous advert within {@link #ABSENCE}.
+     * empty for other lines, and if there was no previous advert within {@link #MAX_GAP}.
      */
-    Optional<Gap> take(String line) {
+    Optional<Gap> parse(String line) {
         Matcher advert = ADVERT.matcher(line);
         if (!advert.matches()) {
             return Optional.empty();
         }
         Instant time = Instant.ofEpochSecond(Long.parseLong(advert.group("second")))
                 .plusNanos(Long.parseLong(advert.group("micro")) * 1000);
-        boolean out = advert.group("way").equals("Out");
-        Instant before = last.put(advert.group("device") + out + advert.group("sender"), time);
-        if (before == null || before.plus(ABSENCE).isBefore(time)) {
+        boolean outgoing = advert.group("way").equals("Out");
+        Instant previous = lastAdvertTimes.put(advert.group("device") + outgoing + advert.group("sender"), time);
+        if (previous == null || previous.plus(MAX_GAP).isBefore(time)) {
             return Optional.empty();
         }
-        Gap gap = new Gap(out, advert.group("device"), advert.group("sender"), time, Duration.between(before, time));
-        if (out) {
-            sent = longer(sent, gap.length());
+        Gap gap = new Gap(outgoing, advert.group("device"), advert.group("sender"), time, Duration.between(previous, time));
+        if (outgoing) {
+            longestSentGap = max(longestSentGap, gap.length());
         } else {
-            heard = longer(heard, gap.length());
+            longestReceivedGap = max(longestReceivedGap, gap.length());
         }
         return Optional.of(gap);
     }
 
-    private static Duration longer(Duration one, Duration other) {
-        return one.compareTo(other) > 0 ? one : other;
+    private static Duration max(Duration a, Duration b) {
+        return a.compareTo(b) > 0 ? a : b;
     }
 
-    Duration sent() {
-        return sent;
+    Duration longestSentGap() {
+        return longestSentGap;
     }
 
-    Duration heard() {
-        return heard;
+    Duration longestReceivedGap() {
+        return longestReceivedGap;
     }
 }

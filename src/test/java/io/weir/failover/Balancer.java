@@ -11,24 +11,24 @@ public interface Balancer extends AutoCloseable {
     /**
      * Waits until this load balancer has synchronized its connections with its peers.
      *
-     * @param alive the number of running hosts, including this host
+     * @param runningHosts the number of running hosts, including this host
      */
-    void awaitPeers(int alive);
+    void awaitPeers(int runningHosts);
 
     /**
      * Removes the kernel state that a power failure would erase, such as BPF pins. Deleting the network namespace does
      * not remove this state.
      */
-    default void loseKernelState() {}
+    default void eraseKernelState() {}
 
     /** The ids of the load balancer's processes. */
-    List<Long> processes();
+    List<Long> pids();
 
     /**
      * Returns the notify lines for the vrrp_sync_group block of keepalived.conf, or an empty string. These lines name
      * the scripts to run when the VIPs move.
      */
-    String notifications();
+    String notifyLines();
 
     @Override
     void close();

@@ -21,28 +21,28 @@ public final class Drill implements AutoCloseable {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /** The time that VRRP, ARP and TCP need to settle after a change. */
-    private static final Duration CALM = Duration.ofSeconds(3);
+    private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
 
     private static final Duration SECOND = Duration.ofSeconds(1);
 
     private final Rack rack;
     private final Path directory;
     private final Map<Place, Node> nodes = new EnumMap<>(Place.class);
-    private final Map<Place, Blow> hurt = new LinkedHashMap<>();
+    private final Map<Place, Fault> failedNodes = new LinkedHashMap<>();
     private final BackgroundProcess server;
     private final CheckingClient client;
     private Place master = Place.ONE;
     private boolean hasVrrp;
-    private int perSecond;
-    private int burst;
+    private int connectionRate;
+    private int burstRate;
 
     /**
      * The measured effect of one event, such as a node failure.
      *
      * @param movedMillis the time until another node had the VIP; NaN if the event should not move the VIP
-     * @param lost the number of retransmitted packets
+     * @param retransmits the number of retransmitted packets
      */
-    public record Result(double movedMillis, long lost, Outcome outcome) {}
+    public record Result(double movedMillis, long retransmits, Outcome outcome) {}
 
     /** A move of the VIP to a node. */
     public record Move(Place to, Instant time) {}
@@ -50,33 +50,33 @@ public final class Drill implements AutoCloseable {
     /**
      * The measured effect of an event that clients should not notice.
      *
-     * @param lost the number of retransmitted packets
-     * @param moved the moves of the VIP to other nodes
+     * @param retransmits the number of retransmitted packets
+     * @param vipMoves the moves of the VIP to other nodes
      * @param inSyncMillis the time from the restart of the load balancer's process until it was in sync with its peers;
      *     NaN if the process was not restarted
      */
-    public record Silence(Outcome outcome, long lost, List<Move> moved, double inSyncMillis) {
+    public record Observation(Outcome outcome, long retransmits, List<Move> vipMoves, double inSyncMillis) {
 
-        Silence andThen(double millis) {
-            return new Silence(outcome, lost, moved, millis);
+        Observation withInSyncMillis(double millis) {
+            return new Observation(outcome, retransmits, vipMoves, millis);
         }
 
-        public int moves() {
-            return moved.size();
+        public int moveCount() {
+            return vipMoves.size();
         }
     }
 
     /** Starts all nodes. The first one has the VIPs. */
-    public Drill(String prefix, int hosts, Node.Maker maker) {
-        this(prefix, hosts, maker, true);
+    public Drill(String prefix, int hosts, Node.BalancerFactory factory) {
+        this(prefix, hosts, factory, true);
     }
 
     /** Starts the load balancers without VRRP. The VIPs are unassigned until {@link #startVrrp} is called. */
-    public static Drill withoutVrrp(String prefix, int hosts, Node.Maker maker) {
-        return new Drill(prefix, hosts, maker, false);
+    public static Drill withoutVrrp(String prefix, int hosts, Node.BalancerFactory factory) {
+        return new Drill(prefix, hosts, factory, false);
     }
 
-    private Drill(String prefix, int hosts, Node.Maker maker, boolean withVrrp) {
+    private Drill(String prefix, int hosts, Node.BalancerFactory factory, boolean withVrrp) {
         this.rack = new Rack(prefix, hosts);
         try {
             this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-drill");
@@ -84,7 +84,7 @@ public final class Drill implements AutoCloseable {
             // each load balancer would put the server into slow start, each at a different time.
             this.server = DrillServer.start(rack);
             for (Place place : rack.places()) {
-                nodes.put(place, Node.on(rack, place, directory, maker));
+                nodes.put(place, Node.create(rack, place, directory, factory));
                 nodes.get(place).balancer().start();
             }
             if (withVrrp) {
@@ -128,66 +128,66 @@ public final class Drill implements AutoCloseable {
         return rack;
     }
 
-    private List<Place> living() {
-        return rack.places().stream().filter(place -> !hurt.containsKey(place)).toList();
+    private List<Place> liveNodes() {
+        return rack.places().stream().filter(place -> !failedNodes.containsKey(place)).toList();
     }
 
     private void awaitPeers() {
-        List<Place> living = living();
-        living.forEach(place -> nodes.get(place).balancer().awaitPeers(living.size()));
+        List<Place> liveNodes = liveNodes();
+        liveNodes.forEach(place -> nodes.get(place).balancer().awaitPeers(liveNodes.size()));
     }
 
     /**
      * Starts the client's long-lived and short-lived connections, and waits until the traffic is steady.
      *
      * @param connections the number of long-lived connections
-     * @param each the number of short-lived connections to open per second
-     * @param before a higher connection rate, used for a one-second burst before every measurement. Pass 0 for no
+     * @param rate the number of short-lived connections to open per second
+     * @param peakRate a higher connection rate, used for a one-second burst before every measurement. Pass 0 for no
      *     bursts
      */
-    public void fill(int connections, int each, int before) {
+    public void startTraffic(int connections, int rate, int peakRate) {
         client.hold(connections);
-        if (burst == 0 && before > each) { // on the first call, run a burst to warm up both JVMs
-            client.openEach(before);
-            LockSupport.parkNanos(CALM.toNanos());
+        if (burstRate == 0 && peakRate > rate) { // on the first call, run a burst to warm up both JVMs
+            client.openPerSecond(peakRate);
+            LockSupport.parkNanos(SETTLE_TIME.toNanos());
         }
-        perSecond = each;
-        burst = Math.max(each, before);
-        client.openEach(perSecond);
-        LockSupport.parkNanos(CALM.toNanos());
+        connectionRate = rate;
+        burstRate = Math.max(rate, peakRate);
+        client.openPerSecond(connectionRate);
+        LockSupport.parkNanos(SETTLE_TIME.toNanos());
     }
 
     /** Starts a measurement. If a burst rate is set, the client first opens connections at that rate for a second. */
-    private void mark() {
-        if (burst > perSecond) {
-            client.openEach(burst);
+    private void startMeasurement() {
+        if (burstRate > connectionRate) {
+            client.openPerSecond(burstRate);
             LockSupport.parkNanos(SECOND.toNanos());
         }
-        client.mark();
+        client.startMeasurement();
     }
 
     /**
      * Causes a failure on the node that has the VIPs, and measures the effect.
      *
-     * @param watch how long to observe the traffic before sending a request on each idle connection
+     * @param duration how long to observe the traffic before sending a request on each idle connection
      */
-    public Result strike(Blow blow, Duration watch) {
-        Place struck = master;
-        List<Place> rest = living().stream().filter(place -> place != struck).toList();
-        try (Arrivals arrivals = Arrivals.at(rack, rest)) {
-            long before = Resent.forNeed(rack);
-            mark();
-            Instant start = deal(blow, struck);
-            client.struck(start);
-            client.openEach(perSecond);
-            hurt.put(struck, blow);
-            Move arrival = arrivals.next(TIMEOUT)
+    public Result failMaster(Fault fault, Duration duration) {
+        Place failedNode = master;
+        List<Place> survivors = liveNodes().stream().filter(place -> place != failedNode).toList();
+        try (VipMonitor arrivals = VipMonitor.start(rack, survivors)) {
+            long retransmitsBefore = Retransmissions.countNonSpurious(rack);
+            startMeasurement();
+            Instant start = injectFault(fault, failedNode);
+            client.faultInjected(start);
+            client.openPerSecond(connectionRate);
+            failedNodes.put(failedNode, fault);
+            Move move = arrivals.next(TIMEOUT)
                     .orElseThrow(() -> new IllegalStateException(
-                            "the VIP did not move within " + TIMEOUT.toSeconds() + " s after " + blow.words()));
-            Outcome outcome = client.survey(watch, TIMEOUT);
-            master = holder(rest, arrival.to());
-            double moved = Duration.between(start, arrival.time()).toNanos() / 1e6;
-            return new Result(moved, Resent.forNeed(rack) - before, outcome);
+                            "the VIP did not move within " + TIMEOUT.toSeconds() + " s after " + fault.description()));
+            Outcome outcome = client.measure(duration, TIMEOUT);
+            master = vipOwner(survivors, move.to());
+            double movedMillis = Duration.between(start, move.time()).toNanos() / 1e6;
+            return new Result(movedMillis, Retransmissions.countNonSpurious(rack) - retransmitsBefore, outcome);
         }
     }
 
@@ -197,22 +197,22 @@ public final class Drill implements AutoCloseable {
      *
      * @param first the node that took the VIP first; returned if no node has the VIP now
      */
-    private Place holder(List<Place> among, Place first) {
-        return among.stream().filter(rack::hasVip).findFirst().orElse(first);
+    private Place vipOwner(List<Place> candidates, Place first) {
+        return candidates.stream().filter(rack::hasVip).findFirst().orElse(first);
     }
 
-    private Instant deal(Blow blow, Place struck) {
-        Node node = nodes.get(struck);
-        return switch (blow) {
-            case PLANNED -> node.retire();
+    private Instant injectFault(Fault fault, Place failedNode) {
+        Node node = nodes.get(failedNode);
+        return switch (fault) {
+            case PLANNED -> node.handOver();
             case KILL -> node.kill();
-            case CUT -> rack.cut(struck);
+            case CUT -> rack.disconnect(failedNode);
             case FREEZE -> node.freeze();
             case POWER_OFF -> {
-                Instant start = rack.cut(struck);
-                node.end();
-                rack.powerOff(struck);
-                node.balancer().loseKernelState();
+                Instant start = rack.disconnect(failedNode);
+                node.killAndWait();
+                rack.powerOff(failedNode);
+                node.balancer().eraseKernelState();
                 yield start;
             }
         };
@@ -222,88 +222,88 @@ public final class Drill implements AutoCloseable {
      * Runs an action that should not move the VIP, and measures its effect on traffic. The result's {@code movedMillis}
      * is always NaN.
      */
-    public Result watch(Duration watch, Runnable what) {
-        long before = Resent.forNeed(rack);
-        mark();
-        client.openEach(perSecond);
-        what.run();
-        Outcome outcome = client.survey(watch, TIMEOUT);
-        return new Result(Double.NaN, Resent.forNeed(rack) - before, outcome);
+    public Result measure(Duration duration, Runnable action) {
+        long retransmitsBefore = Retransmissions.countNonSpurious(rack);
+        startMeasurement();
+        client.openPerSecond(connectionRate);
+        action.run();
+        Outcome outcome = client.measure(duration, TIMEOUT);
+        return new Result(Double.NaN, Retransmissions.countNonSpurious(rack) - retransmitsBefore, outcome);
     }
 
     /** Restores the node that has been down the longest, and measures the effect on the connections. */
-    public Result comeBack(Duration watch) {
-        LockSupport.parkNanos(CALM.toNanos());
-        return watch(watch, this::recover);
+    public Result measureRecovery(Duration duration) {
+        LockSupport.parkNanos(SETTLE_TIME.toNanos());
+        return measure(duration, this::recover);
     }
 
     /** Switches to ECMP routing over all nodes, with a different hash per direction, and measures the effect. */
-    public Result spread(Duration watch) {
-        return watch(watch, () -> rack.spread(living().toArray(Place[]::new)));
+    public Result switchToEcmp(Duration duration) {
+        return measure(duration, () -> rack.enableEcmp(liveNodes().toArray(Place[]::new)));
     }
 
     /** Makes the router send all traffic to the VRRP master again instead of using ECMP, and measures the effect. */
-    public Result gather(Duration watch) {
-        return watch(watch, rack::gather);
+    public Result switchToVrrp(Duration duration) {
+        return measure(duration, rack::disableEcmp);
     }
 
     /**
      * Kills or suspends the load balancer process on the VRRP master, and observes the traffic for the given time. Then
      * restarts or resumes the process.
      */
-    public Silence silence(boolean dies, Duration length) {
+    public Observation interruptBalancer(boolean kill, Duration duration) {
         Node node = nodes.get(master);
-        Silence silence = look(length, () -> node.signalBalancer(dies ? "KILL" : "STOP"));
+        Observation observation = observe(duration, () -> node.signalBalancer(kill ? "KILL" : "STOP"));
         long start = System.nanoTime();
-        if (dies) {
+        if (kill) {
             node.balancer().start();
         } else {
             node.signalBalancer("CONT");
         }
         awaitPeers();
-        return silence.andThen((System.nanoTime() - start) / 1e6);
+        return observation.withInSyncMillis((System.nanoTime() - start) / 1e6);
     }
 
     /** Runs an action and observes the connections for the given time. */
-    public Silence look(Duration length, Runnable what) {
-        try (Arrivals arrivals = Arrivals.at(rack, rack.places())) {
-            long before = Resent.forNeed(rack);
-            client.mark();
-            what.run();
-            Outcome outcome = client.survey(length, TIMEOUT);
-            return new Silence(outcome, Resent.forNeed(rack) - before, arrivals.all(), Double.NaN);
+    public Observation observe(Duration duration, Runnable action) {
+        try (VipMonitor arrivals = VipMonitor.start(rack, rack.places())) {
+            long retransmitsBefore = Retransmissions.countNonSpurious(rack);
+            client.startMeasurement();
+            action.run();
+            Outcome outcome = client.measure(duration, TIMEOUT);
+            return new Observation(outcome, Retransmissions.countNonSpurious(rack) - retransmitsBefore, arrivals.pendingMoves(), Double.NaN);
         }
     }
 
     /** Restores the node that has been down the longest. The VIPs stay where they are. */
     public void recover() {
-        Map.Entry<Place, Blow> first = hurt.entrySet().iterator().next();
-        Place struck = first.getKey();
-        Blow blow = first.getValue();
-        hurt.remove(struck);
-        switch (blow) {
-            case CUT -> rack.reconnect(struck);
+        Map.Entry<Place, Fault> oldest = failedNodes.entrySet().iterator().next();
+        Place failedNode = oldest.getKey();
+        Fault fault = oldest.getValue();
+        failedNodes.remove(failedNode);
+        switch (fault) {
+            case CUT -> rack.reconnect(failedNode);
             case FREEZE -> {
-                nodes.get(struck).end();
-                start(struck);
+                nodes.get(failedNode).killAndWait();
+                start(failedNode);
             }
             case POWER_OFF -> {
-                rack.host(struck);
-                start(struck);
+                rack.createHost(failedNode);
+                start(failedNode);
             }
             case PLANNED -> {
-                nodes.get(struck).keepalived().stop();
-                start(struck);
+                nodes.get(failedNode).keepalived().stop();
+                start(failedNode);
             }
-            case KILL -> start(struck);
+            case KILL -> start(failedNode);
         }
         awaitPeers();
-        master = holder(living(), master);
+        master = vipOwner(liveNodes(), master);
     }
 
     private void start(Place place) {
         Node node = nodes.get(place);
-        if (node.balancer().processes().isEmpty()) {
+        if (node.balancer().pids().isEmpty()) {
             node.balancer().start();
         }
         node.keepalived().start();

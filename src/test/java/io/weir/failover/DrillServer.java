@@ -21,11 +21,11 @@ import java.util.concurrent.TimeUnit;
 public final class DrillServer {
 
     private static final int BACKLOG = 8192;
-    private static final long BEAT = TimeUnit.MILLISECONDS.toNanos(Wire.BEAT_MILLIS);
+    private static final long PUSH_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(DrillProtocol.INTERVAL_MILLIS);
 
     private final Selector selector = Selector.open();
-    private final ByteBuffer buffer = ByteBuffer.allocateDirect(Bytes.MOST);
-    private final Wheel wheel = new Wheel(System.nanoTime());
+    private final ByteBuffer buffer = ByteBuffer.allocateDirect(PayloadPattern.MAX_CHUNK_BYTES);
+    private final DrillTimerWheel wheel = new DrillTimerWheel(System.nanoTime());
 
     private DrillServer() throws IOException {}
 
@@ -51,19 +51,19 @@ public final class DrillServer {
     static BackgroundProcess start(Rack rack, String role) {
         BackgroundProcess server = BackgroundProcess.start(
                 rack.path(role),
-                Ahead.java(DrillServer.class, String.valueOf(Rack.PORT), String.valueOf(Rack.BACKEND_PORT)));
-        server.await(line -> line.startsWith("listening"));
+                JvmCommands.highPriority(DrillServer.class, String.valueOf(Rack.PORT), String.valueOf(Rack.BACKEND_PORT)));
+        server.awaitLine(line -> line.startsWith("listening"));
         return server;
     }
 
     private void serve() throws IOException {
         while (true) {
-            selector.select(this::ready, wheel.pauseUntilWork(Wire.BEAT_MILLIS));
-            wheel.turn(System.nanoTime());
+            selector.select(this::handleKey, wheel.millisUntilNextTimer(DrillProtocol.INTERVAL_MILLIS));
+            wheel.advance(System.nanoTime());
         }
     }
 
-    private void ready(SelectionKey key) {
+    private void handleKey(SelectionKey key) {
         try {
             if (key.isAcceptable()) {
                 accept((ServerSocketChannel) key.channel());
@@ -99,12 +99,12 @@ public final class DrillServer {
     private final class Session {
 
         private final SocketChannel client;
-        private final ByteBuffer hello = ByteBuffer.allocate(Wire.HELLO);
-        private Bytes toServer = Bytes.toServer(0);
-        private Bytes toClient = Bytes.toClient(0);
-        private long received;
-        private long sent;
-        private boolean ended;
+        private final ByteBuffer hello = ByteBuffer.allocate(DrillProtocol.HELLO_BYTES);
+        private PayloadPattern toServer = PayloadPattern.toServer(0);
+        private PayloadPattern toClient = PayloadPattern.toClient(0);
+        private long bytesReceived;
+        private long bytesSent;
+        private boolean closed;
 
         Session(SocketChannel client) {
             this.client = client;
@@ -112,75 +112,75 @@ public final class DrillServer {
 
         void read() {
             try {
-                if (hello.hasRemaining() && !greeted()) {
+                if (hello.hasRemaining() && !readHello()) {
                     return;
                 }
                 buffer.clear();
                 int count = client.read(buffer);
                 if (count < 0) {
-                    end();
+                    close();
                 } else if (count > 0) {
-                    take(buffer.flip());
+                    handleData(buffer.flip());
                 }
-            } catch (IOException gone) {
-                end();
+            } catch (IOException e) {
+                close();
             }
         }
 
-        private boolean greeted() throws IOException {
+        private boolean readHello() throws IOException {
             if (client.read(hello) < 0) {
-                end();
+                close();
                 return false;
             }
             if (hello.hasRemaining()) {
                 return false;
             }
-            if (!Wire.isHello(hello)) {
+            if (!DrillProtocol.isHello(hello)) {
                 reset();
                 return false;
             }
-            toServer = Bytes.toServer(Wire.stream(hello));
-            toClient = Bytes.toClient(Wire.stream(hello));
-            if (Wire.isPush(hello)) {
+            toServer = PayloadPattern.toServer(DrillProtocol.streamId(hello));
+            toClient = PayloadPattern.toClient(DrillProtocol.streamId(hello));
+            if (DrillProtocol.isPush(hello)) {
                 push(System.nanoTime());
             }
             return true;
         }
 
-        private void take(ByteBuffer found) throws IOException {
-            if (!toServer.are(received, found)) {
+        private void handleData(ByteBuffer data) throws IOException {
+            if (!toServer.matches(bytesReceived, data)) {
                 reset();
                 return;
             }
-            long before = received / Wire.REQUEST;
-            received += found.remaining();
-            for (long request = before; request < received / Wire.REQUEST; request++) {
-                sent += client.write(toClient.at(sent, Wire.RESPONSE));
+            long firstRequest = bytesReceived / DrillProtocol.REQUEST_BYTES;
+            bytesReceived += data.remaining();
+            for (long request = firstRequest; request < bytesReceived / DrillProtocol.REQUEST_BYTES; request++) {
+                bytesSent += client.write(toClient.slice(bytesSent, DrillProtocol.RESPONSE_BYTES));
             }
         }
 
         private void push(long now) {
-            if (ended) {
+            if (closed) {
                 return;
             }
             try {
-                sent += client.write(toClient.at(sent, Wire.PUSH));
-                wheel.at(now + BEAT, this::push);
-            } catch (IOException gone) {
-                end();
+                bytesSent += client.write(toClient.slice(bytesSent, DrillProtocol.PUSH_BYTES));
+                wheel.schedule(now + PUSH_INTERVAL_NANOS, this::push);
+            } catch (IOException e) {
+                close();
             }
         }
 
         private void reset() throws IOException {
             client.setOption(StandardSocketOptions.SO_LINGER, 0);
-            end();
+            close();
         }
 
-        private void end() {
-            ended = true;
+        private void close() {
+            closed = true;
             try {
                 client.close();
-            } catch (IOException gone) {
+            } catch (IOException e) {
                 // Ignore the error: the channel counts as closed even if close() fails.
             }
         }

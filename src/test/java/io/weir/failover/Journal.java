@@ -15,13 +15,13 @@ import java.util.List;
 final class Journal {
 
     private final Path file;
-    private final List<Note> notes = new ArrayList<>();
+    private final List<JournalEntry> entries = new ArrayList<>();
 
-    record Note(Instant time, String words) {
+    record JournalEntry(Instant time, String message) {
 
         @Override
         public String toString() {
-            return time + " " + words;
+            return time + " " + message;
         }
     }
 
@@ -35,22 +35,22 @@ final class Journal {
         }
     }
 
-    synchronized void note(Instant time, String words) {
-        Note note = new Note(time, words);
-        notes.add(note);
+    synchronized void add(Instant time, String message) {
+        JournalEntry entry = new JournalEntry(time, message);
+        entries.add(entry);
         try {
-            Files.writeString(file, note + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+            Files.writeString(file, entry + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
     /** Returns the log entries between {@code time - before} and {@code time + after}, sorted by time. */
-    synchronized List<Note> around(Instant time, Duration before, Duration after) {
-        return notes.stream()
-                .filter(note -> !note.time().isBefore(time.minus(before))
-                        && !note.time().isAfter(time.plus(after)))
-                .sorted(Comparator.comparing(Note::time))
+    synchronized List<JournalEntry> around(Instant time, Duration before, Duration after) {
+        return entries.stream()
+                .filter(entry -> !entry.time().isBefore(time.minus(before))
+                        && !entry.time().isAfter(time.plus(after)))
+                .sorted(Comparator.comparing(JournalEntry::time))
                 .toList();
     }
 }

@@ -23,21 +23,21 @@ public final class Keepalived implements AutoCloseable {
 
     private final Rack rack;
     private final Place place;
-    private final Path files;
+    private final Path directory;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
     /**
      * Writes keepalived.conf without starting keepalived.
      *
-     * @param files the directory for this host's files
+     * @param directory the directory for this host's files
      * @param configuration the text of keepalived.conf; see {@link #example}
      */
-    public Keepalived(Rack rack, Place place, Path files, String configuration) {
+    public Keepalived(Rack rack, Place place, Path directory, String configuration) {
         this.rack = rack;
         this.place = place;
-        this.files = files;
+        this.directory = directory;
         try {
-            Files.writeString(configuration(), configuration);
+            Files.writeString(configFile(), configuration);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -49,7 +49,7 @@ public final class Keepalived implements AutoCloseable {
      * @param fifo the FIFO to which keepalived writes its VRRP state changes
      */
     public static String example(Place place, Path pins, Path fifo) {
-        return read(place)
+        return readExample(place)
                 .replace("/usr/libexec/keepalived/weir-ready", EXAMPLES.resolve("weir-ready") + " " + pins)
                 .replace("/run/weir/vrrp", fifo.toString());
     }
@@ -59,14 +59,14 @@ public final class Keepalived implements AutoCloseable {
      *
      * @param notifications the lines to add to the sync group
      */
-    static String foreign(Place place, String notifications) {
-        return read(place)
+    static String exampleWithoutWeir(Place place, String notifications) {
+        return readExample(place)
                 .replaceAll("(?m)^ *vrrp_notify_fifo .*$", "")
                 .replaceAll("(?s)vrrp_script weir_ready \\{.*?\n\\}", "")
                 .replaceAll("(?s) *track_script \\{.*?\\}", notifications);
     }
 
-    private static String read(Place place) {
+    private static String readExample(Place place) {
         try {
             return place == Place.THREE
                     ? Files.readString(EXAMPLES.resolve("keepalived-lb-2.conf"))
@@ -78,8 +78,8 @@ public final class Keepalived implements AutoCloseable {
         }
     }
 
-    private Path configuration() {
-        return files.resolve("keepalived.conf");
+    private Path configFile() {
+        return directory.resolve("keepalived.conf");
     }
 
     /**
@@ -89,7 +89,7 @@ public final class Keepalived implements AutoCloseable {
      * CPU for tens of milliseconds and delays the failover.
      */
     public void start() {
-        clean();
+        removeStaleState();
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of(
@@ -99,17 +99,17 @@ public final class Keepalived implements AutoCloseable {
                         "--log-detail",
                         "--no-syslog",
                         "--vrrp",
-                        "--use-file=" + configuration(),
-                        "--pid=" + files.resolve("keepalived.pid"),
-                        "--vrrp_pid=" + files.resolve("vrrp.pid"))));
-        daemon.get().await(line -> line.contains("Startup complete"));
+                        "--use-file=" + configFile(),
+                        "--pid=" + directory.resolve("keepalived.pid"),
+                        "--vrrp_pid=" + directory.resolve("vrrp.pid"))));
+        daemon.get().awaitLine(line -> line.contains("Startup complete"));
     }
 
     /**
      * Removes the VIPs, gateway addresses and PID files that a killed keepalived leaves behind. If an old PID file
      * stayed and its PID were reused, keepalived would think that it is already running.
      */
-    private void clean() {
+    private void removeStaleState() {
         for (String address : List.of(
                 Rack.VIP + "/32 dev eth0",
                 Rack.VIP6 + "/128 dev eth0",
@@ -119,7 +119,7 @@ public final class Keepalived implements AutoCloseable {
         }
         for (String file : List.of("keepalived.pid", "vrrp.pid")) {
             try {
-                Files.deleteIfExists(files.resolve(file));
+                Files.deleteIfExists(directory.resolve(file));
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             }
@@ -129,18 +129,18 @@ public final class Keepalived implements AutoCloseable {
     /** Returns the PIDs of keepalived's processes, with the children before their parent. */
     public List<Long> processes() {
         return daemon.filter(BackgroundProcess::isAlive)
-                .map(BackgroundProcess::processes)
+                .map(BackgroundProcess::pids)
                 .orElse(List.of());
     }
 
     /** Waits until keepalived has logged the given text. Lines from before its last start do not count. */
-    public void await(String words) {
-        daemon.orElseThrow().await(line -> line.contains(words));
+    public void await(String text) {
+        daemon.orElseThrow().awaitLine(line -> line.contains(text));
     }
 
     /** Returns the lines that keepalived has logged since its last start. */
-    List<String> said() {
-        return daemon.map(BackgroundProcess::said).orElse(List.of());
+    List<String> logLines() {
+        return daemon.map(BackgroundProcess::output).orElse(List.of());
     }
 
     /** Stops keepalived with SIGTERM, which makes it notify its peer. */
@@ -150,14 +150,14 @@ public final class Keepalived implements AutoCloseable {
     }
 
     /** Runs {@code keepalived --config-test} and returns the errors that it prints. */
-    public String test() {
+    public String checkConfig() {
         return Run.command(
                 "nsenter",
                 "--net=" + rack.path(place.role()),
                 "keepalived",
                 "--config-test",
                 "--vrrp",
-                "--use-file=" + configuration());
+                "--use-file=" + configFile());
     }
 
     @Override

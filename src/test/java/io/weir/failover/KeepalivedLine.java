@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** A line of keepalived's console log, such as {@code Thu Nov 26 11:15:32 2026: text}. Times are whole seconds. */
-record KeepalivedLine(Instant time, String words) {
+record KeepalivedLine(Instant time, String message) {
 
     private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("EEE MMM ppd HH:mm:ss yyyy", Locale.ROOT);
 
@@ -23,7 +23,7 @@ record KeepalivedLine(Instant time, String words) {
             LocalDateTime time = LocalDateTime.parse(line.substring(0, end), TIME);
             return Optional.of(
                     new KeepalivedLine(time.atZone(ZoneId.systemDefault()).toInstant(), line.substring(end + 2)));
-        } catch (DateTimeParseException other) {
+        } catch (DateTimeParseException e) {
             return Optional.empty();
         }
     }

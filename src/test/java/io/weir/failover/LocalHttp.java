@@ -33,7 +33,7 @@ public record LocalHttp(Path namespace) {
     public List<String> metrics() {
         try {
             return send(METRICS_PORT, "GET /metrics", "").lines().toList();
-        } catch (UncheckedIOException unanswered) {
+        } catch (UncheckedIOException e) {
             return List.of();
         }
     }

@@ -12,54 +12,54 @@ import java.util.List;
  *
  * @param load the one-minute load average from /proc/loadavg
  * @param ticks the total ticks of all CPUs
- * @param idle the ticks in which the CPUs were idle
- * @param steal the ticks that the hypervisor gave to other machines
- * @param waited how long the ksoftirqd threads were runnable but did not run, in nanoseconds
+ * @param idleTicks the ticks in which the CPUs were idle
+ * @param stealTicks the ticks that the hypervisor gave to other machines
+ * @param softirqWaitNanos how long the ksoftirqd threads were runnable but did not run, in nanoseconds
  */
-public record MachineState(String load, long ticks, long idle, long steal, long waited) {
+public record MachineState(String load, long ticks, long idleTicks, long stealTicks, long softirqWaitNanos) {
 
     /** Reads the current counters. {@code threads} lists the schedstat files of the ksoftirqd threads. */
     static MachineState now(List<Path> threads) {
         try {
             String[] fields =
                     Files.readAllLines(Path.of("/proc/stat")).getFirst().split(" +");
-            long all = 0;
+            long totalTicks = 0;
             for (int i = 1; i <= 8; i++) { // sums the CPU time columns of /proc/stat, from "user" to "steal"
-                all += Long.parseLong(fields[i]);
+                totalTicks += Long.parseLong(fields[i]);
             }
-            long waited = 0;
+            long softirqWaitNanos = 0;
             for (Path thread : threads) {
-                waited += Long.parseLong(Files.readString(thread).split(" ")[1]);
+                softirqWaitNanos += Long.parseLong(Files.readString(thread).split(" ")[1]);
             }
             String load = Files.readString(Path.of("/proc/loadavg")).split(" ")[0];
-            long idle = Long.parseLong(fields[4]) + Long.parseLong(fields[5]);
-            return new MachineState(load, all, idle, Long.parseLong(fields[8]), waited);
+            long idleTicks = Long.parseLong(fields[4]) + Long.parseLong(fields[5]);
+            return new MachineState(load, totalTicks, idleTicks, Long.parseLong(fields[8]), softirqWaitNanos);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
     }
 
     /** Returns the percentage of time that the CPUs were busy between this snapshot and a later one. */
-    public double busy(MachineState later) {
-        return 100 - share(idle, later.idle, later);
+    public double busyPercent(MachineState later) {
+        return 100 - percent(idleTicks, later.idleTicks, later);
     }
 
     /** Returns the percentage of CPU steal time between this snapshot and a later one. */
-    public double stolen(MachineState later) {
-        return share(steal, later.steal, later);
+    public double stealPercent(MachineState later) {
+        return percent(stealTicks, later.stealTicks, later);
     }
 
-    private double share(long from, long to, MachineState later) {
+    private double percent(long from, long to, MachineState later) {
         return 100.0 * (to - from) / Math.max(1, later.ticks - ticks);
     }
 
     /** Returns a one-line summary of the CPU load between this snapshot and a later one. */
-    String words(MachineState later) {
+    String summary(MachineState later) {
         return String.format(
                 "machine: load %s, busy %.0f %%, steal %.0f %%, ksoftirqd waited %d ms",
                 later.load,
-                busy(later),
-                stolen(later),
-                Duration.ofNanos(later.waited - waited).toMillis());
+                busyPercent(later),
+                stealPercent(later),
+                Duration.ofNanos(later.softirqWaitNanos - softirqWaitNanos).toMillis());
     }
 }

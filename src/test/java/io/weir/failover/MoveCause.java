@@ -17,25 +17,25 @@ public enum MoveCause {
     PRIORITY("a node with a higher priority took over", "higher priority"),
     UNKNOWN("keepalived logged no cause");
 
-    private final String words;
-    private final List<String> signs;
+    private final String description;
+    private final List<String> logMessages;
 
-    MoveCause(String words, String... signs) {
-        this.words = words;
-        this.signs = List.of(signs);
+    MoveCause(String description, String... logMessages) {
+        this.description = description;
+        this.logMessages = List.of(logMessages);
     }
 
     /** Finds the cause of a VIP move in the lines that all nodes logged around that time. */
-    static MoveCause of(Collection<String> said) {
+    static MoveCause of(Collection<String> logLines) {
         for (MoveCause cause : values()) {
-            if (said.stream().anyMatch(line -> cause.signs.stream().anyMatch(line::contains))) {
+            if (logLines.stream().anyMatch(line -> cause.logMessages.stream().anyMatch(line::contains))) {
                 return cause;
             }
         }
         return UNKNOWN;
     }
 
-    public String words() {
-        return words;
+    public String description() {
+        return description;
     }
 }

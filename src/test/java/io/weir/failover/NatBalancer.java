@@ -35,7 +35,7 @@ public final class NatBalancer implements Balancer {
             }
             """;
 
-    private static final String DAEMON = """
+    private static final String CONNTRACKD_CONFIG = """
             Sync {
               Mode FTFW { DisableExternalCache no }
               UDP {
@@ -62,7 +62,7 @@ public final class NatBalancer implements Balancer {
             """;
 
     /** A keepalived notify script with the same commands as the script that is shipped with conntrackd. */
-    private static final String NOTIFY = """
+    private static final String NOTIFY_SCRIPT = """
             #!/bin/sh
             c="conntrackd -C %1$s/conntrackd.conf"
             case $1 in
@@ -78,25 +78,25 @@ public final class NatBalancer implements Balancer {
      * The backup counts as in sync once it has this fraction of the master's connections. An exact match is not
      * required, because connections open and close while they are being counted.
      */
-    private static final double NEARLY_ALL = 0.99;
+    private static final double IN_SYNC_FRACTION = 0.99;
 
     private final Rack rack;
     private final Place place;
-    private final Path files;
+    private final Path directory;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** Writes the nftables and conntrackd configuration of a host into the directory {@code files}. */
-    public NatBalancer(Rack rack, Place place, Path files) {
+    /** Writes the nftables and conntrackd configuration of a host into the directory {@code directory}. */
+    public NatBalancer(Rack rack, Place place, Path directory) {
         this.rack = rack;
         this.place = place;
-        this.files = files;
+        this.directory = directory;
         try {
             Files.writeString(
-                    files.resolve("conntrackd.conf"),
-                    DAEMON.formatted(
-                            place.address(), rack.others(place).getFirst().address(), files));
-            Files.writeString(files.resolve("rules.nft"), RULES.formatted(Rack.VIP, Rack.VIP6));
-            Path script = Files.writeString(files.resolve("notify"), NOTIFY.formatted(files));
+                    directory.resolve("conntrackd.conf"),
+                    CONNTRACKD_CONFIG.formatted(
+                            place.address(), rack.others(place).getFirst().address(), directory));
+            Files.writeString(directory.resolve("rules.nft"), RULES.formatted(Rack.VIP, Rack.VIP6));
+            Path script = Files.writeString(directory.resolve("notify"), NOTIFY_SCRIPT.formatted(directory));
             Run.command("chmod", "+x", script.toString());
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
@@ -106,18 +106,18 @@ public final class NatBalancer implements Balancer {
     @Override
     public void start() {
         try {
-            Files.deleteIfExists(files.resolve("conntrackd.lock"));
-            Files.deleteIfExists(files.resolve("conntrackd.ctl"));
+            Files.deleteIfExists(directory.resolve("conntrackd.lock"));
+            Files.deleteIfExists(directory.resolve("conntrackd.ctl"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
         rack.in(
                 place.role(),
-                "nft -f " + files.resolve("rules.nft") + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
+                "nft -f " + directory.resolve("rules.nft") + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
-                List.of("conntrackd", "-C", files.resolve("conntrackd.conf").toString())));
-        Until.within(TIMEOUT, () -> known(files, "internal") >= 0); // wait until conntrackd accepts commands
+                List.of("conntrackd", "-C", directory.resolve("conntrackd.conf").toString())));
+        Until.within(TIMEOUT, () -> cachedConnections(directory, "internal") >= 0); // wait until conntrackd accepts commands
     }
 
     /**
@@ -129,34 +129,34 @@ public final class NatBalancer implements Balancer {
         if (alive < 2 || rack.hasVip(place)) {
             return;
         }
-        Path others = files.resolveSibling(rack.others(place).getFirst().role());
-        if (!Until.within(TIMEOUT, () -> known(files, "external") >= known(others, "internal") * NEARLY_ALL)) {
+        Path peerDirectory = directory.resolveSibling(rack.others(place).getFirst().role());
+        if (!Until.within(TIMEOUT, () -> cachedConnections(directory, "external") >= cachedConnections(peerDirectory, "internal") * IN_SYNC_FRACTION)) {
             System.err.printf(
                     "weir: conntrackd on %s knows %,d of %,d connections%n",
-                    place.role(), known(files, "external"), known(others, "internal"));
+                    place.role(), cachedConnections(directory, "external"), cachedConnections(peerDirectory, "internal"));
         }
     }
 
     /** Returns the number of connections in one of conntrackd's caches, or -1 if conntrackd does not answer. */
-    private static long known(Path files, String cache) {
-        String said = Run.command(
-                "sh", "-c", "conntrackd -C " + files.resolve("conntrackd.conf") + " -s 2>/dev/null || true");
+    private static long cachedConnections(Path directory, String cache) {
+        String output = Run.command(
+                "sh", "-c", "conntrackd -C " + directory.resolve("conntrackd.conf") + " -s 2>/dev/null || true");
         Matcher count = Pattern.compile("cache " + cache + ":\\s+current active connections:\\s+(\\d+)")
-                .matcher(said);
+                .matcher(output);
         return count.find() ? Long.parseLong(count.group(1)) : -1;
     }
 
     @Override
-    public List<Long> processes() {
+    public List<Long> pids() {
         return daemon.filter(BackgroundProcess::isAlive)
-                .map(BackgroundProcess::processes)
+                .map(BackgroundProcess::pids)
                 .orElse(List.of());
     }
 
     @Override
-    public String notifications() {
-        return "    notify_master \"" + files + "/notify primary\"\n    notify_backup \"" + files
-                + "/notify backup\"\n    notify_fault \"" + files + "/notify fault\"";
+    public String notifyLines() {
+        return "    notify_master \"" + directory + "/notify primary\"\n    notify_backup \"" + directory
+                + "/notify backup\"\n    notify_fault \"" + directory + "/notify fault\"";
     }
 
     @Override

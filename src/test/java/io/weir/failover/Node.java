@@ -17,9 +17,9 @@ public final class Node implements AutoCloseable {
     private final Balancer balancer;
     private final Keepalived keepalived;
 
-    /** Creates the load balancer of a host. {@code files} is the directory for the load balancer's files. */
-    public interface Maker {
-        Balancer make(Rack rack, Place place, Path files);
+    /** Creates the load balancer of a host. {@code hostDirectory} is the directory for the load balancer's files. */
+    public interface BalancerFactory {
+        Balancer create(Rack rack, Place place, Path hostDirectory);
     }
 
     private Node(Path namespace, Balancer balancer, Keepalived keepalived) {
@@ -29,14 +29,14 @@ public final class Node implements AutoCloseable {
     }
 
     /** Creates the node without starting anything. */
-    public static Node on(Rack rack, Place place, Path directory, Maker maker) {
+    public static Node create(Rack rack, Place place, Path directory, BalancerFactory factory) {
         try {
-            Path files = Files.createDirectories(directory.resolve(place.role()));
-            Balancer balancer = maker.make(rack, place, files);
+            Path hostDirectory = Files.createDirectories(directory.resolve(place.role()));
+            Balancer balancer = factory.create(rack, place, hostDirectory);
             String configuration = balancer instanceof WeirBalancer weir
-                    ? Keepalived.example(place, weir.pins(), files.resolve("vrrp"))
-                    : Keepalived.foreign(place, balancer.notifications());
-            return new Node(rack.path(place.role()), balancer, new Keepalived(rack, place, files, configuration));
+                    ? Keepalived.example(place, weir.pins(), hostDirectory.resolve("vrrp"))
+                    : Keepalived.exampleWithoutWeir(place, balancer.notifyLines());
+            return new Node(rack.path(place.role()), balancer, new Keepalived(rack, place, hostDirectory, configuration));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -56,7 +56,7 @@ public final class Node implements AutoCloseable {
     }
 
     /** Kills all of the node's processes and waits until they have ended. */
-    void end() {
+    void killAndWait() {
         kill();
         processes()
                 .map(ProcessHandle::of)
@@ -65,7 +65,7 @@ public final class Node implements AutoCloseable {
     }
 
     private Stream<Long> processes() {
-        return Stream.concat(keepalived.processes().stream(), balancer.processes().stream());
+        return Stream.concat(keepalived.processes().stream(), balancer.pids().stream());
     }
 
     /** Sends SIGSTOP to all processes. */
@@ -78,31 +78,31 @@ public final class Node implements AutoCloseable {
     }
 
     /** Stops keepalived with SIGTERM, so that it hands the VIPs over to another node. */
-    Instant retire() {
+    Instant handOver() {
         return signal("TERM", keepalived.processes().stream());
     }
 
     /** Sends a signal to the load balancer's processes only. */
     void signalBalancer(String signal) {
-        signal(signal, balancer.processes().stream());
+        signal(signal, balancer.pids().stream());
     }
 
     /** Sends a signal to the processes, and returns the time at which it was sent. */
     private Instant signal(String signal, Stream<Long> processes) {
         String pids = processes.map(String::valueOf).collect(Collectors.joining(" "));
         // Ignore errors from kill, because short-lived children of keepalived may have exited already.
-        return Timed.now(namespace, "kill -" + signal + " " + pids + " || true");
+        return TimedCommand.run(namespace, "kill -" + signal + " " + pids + " || true");
     }
 
     @Override
     public void close() {
-        thawIfAny();
+        thawIfAlive();
         keepalived.close();
         balancer.close();
     }
 
-    private void thawIfAny() {
-        if (!keepalived.processes().isEmpty() || !balancer.processes().isEmpty()) {
+    private void thawIfAlive() {
+        if (!keepalived.processes().isEmpty() || !balancer.pids().isEmpty()) {
             thaw();
         }
     }

@@ -13,7 +13,7 @@ import java.util.Map;
  * @param failures the number of broken connections for each cause
  * @param pauseMillis the longest time for which the client process itself was stalled
  */
-public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> failures, double pauseMillis) {
+public record Outcome(Map<Group, GroupResult> held, NewConnections fresh, Map<String, Long> failures, double pauseMillis) {
 
     /** Groups of connections in the report. */
     public enum Group {
@@ -35,22 +35,22 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
     }
 
     /** The results of a group; empty results if it had no connections. */
-    public Held of(Group group) {
-        return held.getOrDefault(group, new Held(0, 0, 0, List.of()));
+    public GroupResult of(Group group) {
+        return held.getOrDefault(group, new GroupResult(0, 0, 0, List.of()));
     }
 
     /** Returns the number of connections that were open before the failover event. */
     public long total() {
-        return held.values().stream().mapToLong(Held::total).sum();
+        return held.values().stream().mapToLong(GroupResult::total).sum();
     }
 
     public long survivors() {
-        return held.values().stream().mapToLong(Held::survivors).sum();
+        return held.values().stream().mapToLong(GroupResult::survivors).sum();
     }
 
     /** The number of connections that were reset, closed early, or got wrong bytes. */
     public long broken() {
-        return held.values().stream().mapToLong(Held::broken).sum();
+        return held.values().stream().mapToLong(GroupResult::broken).sum();
     }
 
     /**
@@ -61,9 +61,9 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
      * @param silent how many connections stopped receiving data
      * @param stallMillis the longest stall of each surviving connection, in ascending order
      */
-    public record Held(long total, long broken, long silent, List<Double> stallMillis) {
+    public record GroupResult(long total, long broken, long silent, List<Double> stallMillis) {
 
-        public Held {
+        public GroupResult {
             stallMillis = List.copyOf(stallMillis);
         }
 
@@ -72,10 +72,10 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
         }
 
         /** Returns a quantile (0 to 1) of the stall times in milliseconds, or 0 if no connection survived. */
-        public double stall(double share) {
+        public double stallQuantile(double quantile) {
             return stallMillis.isEmpty()
                     ? 0
-                    : stallMillis.get((int) Math.min(stallMillis.size() - 1L, (long) (share * stallMillis.size())));
+                    : stallMillis.get((int) Math.min(stallMillis.size() - 1L, (long) (quantile * stallMillis.size())));
         }
     }
 
@@ -88,10 +88,10 @@ public record Outcome(Map<Group, Held> held, Fresh fresh, Map<String, Long> fail
      * @param refusedMillis for how long new connections got no answer to their first SYN
      * @param slowestMillis the time taken by the slowest successful connection
      */
-    public record Fresh(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}
+    public record NewConnections(long attempts, long failed, long broken, double refusedMillis, double slowestMillis) {}
 
     /** Converts durations from nanoseconds to milliseconds, and sorts them in ascending order. */
-    static List<Double> millis(long[] nanos) {
+    static List<Double> toSortedMillis(long[] nanos) {
         return Arrays.stream(nanos).sorted().mapToObj(stall -> stall / 1e6).toList();
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.failover;
 
-import io.weir.failover.Connections.Way;
+import io.weir.failover.ClientProcess.AddressPair;
 import io.weir.testing.Namespaces;
 import io.weir.testing.Run;
 import java.net.InetSocketAddress;
@@ -33,10 +33,10 @@ public final class Rack implements AutoCloseable {
     private static final String SWITCH = "switch";
 
     /** The length of each veth interface's transmit queue, in frames. */
-    private static final int QUEUED = 8192;
+    private static final int TX_QUEUE_FRAMES = 8192;
 
     /** The number of client addresses in each family. */
-    private static final int SOURCES = 8;
+    private static final int CLIENT_ADDRESSES = 8;
 
     private final Namespaces namespaces;
     private final String prefix;
@@ -50,11 +50,11 @@ public final class Rack implements AutoCloseable {
         FOUR("lb-4", 250);
 
         private final String role;
-        private final int number;
+        private final int lastOctet;
 
-        Place(String role, int number) {
+        Place(String role, int lastOctet) {
             this.role = role;
-            this.number = number;
+            this.lastOctet = lastOctet;
         }
 
         public String role() {
@@ -63,7 +63,7 @@ public final class Rack implements AutoCloseable {
 
         /** The host's address on the backends' network. */
         public String address() {
-            return "10.0.0." + number;
+            return "10.0.0." + lastOctet;
         }
     }
 
@@ -75,19 +75,19 @@ public final class Rack implements AutoCloseable {
         this.places = List.of(Place.values()).subList(0, hosts);
         this.namespaces = new Namespaces(prefix);
         try {
-            namespaces.make(SWITCH);
+            namespaces.create(SWITCH);
             in(
                     SWITCH,
                     "echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6;"
                             + "for bridge in front back; do ip link add $bridge type bridge mcast_snooping 0;"
                             + " ip link set $bridge up; done");
-            host(CLIENT, 0);
-            plug(CLIENT, "eth0", "front", "client", 0);
-            host(BACKEND, 0);
-            plug(BACKEND, "eth0", "back", "backend", 0);
-            addresses();
+            createHost(CLIENT, 0);
+            connectToSwitch(CLIENT, "eth0", "front", "client", 0);
+            createHost(BACKEND, 0);
+            connectToSwitch(BACKEND, "eth0", "back", "backend", 0);
+            assignAddresses();
             for (Place place : places) {
-                host(place);
+                createHost(place);
             }
         } catch (RuntimeException failed) {
             close();
@@ -95,8 +95,8 @@ public final class Rack implements AutoCloseable {
         }
     }
 
-    private void host(String role, int forward) {
-        namespaces.make(role);
+    private void createHost(String role, int forward) {
+        namespaces.create(role);
         Namespaces.sysctl(
                 path(role),
                 "net.ipv4.ip_local_port_range=1024 65000",
@@ -110,9 +110,9 @@ public final class Rack implements AutoCloseable {
                 "net.ipv6.conf.all.forwarding=" + forward);
     }
 
-    private void addresses() {
+    private void assignAddresses() {
         StringBuilder client = new StringBuilder();
-        for (int i = 0; i < SOURCES; i++) {
+        for (int i = 0; i < CLIENT_ADDRESSES; i++) {
             client.append("addr add 192.0.2.").append(200 + i).append("/24 dev eth0\n");
             client.append("addr add 2001:db8::").append(200 + i).append("/64 dev eth0 nodad\n");
         }
@@ -126,15 +126,15 @@ public final class Rack implements AutoCloseable {
     }
 
     /** Creates a host, or recreates it after {@link #powerOff}. */
-    public void host(Place place) {
-        host(place.role(), 1);
-        plug(place.role(), "eth0", "front", place.role() + "-0", place.number);
-        plug(place.role(), "eth1", "back", place.role() + "-1", place.number);
+    public void createHost(Place place) {
+        createHost(place.role(), 1);
+        connectToSwitch(place.role(), "eth0", "front", place.role() + "-0", place.lastOctet);
+        connectToSwitch(place.role(), "eth1", "back", place.role() + "-1", place.lastOctet);
         in(
                 place.role(),
-                "ip addr add 192.0.2." + place.number + "/24 dev eth0; ip addr add 2001:db8::" + place.number
+                "ip addr add 192.0.2." + place.lastOctet + "/24 dev eth0; ip addr add 2001:db8::" + place.lastOctet
                         + "/64 dev eth0 nodad; ip addr add " + place.address()
-                        + "/24 dev eth1; ip addr add 2001:db8:1::" + place.number + "/64 dev eth1 nodad");
+                        + "/24 dev eth1; ip addr add 2001:db8:1::" + place.lastOctet + "/64 dev eth1 nodad");
     }
 
     /**
@@ -144,44 +144,44 @@ public final class Rack implements AutoCloseable {
      *
      * <p>Both ends get a transmit queue to absorb bursts of retransmissions, because a veth buffers only 256 frames.
      */
-    private void plug(String role, String device, String bridge, String port, int group) {
+    private void connectToSwitch(String role, String device, String bridge, String port, int group) {
         namespaces.connect(role, device, SWITCH, port);
         in(
                 SWITCH,
                 "ip link set " + port + " master " + bridge + " group " + group + "; bridge link set dev " + port
-                        + " flood off; " + queue(port));
-        in(role, queue(device));
+                        + " flood off; " + txQueueCommand(port));
+        in(role, txQueueCommand(device));
     }
 
     /**
      * Returns the command that adds a transmit queue to a veth. Since Linux 6.16, frames wait in this queue when the
      * receive ring at the veth's other end is full.
      */
-    private static String queue(String device) {
-        return "tc qdisc replace dev " + device + " root pfifo limit " + QUEUED;
+    private static String txQueueCommand(String device) {
+        return "tc qdisc replace dev " + device + " root pfifo limit " + TX_QUEUE_FRAMES;
     }
 
     /**
      * Adds ECMP routes that spread the traffic over the given hosts. The client and the backend compute their ECMP
      * hashes independently, as two separate routers would.
      */
-    public void spread(Place... over) {
+    public void enableEcmp(Place... nextHops) {
         for (String role : List.of(CLIENT, BACKEND)) {
             in(
                     role,
                     "sysctl -qw net.ipv4.fib_multipath_hash_policy=1 net.ipv6.fib_multipath_hash_policy=1;"
-                            + routes(role.equals(CLIENT), over));
+                            + ecmpRouteCommands(role.equals(CLIENT), nextHops));
         }
     }
 
-    private static String routes(boolean toVip, Place... over) {
+    private static String ecmpRouteCommands(boolean toVip, Place... nextHops) {
         StringBuilder v4 = new StringBuilder("ip route replace " + (toVip ? VIP : "default"));
         StringBuilder v6 = new StringBuilder("; ip -6 route replace " + (toVip ? VIP6 : "default"));
-        for (Place place : over) {
-            v4.append(" nexthop via ").append(toVip ? "192.0.2." : "10.0.0.").append(place.number);
+        for (Place place : nextHops) {
+            v4.append(" nexthop via ").append(toVip ? "192.0.2." : "10.0.0.").append(place.lastOctet);
             v6.append(" nexthop via ")
                     .append(toVip ? "2001:db8::" : "2001:db8:1::")
-                    .append(place.number);
+                    .append(place.lastOctet);
         }
         return v4.append(v6).toString();
     }
@@ -193,10 +193,10 @@ public final class Rack implements AutoCloseable {
      * <p>Also moves the second backend (10.0.0.2 and 2001:db8:1::2) off the host that it shared with the first. With
      * separate hosts, a packet that is sent to the wrong backend breaks its connection, so tests notice the mistake.
      */
-    void route() {
-        host(ROUTER, 1);
-        plug(ROUTER, "eth0", "front", "router-0", 0);
-        plug(ROUTER, "eth1", "back", "router-1", 0);
+    void addRouter() {
+        createHost(ROUTER, 1);
+        connectToSwitch(ROUTER, "eth0", "front", "router-0", 0);
+        connectToSwitch(ROUTER, "eth1", "back", "router-1", 0);
         // ECMP must keep each connection on one node, so hash the packet's 5-tuple (policy 3). The usual policy 1 does
         // not work on a veth. There it reuses the sending socket's hash, which Linux changes at each TCP timeout.
         in(
@@ -213,16 +213,16 @@ public final class Rack implements AutoCloseable {
                 "sysctl -qw net.ipv4.conf.all.accept_redirects=0 net.ipv4.conf.eth0.accept_redirects=0 net.ipv6.conf.eth0.accept_redirects=0;"
                         + " ip route add " + VIP + " via 192.0.2.1; ip route add " + VIP6 + " via 2001:db8::1");
         in(BACKEND, "ip addr del 10.0.0.2/24 dev eth0; ip addr del 2001:db8:1::2/64 dev eth0");
-        host(SECOND_BACKEND, 0);
-        plug(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
+        createHost(SECOND_BACKEND, 0);
+        connectToSwitch(SECOND_BACKEND, "eth0", "back", SECOND_BACKEND, 0);
         in(
                 SECOND_BACKEND,
                 "ip addr add 10.0.0.2/24 dev eth0; ip addr add 2001:db8:1::2/64 dev eth0; ip route add default via "
                         + GATEWAY + "; ip route add default via " + GATEWAY6);
     }
 
-    /** Undoes {@link #spread}: traffic in both directions again goes through the VRRP master. */
-    public void gather() {
+    /** Undoes {@link #enableEcmp}: traffic in both directions again goes through the VRRP master. */
+    public void disableEcmp() {
         in(CLIENT, "ip route del " + VIP + "; ip -6 route del " + VIP6);
         in(BACKEND, "ip route replace default via " + GATEWAY + "; ip -6 route replace default via " + GATEWAY6);
     }
@@ -231,33 +231,33 @@ public final class Rack implements AutoCloseable {
      * Disconnects both interfaces of a host with a single command. With two commands, a process on the host could react
      * to the loss of the first link while the second link still works.
      */
-    public Instant cut(Place place) {
-        return Timed.now(namespaces.path(SWITCH), "ip link set group " + place.number + " down");
+    public Instant disconnect(Place place) {
+        return TimedCommand.run(namespaces.path(SWITCH), "ip link set group " + place.lastOctet + " down");
     }
 
     public void reconnect(Place place) {
-        in(SWITCH, "ip link set group " + place.number + " up");
+        in(SWITCH, "ip link set group " + place.lastOctet + " up");
     }
 
     /** Removes the host. Its processes must have ended, because otherwise its namespace continues to exist. */
     public void powerOff(Place place) {
-        cut(place);
+        disconnect(place);
         in(SWITCH, "ip link del " + place.role() + "-0; ip link del " + place.role() + "-1");
         namespaces.remove(place.role());
     }
 
     /** Returns a (client address, VIP) pair for each client address, alternating between IPv4 and IPv6. */
-    static List<Way> ways() {
-        List<Way> ways = new ArrayList<>();
-        for (int i = 0; i < SOURCES; i++) {
-            ways.add(way("192.0.2." + (200 + i), VIP));
-            ways.add(way("2001:db8::" + (200 + i), VIP6));
+    static List<AddressPair> addressPairs() {
+        List<AddressPair> pairs = new ArrayList<>();
+        for (int i = 0; i < CLIENT_ADDRESSES; i++) {
+            pairs.add(addressPair("192.0.2." + (200 + i), VIP));
+            pairs.add(addressPair("2001:db8::" + (200 + i), VIP6));
         }
-        return ways;
+        return pairs;
     }
 
-    private static Way way(String from, String vip) {
-        return new Way(new InetSocketAddress(from, 0), new InetSocketAddress(vip, PORT));
+    private static AddressPair addressPair(String from, String vip) {
+        return new AddressPair(new InetSocketAddress(from, 0), new InetSocketAddress(vip, PORT));
     }
 
     /** Returns the load balancer hosts of this network. */
@@ -270,8 +270,8 @@ public final class Rack implements AutoCloseable {
     }
 
     /** Runs a shell command on a host and returns its output. The command must succeed. */
-    public String in(String role, String line) {
-        return namespaces.in(role, line);
+    public String in(String role, String command) {
+        return namespaces.run(role, command);
     }
 
     public Path path(String role) {

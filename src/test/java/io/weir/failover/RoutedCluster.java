@@ -5,7 +5,7 @@ import io.weir.cli.ExitCode;
 import io.weir.failover.Rack.Place;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
-import io.weir.testing.DirectCommands;
+import io.weir.testing.InProcessCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -36,12 +36,12 @@ public final class RoutedCluster implements AutoCloseable {
     private static final Pattern NEXT_HOP = Pattern.compile("via \\S*[.:](\\d+) ");
 
     /** The router configuration from the manual. */
-    private static final Path ROUTER =
+    private static final Path ROUTER_CONFIG =
             Path.of(System.getProperty("weir.root", "."), "cluster-config", "bird-router-full-nat.conf");
 
     private final Rack rack;
-    private final Path files;
-    private final List<BackgroundProcess> others = new ArrayList<>();
+    private final Path directory;
+    private final List<BackgroundProcess> supportProcesses = new ArrayList<>();
     private final Map<Place, BackgroundProcess> daemons = new ConcurrentHashMap<>();
     private final Map<Place, BackgroundProcess> birds = new ConcurrentHashMap<>();
     private Layout layout = Layout.DIRECT_RETURN;
@@ -59,15 +59,15 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     public RoutedCluster(String prefix, int hosts, Layout layout) throws IOException {
-        Leftovers.ofTheDead(prefix);
-        this.files = Files.createTempDirectory(Leftovers.ownName(prefix) + "-");
+        Leftovers.removeOrphans(prefix);
+        this.directory = Files.createTempDirectory(Leftovers.ownName(prefix) + "-");
         this.rack = new Rack(prefix, hosts);
         try {
-            rack.route();
+            rack.addRouter();
             setUp(layout);
-            others.add(bird(Rack.ROUTER, ROUTER.toAbsolutePath()));
+            supportProcesses.add(startBird(Rack.ROUTER, ROUTER_CONFIG.toAbsolutePath()));
             for (String backend : List.of(Rack.BACKEND, Rack.SECOND_BACKEND)) {
-                others.add(DrillServer.start(rack, backend));
+                supportProcesses.add(DrillServer.start(rack, backend));
             }
         } catch (RuntimeException failed) {
             close();
@@ -75,12 +75,12 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
-    private void setUp(Layout wanted) {
-        layout = wanted;
+    private void setUp(Layout newLayout) {
+        layout = newLayout;
         rack.places().forEach(this::setUp);
         List<String> backends = List.of(Rack.BACKEND, Rack.SECOND_BACKEND);
         if (layout == Layout.DIRECT_RETURN) {
-            String file = configuration(Place.ONE).toString();
+            String file = configFile(Place.ONE).toString();
             for (String proxy : List.of("web", "web-v6")) {
                 String script =
                         runInProcess(Place.ONE, "backend", proxy, "-c", file).split("# The same at each boot")[0];
@@ -97,13 +97,13 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     /** Reconfigures the running nodes for another forwarding layout, and reloads Weir and BIRD on each node. */
-    public void change(Layout wanted) {
-        setUp(wanted);
+    public void changeLayout(Layout newLayout) {
+        setUp(newLayout);
         daemons.keySet().forEach(place -> {
             rack.in(place.role(), "birdc -s " + home(place.role()).resolve("bird.ctl") + " configure");
-            String answer = api(place, "POST", "reload");
-            if (!answer.contains("\"success\":true")) {
-                throw new IllegalStateException("the reload failed: " + answer);
+            String response = api(place, "POST", "reload");
+            if (!response.contains("\"success\":true")) {
+                throw new IllegalStateException("the reload failed: " + response);
             }
         });
     }
@@ -113,10 +113,10 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     private Path home(String role) {
-        return files.resolve(role);
+        return directory.resolve(role);
     }
 
-    private Path configuration(Place place) {
+    private Path configFile(Place place) {
         return home(place.role()).resolve("weir/weir.edn");
     }
 
@@ -147,7 +147,7 @@ public final class RoutedCluster implements AutoCloseable {
                                 + " --bgp 192.0.2.1 --bgp 2001:db8::1%s")
                         .formatted(mode, home, Rack.VIP, Rack.VIP6, Rack.PORT, gateways + peers)
                         .split(" "));
-        edit(
+        editConfig(
                 place,
                 text -> text.replace("/etc/weir/keyring", home(Place.ONE.role()) + "/weir/keyring")
                         .replace("/var/lib/weir", home.toString())
@@ -179,9 +179,9 @@ public final class RoutedCluster implements AutoCloseable {
         }
     }
 
-    public void edit(Place place, UnaryOperator<String> change) {
+    public void editConfig(Place place, UnaryOperator<String> change) {
         try {
-            Files.writeString(configuration(place), change.apply(Files.readString(configuration(place))));
+            Files.writeString(configFile(place), change.apply(Files.readString(configFile(place))));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -191,7 +191,7 @@ public final class RoutedCluster implements AutoCloseable {
      * Starts the BIRD routing daemon with real-time priority. All simulated hosts share the same CPUs, so the load of
      * one host could otherwise delay the BFD packets of another. Real hosts do not have this problem.
      */
-    private BackgroundProcess bird(String role, Path file) {
+    private BackgroundProcess startBird(String role, Path file) {
         home(role).toFile().mkdirs();
         return BackgroundProcess.start(
                 rack.path(role),
@@ -207,16 +207,16 @@ public final class RoutedCluster implements AutoCloseable {
                         home(role).resolve("bird.ctl").toString()));
     }
 
-    private List<String> words(Place place, String... arguments) {
+    private List<String> commandLine(Place place, String... arguments) {
         return Stream.concat(
                         Stream.of("env", "STATE_DIRECTORY=" + home(place.role())),
-                        BuiltProgram.words(arguments).stream())
+                        BuiltProgram.command(arguments).stream())
                 .toList();
     }
 
     /** Runs a weir command without starting a JVM, and returns its output. */
     private String runInProcess(Place place, String... arguments) {
-        DirectCommands.Result result = DirectCommands.commandLine(rack.path(place.role()), arguments);
+        InProcessCommands.Result result = InProcessCommands.commandLine(rack.path(place.role()), arguments);
         if (result.status() != ExitCode.DONE) {
             throw new IllegalStateException("weir " + arguments[0] + " failed: " + result.output() + result.errors());
         }
@@ -229,7 +229,7 @@ public final class RoutedCluster implements AutoCloseable {
                 place,
                 Stream.concat(
                                 Stream.of(arguments),
-                                Stream.of("-c", configuration(place).toString()))
+                                Stream.of("-c", configFile(place).toString()))
                         .toArray(String[]::new));
     }
 
@@ -240,25 +240,25 @@ public final class RoutedCluster implements AutoCloseable {
     public String doctor(Place place) {
         return rack.in(
                 place.role(),
-                words(place, "doctor", "-c", configuration(place).toString()).stream()
+                commandLine(place, "doctor", "-c", configFile(place).toString()).stream()
                         .map(word -> "'" + word + "'")
                         .collect(Collectors.joining(" ")));
     }
 
     /** Starts {@code weir trace} on a node, inside the test's own JVM. The caller must stop it. */
     public Process trace(Place place) {
-        return DirectCommands.start(
-                rack.path(place.role()), "trace", "-c", configuration(place).toString());
+        return InProcessCommands.start(
+                rack.path(place.role()), "trace", "-c", configFile(place).toString());
     }
 
     /** Starts a Weir node. Also starts the BIRD routing daemon on the node's host, unless it is already running. */
     public void start(Place place) {
-        birds.computeIfAbsent(place, _ -> bird(place.role(), home(place.role()).resolve("bird/bird.conf")));
+        birds.computeIfAbsent(place, _ -> startBird(place.role(), home(place.role()).resolve("bird/bird.conf")));
         BackgroundProcess daemon = BackgroundProcess.start(
                 rack.path(place.role()),
-                words(place, "run", "-c", configuration(place).toString()));
+                commandLine(place, "run", "-c", configFile(place).toString()));
         daemons.put(place, daemon);
-        daemon.await(line -> line.contains(" ready: "));
+        daemon.awaitLine(line -> line.contains(" ready: "));
     }
 
     public void stop(Place place) {
@@ -280,16 +280,16 @@ public final class RoutedCluster implements AutoCloseable {
      * would lose. Returns the time at which the links were disconnected.
      */
     public Instant powerOff(Place place) {
-        Instant cut = rack.cut(place);
+        Instant disconnectedAt = rack.disconnect(place);
         kill(place);
         stopBird(place);
         detach(place, true);
-        return cut;
+        return disconnectedAt;
     }
 
     /** Detaches a node's data path as {@code weir detach} does, but inside the test's own JVM. */
     public void detach(Place place, boolean force) {
-        DirectCommands.run(rack.path(place.role()), pins(place), node -> node.detach(force));
+        InProcessCommands.run(rack.path(place.role()), pins(place), node -> node.detach(force));
     }
 
     /** Sends a request without a body to the node's admin API, and returns the answer, which may be an error. */
@@ -302,25 +302,25 @@ public final class RoutedCluster implements AutoCloseable {
      * Layout#ROUTED_SOURCES}, also waits for the routes to the NAT source addresses.
      */
     public void awaitRoutes(Place... places) {
-        Map<String, List<String>> wanted = new HashMap<>();
-        List<String> all = Stream.of(places).map(RoutedCluster::hop).sorted().toList();
-        Stream.of(Rack.VIP, Rack.VIP6).forEach(vip -> wanted.put(vip, all));
+        Map<String, List<String>> expected = new HashMap<>();
+        List<String> allHops = Stream.of(places).map(RoutedCluster::lastOctet).sorted().toList();
+        Stream.of(Rack.VIP, Rack.VIP6).forEach(vip -> expected.put(vip, allHops));
         if (layout == Layout.ROUTED_SOURCES) {
-            Stream.of("10.9.0.0/28", "2001:db8:9::/64").forEach(network -> wanted.put(network, all));
+            Stream.of("10.9.0.0/28", "2001:db8:9::/64").forEach(network -> expected.put(network, allHops));
             for (Place place : rack.places()) {
-                List<String> own = List.of(places).contains(place) ? List.of(hop(place)) : List.of();
-                Stream.of(source(place), source6(place)).forEach(address -> wanted.put(address, own));
+                List<String> ownHop = List.of(places).contains(place) ? List.of(lastOctet(place)) : List.of();
+                Stream.of(source(place), source6(place)).forEach(address -> expected.put(address, ownHop));
             }
         }
-        await("the router has the next hops " + wanted, () -> {
+        await("the router has the next hops " + expected, () -> {
             String routes = rack.in(Rack.ROUTER, "exec ip -oneline route show table all");
-            return wanted.entrySet().stream()
+            return expected.entrySet().stream()
                     .allMatch(route -> nextHops(routes, route.getKey()).equals(route.getValue()));
         });
     }
 
     /** Returns the last octet of a node's IPv4 address. The node's IPv6 address ends in the same number. */
-    private static String hop(Place place) {
+    private static String lastOctet(Place place) {
         return place.address().substring("10.0.0.".length());
     }
 
@@ -334,7 +334,7 @@ public final class RoutedCluster implements AutoCloseable {
     }
 
     /** Returns the total CPU time that the Weir processes have used. */
-    public Duration spent() {
+    public Duration cpuTime() {
         return daemons.values().stream()
                 .map(daemon -> ProcessHandle.of(daemon.pid())
                         .flatMap(process -> process.info().totalCpuDuration())
@@ -348,21 +348,21 @@ public final class RoutedCluster implements AutoCloseable {
 
     /** Waits until these nodes have replicated their connections to each other. */
     public void awaitSync(Place... places) {
-        List<String> wanted = List.of(
+        List<String> expected = List.of(
                 "lb_cluster_nodes_total{state=\"alive\"} " + places.length,
                 "lb_cluster_in_sync 1",
                 "lb_unprotected_connections 0");
         await(
                 "the nodes are in sync",
-                () -> Stream.of(places).allMatch(place -> metrics(place).containsAll(wanted)));
+                () -> Stream.of(places).allMatch(place -> metrics(place).containsAll(expected)));
     }
 
-    private void await(String what, BooleanSupplier condition) {
+    private void await(String description, BooleanSupplier condition) {
         if (!Until.withBackoff(TIMEOUT, condition)) {
-            throw new IllegalStateException("timed out waiting until " + what + "; the router has "
+            throw new IllegalStateException("timed out waiting until " + description + "; the router has "
                     + rack.in(Rack.ROUTER, "ip route; ip -6 route")
                     + daemons.values().stream()
-                            .flatMap(daemon -> daemon.said().stream())
+                            .flatMap(daemon -> daemon.output().stream())
                             .collect(Collectors.joining("\n")));
         }
     }
@@ -371,7 +371,7 @@ public final class RoutedCluster implements AutoCloseable {
     public String diagnosis() {
         return daemons.entrySet().stream()
                         .flatMap(node -> Stream.concat(
-                                        node.getValue().said().stream(),
+                                        node.getValue().output().stream(),
                                         metrics(node.getKey()).stream()
                                                 .filter(line -> line.matches("(lb_cluster|lb_.*reason=).*(?<! 0)")))
                                 .map(line -> node.getKey().role() + ": " + line))
@@ -381,7 +381,7 @@ public final class RoutedCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        Stream.of(daemons.values(), birds.values(), others).flatMap(Collection::stream).toList().parallelStream()
+        Stream.of(daemons.values(), birds.values(), supportProcesses).flatMap(Collection::stream).toList().parallelStream()
                 .forEach(BackgroundProcess::close);
         rack.close();
         Leftovers.remove(Leftovers.ownName(rack.prefix())); // so that the next test starts without pinned maps

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /** Waits for a condition. */
 final class Until {
 
-    private static final long BETWEEN_LOOKS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private Until() {}
@@ -20,20 +20,20 @@ final class Until {
             if (System.nanoTime() > deadline) {
                 return false;
             }
-            LockSupport.parkNanos(BETWEEN_LOOKS);
+            LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }
         return true;
     }
 
     /** Like {@link #within}, but polls less and less often. Use it for costly checks, such as running a process. */
     static boolean withBackoff(Duration timeout, BooleanSupplier condition) {
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         while (!condition.getAsBoolean()) {
-            long waited = System.nanoTime() - began;
-            if (waited > timeout.toNanos()) {
+            long elapsedNanos = System.nanoTime() - start;
+            if (elapsedNanos > timeout.toNanos()) {
                 return false;
             }
-            LockSupport.parkNanos(Math.clamp(waited / 4, BETWEEN_LOOKS, LONGEST_PAUSE_NANOS));
+            LockSupport.parkNanos(Math.clamp(elapsedNanos / 4, POLL_INTERVAL_NANOS, LONGEST_PAUSE_NANOS));
         }
         return true;
     }

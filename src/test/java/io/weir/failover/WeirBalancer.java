@@ -6,7 +6,7 @@ import io.weir.failover.Rack.Place;
 import io.weir.node.host.ReadyFile;
 import io.weir.testing.BackgroundProcess;
 import io.weir.testing.BuiltProgram;
-import io.weir.testing.DirectCommands;
+import io.weir.testing.InProcessCommands;
 import io.weir.testing.Leftovers;
 import io.weir.testing.Run;
 import java.io.IOException;
@@ -35,43 +35,43 @@ public final class WeirBalancer implements Balancer {
     private static final Path EXAMPLES =
             Path.of(System.getProperty("weir.root", "."), "cluster-config").toAbsolutePath();
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Pattern CLUSTER = Pattern.compile("^lb_(cluster|sync|unprotected|promoted)_");
+    private static final Pattern CLUSTER_METRICS = Pattern.compile("^lb_(cluster|sync|unprotected|promoted)_");
     private static final Path BPFFS = Path.of("/sys/fs/bpf");
 
     private final Rack rack;
     private final Place place;
     private final Path pins;
-    private final Path file;
+    private final Path configFile;
     private final Path keyring;
     private Optional<BackgroundProcess> daemon = Optional.empty();
 
-    /** Creates a load balancer that keeps its files in the directory {@code files}. */
-    public WeirBalancer(Rack rack, Place place, Path files) {
-        this(rack, place, files, UnaryOperator.identity());
+    /** Creates a load balancer that keeps its files in the directory {@code directory}. */
+    public WeirBalancer(Rack rack, Place place, Path directory) {
+        this(rack, place, directory, UnaryOperator.identity());
     }
 
     /** Creates a load balancer with a small flow table, which takes less CPU time to allocate and to scan. */
-    public static WeirBalancer small(Rack rack, Place place, Path files) {
+    public static WeirBalancer small(Rack rack, Place place, Path directory) {
         return new WeirBalancer(
-                rack, place, files, text -> text.replaceFirst(":max-connections [0-9]+", ":max-connections 10000"));
+                rack, place, directory, text -> text.replaceFirst(":max-connections [0-9]+", ":max-connections 10000"));
     }
 
     /**
      * Creates a full-NAT balancer. Its NAT source addresses are {@link Rack#GATEWAY} and {@link Rack#GATEWAY6}, which
      * keepalived moves to the new master together with the VIPs.
      */
-    public static WeirBalancer inFullNat(Rack rack, Place place, Path files) {
-        return new WeirBalancer(rack, place, files, WeirBalancer::fullNat);
+    public static WeirBalancer withFullNat(Rack rack, Place place, Path directory) {
+        return new WeirBalancer(rack, place, directory, WeirBalancer::fullNat);
     }
 
     /** Creates a full-NAT balancer with SNI routes. Connections that match a route go to a separate backend port. */
-    public static WeirBalancer byName(Rack rack, Place place, Path files) {
-        return new WeirBalancer(rack, place, files, WeirBalancer::sniRoutes);
+    public static WeirBalancer withSniRoutes(Rack rack, Place place, Path directory) {
+        return new WeirBalancer(rack, place, directory, WeirBalancer::sniRoutes);
     }
 
-    /** Like {@link #inFullNat}, but IPv4 clients reach the backends over IPv6, and IPv6 clients over IPv4. */
-    public static WeirBalancer acrossFamilies(Rack rack, Place place, Path files) {
-        return new WeirBalancer(rack, place, files, text -> swapTargets(fullNat(text)));
+    /** Like {@link #withFullNat}, but IPv4 clients reach the backends over IPv6, and IPv6 clients over IPv4. */
+    public static WeirBalancer crossFamily(Rack rack, Place place, Path directory) {
+        return new WeirBalancer(rack, place, directory, text -> swapTargets(fullNat(text)));
     }
 
     /** Exchanges the targets of the IPv4 proxy with those of the IPv6 proxy. */
@@ -84,21 +84,21 @@ public final class WeirBalancer implements Balancer {
         return targets.replaceFirst("$3$2$1");
     }
 
-    /** Reloads a running balancer with the configuration of {@link #byName}: full NAT with SNI routes. */
-    public void reloadByName() {
+    /** Reloads a running balancer with the configuration of {@link #withSniRoutes}: full NAT with SNI routes. */
+    public void reloadWithSniRoutes() {
         try {
-            Files.writeString(file, sniRoutes(Files.readString(file)));
+            Files.writeString(configFile, sniRoutes(Files.readString(configFile)));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
-        DirectCommands.run(rack.path(place.role()), pins, PinnedNode::reload);
+        InProcessCommands.run(rack.path(place.role()), pins, PinnedNode::reload);
     }
 
     private static String sniRoutes(String text) {
         return fullNat(text)
                 .replaceAll(
                         ":default-target \\[\"([^\"]*):[0-9]+\"",
-                        ":sni-routes [{:sni-hostname \"" + Wire.NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0");
+                        ":sni-routes [{:sni-hostname \"" + DrillProtocol.SERVER_NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0");
     }
 
     private static String fullNat(String text) {
@@ -108,19 +108,19 @@ public final class WeirBalancer implements Balancer {
                         ":source-addresses [\"" + Rack.GATEWAY + "\" \"" + Rack.GATEWAY6 + "\"] :max-connections");
     }
 
-    private WeirBalancer(Rack rack, Place place, Path files, UnaryOperator<String> change) {
+    private WeirBalancer(Rack rack, Place place, Path directory, UnaryOperator<String> change) {
         this.rack = rack;
         this.place = place;
         this.pins = BPFFS.resolve(Leftovers.ownName(rack.prefix()) + "-" + place.role());
-        this.file = files.resolve("weir.edn");
-        this.keyring = files.resolveSibling("keyring");
+        this.configFile = directory.resolve("weir.edn");
+        this.keyring = directory.resolveSibling("keyring");
         try {
             if (Files.notExists(keyring)) {
                 Files.createFile(
                         keyring, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
                 Files.writeString(keyring, HexFormat.of().formatHex(new SecureRandom().generateSeed(32)) + "\n");
             }
-            Files.writeString(file, change.apply(configuration()));
+            Files.writeString(configFile, change.apply(configuration()));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -136,7 +136,7 @@ public final class WeirBalancer implements Balancer {
                         ":node-id \"" + place.role() + "\" :bind-address \"" + place.address() + "\"")
                 .replaceAll(":seeds \\[.*]", ":seeds [" + seeds + "]")
                 .replace("/etc/weir/keyring", keyring.toString())
-                .replace("/run/weir/vrrp", file.resolveSibling("vrrp").toString())
+                .replace("/run/weir/vrrp", configFile.resolveSibling("vrrp").toString())
                 .replace(":settings\n {", ":settings\n {:pin-path \"" + pins + "\"\n  ");
     }
 
@@ -147,8 +147,8 @@ public final class WeirBalancer implements Balancer {
     @Override
     public void start() {
         daemon = Optional.of(
-                BackgroundProcess.start(rack.path(place.role()), BuiltProgram.words("run", "-c", file.toString())));
-        daemon.get().await(line -> line.contains(" ready: "));
+                BackgroundProcess.start(rack.path(place.role()), BuiltProgram.command("run", "-c", configFile.toString())));
+        daemon.get().awaitLine(line -> line.contains(" ready: "));
         String script = EXAMPLES.resolve("weir-ready").toString();
         await("the node is ready", () -> ReadyFile.isReady(pins) && Run.status(script, pins.toString()) == 0);
     }
@@ -172,7 +172,7 @@ public final class WeirBalancer implements Balancer {
      * Returns the time needed to replicate a new connection to the peers, in milliseconds. The value is the 99th
      * percentile of the last minute.
      */
-    public double lag99() {
+    public double lagP99Millis() {
         String name = "lb_sync_lag_seconds{percentile=\"99\"} ";
         return metrics().stream()
                 .filter(line -> line.startsWith(name))
@@ -182,12 +182,12 @@ public final class WeirBalancer implements Balancer {
     }
 
     /** The number of flows that this node has taken over from peers since its data path was loaded. */
-    public long promoted() {
+    public long promotedFlows() {
         return metric("lb_promoted_connections_total");
     }
 
     /** The number of flows that peers have replicated to this node. */
-    public long held() {
+    public long replicaCount() {
         return metric("lb_cluster_conntrack_sync");
     }
 
@@ -203,11 +203,11 @@ public final class WeirBalancer implements Balancer {
         return rack.http(place).metrics();
     }
 
-    private void await(String what, BooleanSupplier condition) {
+    private void await(String description, BooleanSupplier condition) {
         if (!Until.within(TIMEOUT, condition)) {
             throw new IllegalStateException(place.role() + ": timed out after " + TIMEOUT.toSeconds()
-                    + " s waiting until " + what + "; status: "
-                    + metrics().stream().filter(CLUSTER.asPredicate()).toList());
+                    + " s waiting until " + description + "; status: "
+                    + metrics().stream().filter(CLUSTER_METRICS.asPredicate()).toList());
         }
     }
 
@@ -218,29 +218,29 @@ public final class WeirBalancer implements Balancer {
      * old network namespace. A deleted namespace lives on for minutes, until all its sockets have closed.
      */
     @Override
-    public void loseKernelState() {
+    public void eraseKernelState() {
         Leftovers.remove(String.valueOf(pins.getFileName()));
     }
 
     @Override
-    public List<Long> processes() {
+    public List<Long> pids() {
         return daemon.filter(BackgroundProcess::isAlive)
-                .map(BackgroundProcess::processes)
+                .map(BackgroundProcess::pids)
                 .orElse(List.of());
     }
 
     @Override
-    public String notifications() {
+    public String notifyLines() {
         return "";
     }
 
     @Override
     public void close() {
-        end();
+        stop();
         Path namespace = rack.path(place.role());
         try {
             if (Files.exists(namespace)) { // a powered-off host has no network namespace
-                DirectCommands.run(namespace, pins, node -> node.detach(true));
+                InProcessCommands.run(namespace, pins, node -> node.detach(true));
             }
         } catch (CommandFailure failed) {
             // Continue, so that the other hosts are cleaned up too.
@@ -249,7 +249,7 @@ public final class WeirBalancer implements Balancer {
     }
 
     /** Stops the Weir process. The BPF data path stays attached and keeps forwarding. */
-    public void end() {
+    public void stop() {
         daemon.ifPresent(BackgroundProcess::close);
     }
 
@@ -260,9 +260,9 @@ public final class WeirBalancer implements Balancer {
 
     /** Runs a weir command with the node's configuration file, and returns the exit code. */
     public int command(String subcommand, String... options) {
-        List<String> words = new ArrayList<>(List.of(subcommand, "-c", file.toString()));
-        words.addAll(List.of(options));
-        return DirectCommands.commandLine(rack.path(place.role()), words.toArray(String[]::new))
+        List<String> arguments = new ArrayList<>(List.of(subcommand, "-c", configFile.toString()));
+        arguments.addAll(List.of(options));
+        return InProcessCommands.commandLine(rack.path(place.role()), arguments.toArray(String[]::new))
                 .status();
     }
 }

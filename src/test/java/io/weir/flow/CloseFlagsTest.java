@@ -13,60 +13,60 @@ import org.junit.jupiter.api.Test;
 /** Tests the replication of close flags, which record the FINs and RSTs that a flow has seen. */
 class CloseFlagsTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SETTLE_TIME = Duration.ofMillis(300);
     private static final CloseFlags BOTH_FINS = new CloseFlags(CloseFlags.CLIENT_FIN | CloseFlags.TARGET_FIN);
 
-    private final SideBySide nodes = new SideBySide();
-    private final SideBySide.Node owner = nodes.add("lb-1");
-    private final SideBySide.Node peer = nodes.add("lb-2");
+    private final LockstepCluster nodes = new LockstepCluster();
+    private final LockstepCluster.Node owner = nodes.add("lb-1");
+    private final LockstepCluster.Node peer = nodes.add("lb-2");
 
     @Test
     void close_flags_are_replicated_to_existing_peers_and_to_joining_nodes() {
-        nodes.carry(owner, 2);
+        nodes.openAndReplicate(owner, 2);
         for (CloseFlags flags : List.of(new CloseFlags(CloseFlags.RESET), CloseFlags.NONE, BOTH_FINS)) {
             owner.setCloseFlags(1, flags);
-            nodes.run(MOMENT);
-            assertThat(peer.tables.closeFlags).containsEntry(SideBySide.key(1), flags);
+            nodes.run(SETTLE_TIME);
+            assertThat(peer.tables.closeFlags).containsEntry(LockstepCluster.key(1), flags);
         }
 
-        SideBySide.Node joining = nodes.add("lb-3");
-        nodes.run(MOMENT);
+        LockstepCluster.Node joining = nodes.add("lb-3");
+        nodes.run(SETTLE_TIME);
         assertThat(joining.tables.closeFlags)
-                .containsEntry(SideBySide.key(0), CloseFlags.NONE)
-                .containsEntry(SideBySide.key(1), BOTH_FINS);
+                .containsEntry(LockstepCluster.key(0), CloseFlags.NONE)
+                .containsEntry(LockstepCluster.key(1), BOTH_FINS);
     }
 
     @Test
     void a_peer_too_old_to_support_tcp_close_flags_stays_in_sync() {
-        nodes.carry(owner, 2);
+        nodes.openAndReplicate(owner, 2);
         owner.setCloseFlags(0, BOTH_FINS);
         nodes.withoutCloseFlags.add(new NodeId("lb-3"));
-        SideBySide.Node earlier = nodes.add("lb-3");
-        nodes.run(MOMENT);
+        LockstepCluster.Node olderPeer = nodes.add("lb-3");
+        nodes.run(SETTLE_TIME);
         owner.setCloseFlags(1, BOTH_FINS);
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
 
-        assertThat(earlier.tables.shadows).hasSize(2);
-        assertThat(earlier.tables.closeFlags.values()).containsOnly(CloseFlags.NONE);
-        assertThat(nodes.status(earlier).peers().values()).allMatch(one -> one.repairs() == 0);
+        assertThat(olderPeer.tables.replicas).hasSize(2);
+        assertThat(olderPeer.tables.closeFlags.values()).containsOnly(CloseFlags.NONE);
+        assertThat(nodes.status(olderPeer).peers().values()).allMatch(status -> status.repairs() == 0);
 
         owner.setCloseFlags(1, new CloseFlags(CloseFlags.DELETED));
         owner.close(1);
-        nodes.run(MOMENT);
-        assertThat(earlier.tables.shadows).containsOnlyKeys(SideBySide.key(0));
-        assertThat(peer.tables.closeFlags.get(SideBySide.key(1)).isDeleted()).isTrue();
+        nodes.run(SETTLE_TIME);
+        assertThat(olderPeer.tables.replicas).containsOnlyKeys(LockstepCluster.key(0));
+        assertThat(peer.tables.closeFlags.get(LockstepCluster.key(1)).isDeleted()).isTrue();
     }
 
     @Test
     void fin_flags_are_replicated_even_if_both_nodes_forward_the_flow() {
-        nodes.carry(owner, 1);
-        owner.packet(0);
-        peer.packet(0);
-        nodes.run(MOMENT);
+        nodes.openAndReplicate(owner, 1);
+        owner.receivePacket(0);
+        peer.receivePacket(0);
+        nodes.run(SETTLE_TIME);
 
         owner.setCloseFlags(0, BOTH_FINS);
         owner.close(0);
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
 
         assertThat(peer.tables.find(Flows.numbered(0)).orElseThrow().closeFlags())
                 .isEqualTo(BOTH_FINS);
@@ -74,12 +74,12 @@ class CloseFlagsTest {
 
     @Test
     void a_late_fin_event_does_not_recreate_a_closed_flow_on_the_peer() {
-        nodes.carry(owner, 1);
-        FlowRecord late = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
+        nodes.openAndReplicate(owner, 1);
+        FlowRecord staleFlow = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);
-        owner.exchange.owners.closeFlagsChanged(late, nodes.now(), nodes.now());
-        nodes.run(MOMENT);
-        assertThat(peer.tables.shadows).isEmpty();
+        owner.exchange.owners.closeFlagsChanged(staleFlow, nodes.now(), nodes.now());
+        nodes.run(SETTLE_TIME);
+        assertThat(peer.tables.replicas).isEmpty();
     }
 
     /**
@@ -89,8 +89,8 @@ class CloseFlagsTest {
      */
     @Test
     void a_node_probes_its_tcp_connections_after_a_peer_has_restarted_and_resynced() {
-        nodes.carry(owner, 1);
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        nodes.openAndReplicate(owner, 1);
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertThat(owner.tables.probeRequests).isEqualTo(1);
 
         nodes.restart(peer, true);
@@ -98,7 +98,7 @@ class CloseFlagsTest {
         assertThat(owner.tables.probeRequests)
                 .as("before the peer has the flows")
                 .isEqualTo(1);
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
         assertThat(owner.tables.probeRequests).isEqualTo(2);
     }
 
@@ -114,8 +114,8 @@ class CloseFlagsTest {
 
         assertThat(FlowFrameWriter.write(closed)).isEqualTo(expected);
         assertThat(FlowFrameReader.read(expected)).isEqualTo(closed);
-        for (int wrong : new int[] {0, 32}) {
-            expected[expected.length - 1] = (byte) wrong;
+        for (int invalidFlags : new int[] {0, 32}) {
+            expected[expected.length - 1] = (byte) invalidFlags;
             assertThatThrownBy(() -> FlowFrameReader.read(expected)).isInstanceOf(Frames.MalformedException.class);
         }
     }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.flow.ModelTables.Key;
-import io.weir.flow.ModelTables.Way;
+import io.weir.flow.ModelTables.FlowRoute;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Test;
 /** Tests the replication of flows that are translated between IPv4 and IPv6. They need frames of version 7. */
 class CrossFamilyFlowsTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SETTLE_TIME = Duration.ofMillis(300);
 
     // Hex fragments from which the expected replication frames are built. ChangesWriter describes the format.
-    private static final String HEAD = "03" + "00000007" + "00000003" + "0001e240";
+    private static final String HEADER = "03" + "00000007" + "00000003" + "0001e240";
     private static final String V4_LISTENER = "0001" + "00" + "c0000250" + "01bb" + "03776562";
     private static final String V6_LISTENER = "0001" + "02" + "20010db8000a00000000000000000080" + "01bb" + "03776562";
     private static final String V4_TARGET = "0001" + "00" + "0a010001" + "1f90" + "00";
@@ -38,7 +38,7 @@ class CrossFamilyFlowsTest {
     private static final String V6_SOURCE = "20010db80001000000000000000000fe" + "ee48";
 
     private static final FlowRecord TO_V6 =
-            translated(Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), "2001:db8:1::fe", false);
+            translated(Flows.withTarget(Flows.numbered(1), "[2001:db8:1::1]:8080"), "2001:db8:1::fe", false);
     private static final FlowRecord TO_V4 = translated(
             new FlowRecord(
                     Protocol.TCP,
@@ -53,12 +53,12 @@ class CrossFamilyFlowsTest {
     private static final FlowRecord SAME_FAMILY = translated(Flows.numbered(1), "10.1.0.254", false);
     private static final CloseFlags CLIENT_FIN = new CloseFlags(CloseFlags.CLIENT_FIN);
 
-    private final SideBySide nodes = new SideBySide();
+    private final LockstepCluster nodes = new LockstepCluster();
 
     @Test
     void a_replicated_nat_source_is_encoded_in_the_address_family_of_the_target() {
-        assertFrame(TO_V4, "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
-        assertFrame(TO_V6, "07" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
+        assertFrame(TO_V4, "07" + HEADER + V6_LISTENER + V4_TARGET + "0001" + "04" + V6_CLIENT + V4_SOURCE);
+        assertFrame(TO_V6, "07" + HEADER + V4_LISTENER + V6_TARGET + "0001" + "04" + V4_CLIENT + V6_SOURCE);
     }
 
     @Test
@@ -68,19 +68,19 @@ class CrossFamilyFlowsTest {
 
         assertFrame(
                 flow,
-                "07" + HEAD + V6_LISTENER + V4_TARGET + "0001" + "26" + V6_CLIENT + "fedcba9808" + V4_SOURCE + "01");
+                "07" + HEADER + V6_LISTENER + V4_TARGET + "0001" + "26" + V6_CLIENT + "fedcba9808" + V4_SOURCE + "01");
     }
 
     @Test
     void a_flow_keeps_its_older_replication_format_unless_it_is_translated_between_ipv4_and_ipv6() {
         FlowRecord tunnelled = FlowCopies.withDirectReturn(
-                Flows.to(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
+                Flows.withTarget(Flows.numbered(1), "[2001:db8:1::1]:8080"), Optional.of(DirectReturn.tunnel(6081)));
 
-        assertFrame(SAME_FAMILY, "04" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "04" + V4_CLIENT + V4_SOURCE);
-        assertFrame(tunnelled, "05" + HEAD + V4_LISTENER + V6_TARGET + "0001" + "18" + V4_CLIENT + "17c1");
+        assertFrame(SAME_FAMILY, "04" + HEADER + V4_LISTENER + V4_TARGET + "0001" + "04" + V4_CLIENT + V4_SOURCE);
+        assertFrame(tunnelled, "05" + HEADER + V4_LISTENER + V6_TARGET + "0001" + "18" + V4_CLIENT + "17c1");
         assertFrame(
                 SAME_FAMILY.withCloseFlags(CLIENT_FIN),
-                "06" + HEAD + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
+                "06" + HEADER + V4_LISTENER + V4_TARGET + "0001" + "24" + V4_CLIENT + V4_SOURCE + "01");
     }
 
     /**
@@ -89,12 +89,12 @@ class CrossFamilyFlowsTest {
      */
     @Test
     void a_replication_frame_is_refused_if_its_version_does_not_match_its_content() {
-        byte[] crossing = FlowFrameWriter.write(frame(TO_V4));
-        crossing[0] = 6;
-        byte[] plain = FlowFrameWriter.write(frame(SAME_FAMILY));
-        plain[0] = 7;
+        byte[] crossFamily = FlowFrameWriter.write(frame(TO_V4));
+        crossFamily[0] = 6;
+        byte[] sameFamily = FlowFrameWriter.write(frame(SAME_FAMILY));
+        sameFamily[0] = 7;
 
-        for (byte[] bytes : List.of(crossing, plain)) {
+        for (byte[] bytes : List.of(crossFamily, sameFamily)) {
             assertThatThrownBy(() -> FlowFrameReader.read(bytes))
                     .isInstanceOf(Frames.MalformedException.class)
                     .hasMessageContaining("does not match the version");
@@ -103,59 +103,59 @@ class CrossFamilyFlowsTest {
 
     @Test
     void a_peer_too_old_to_support_ipv4_ipv6_translation_stays_in_sync() {
-        SideBySide.Node owner = nodes.add("lb-1");
-        SideBySide.Node current = nodes.add("lb-2");
+        LockstepCluster.Node owner = nodes.add("lb-1");
+        LockstepCluster.Node current = nodes.add("lb-2");
         nodes.withoutCrossFamily.add(new NodeId("lb-3"));
-        SideBySide.Node older = nodes.add("lb-3");
+        LockstepCluster.Node older = nodes.add("lb-3");
         owner.open(2);
         open(owner, TO_V4);
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
         nodes.restart(older, false); // the restart triggers a full resync
         open(owner, TO_V6);
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
 
-        assertThat(current.tables.way(Key.of(TO_V4))).contains(Way.of(TO_V4));
-        assertThat(current.tables.way(Key.of(TO_V6))).contains(Way.of(TO_V6));
-        assertThat(older.tables.shadows).containsOnlyKeys(SideBySide.key(2));
+        assertThat(current.tables.route(Key.of(TO_V4))).contains(FlowRoute.of(TO_V4));
+        assertThat(current.tables.route(Key.of(TO_V6))).contains(FlowRoute.of(TO_V6));
+        assertThat(older.tables.replicas).containsOnlyKeys(LockstepCluster.key(2));
         Stream.of(owner, current, older)
                 .forEach(node -> assertThat(nodes.status(node).peers().values()).allMatch(peer -> peer.repairs() == 0));
 
         nodes.withoutCrossFamily.clear();
         nodes.restart(older, true);
-        nodes.run(MOMENT);
-        assertThat(older.tables.shadows).hasSize(3);
+        nodes.run(SETTLE_TIME);
+        assertThat(older.tables.replicas).hasSize(3);
     }
 
     @Test
     void the_end_of_a_cross_family_flow_is_not_sent_to_a_peer_running_an_older_version() {
-        SideBySide.Node owner = nodes.add("lb-1");
+        LockstepCluster.Node owner = nodes.add("lb-1");
         nodes.withoutCrossFamily.add(new NodeId("lb-2"));
         nodes.add("lb-2"); // this older node fails the test if it receives an unsupported frame
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
         open(owner, TO_V6);
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
         assertThat(nodes.status(owner).unprotected()).isEqualTo(1);
 
         owner.setCloseFlags(1, CLIENT_FIN);
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
         owner.close(1);
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
         assertThat(nodes.status(owner).unprotected()).isZero();
     }
 
     @Test
     void a_cross_family_flow_is_not_replicated_if_its_nat_source_is_the_hosts_own_address() {
-        SideBySide.Node owner = nodes.add("lb-1");
-        SideBySide.Node peer = nodes.add("lb-2");
+        LockstepCluster.Node owner = nodes.add("lb-1");
+        LockstepCluster.Node peer = nodes.add("lb-2");
         open(owner, translated(TO_V4, "10.1.0.254", true));
-        nodes.run(MOMENT);
+        nodes.run(SETTLE_TIME);
 
-        assertThat(peer.tables.shadows).isEmpty();
+        assertThat(peer.tables.replicas).isEmpty();
         assertThat(nodes.status(owner).unprotected()).isEqualTo(1);
     }
 
-    private static void open(SideBySide.Node node, FlowRecord flow) {
-        node.tables.open(Key.of(flow), Way.of(flow));
+    private static void open(LockstepCluster.Node node, FlowRecord flow) {
+        node.tables.open(Key.of(flow), FlowRoute.of(flow));
     }
 
     private static FlowRecord translated(FlowRecord flow, String source, boolean staysWithHost) {
@@ -167,8 +167,8 @@ class CrossFamilyFlowsTest {
         return new FlowFrame.Changes(new FlowFrame.Head(7, 3, 123_456), List.of(new FlowFrame.Change(true, flow)));
     }
 
-    private static void assertFrame(FlowRecord flow, String bytes) {
-        assertThat(HexFormat.of().formatHex(FlowFrameWriter.write(frame(flow)))).isEqualTo(bytes);
-        assertThat(FlowFrameReader.read(HexFormat.of().parseHex(bytes))).isEqualTo(frame(flow));
+    private static void assertFrame(FlowRecord flow, String hex) {
+        assertThat(HexFormat.of().formatHex(FlowFrameWriter.write(frame(flow)))).isEqualTo(hex);
+        assertThat(FlowFrameReader.read(HexFormat.of().parseHex(hex))).isEqualTo(frame(flow));
     }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class DisabledReplicationTest {
 
-    private record Link(NodeId peer, FlowKind holds, boolean readsCloseFlags, List<byte[]> sent) implements PeerLink {
+    private record Link(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, List<byte[]> sent) implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {
             return sent.add(frame);
@@ -27,7 +27,7 @@ class DisabledReplicationTest {
         replication.frame(link.peer(), silence);
         assertThat(link.sent()).containsExactly(silence);
 
-        replication.frame(link.peer(), FlowFrameWriter.write(new FlowFrame.Differ(1)));
+        replication.frame(link.peer(), FlowFrameWriter.write(new FlowFrame.SumsRequest(1)));
         assertThat(link.sent()).containsExactly(silence, silence);
     }
 }

@@ -20,46 +20,46 @@ class FlowFingerprintSetTest {
 
     @Test
     void deduplication_keeps_only_the_last_update_of_a_flow_even_if_its_target_changed() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             long[] fingerprints = new long[random.nextInt(300)];
-            Map<Integer, Integer> last = new HashMap<>();
+            Map<Integer, Integer> lastIndex = new HashMap<>();
             for (int i = 0; i < fingerprints.length; i++) {
                 int number = random.nextInt(200);
-                FlowRecord flow = Flows.to(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
+                FlowRecord flow = Flows.withTarget(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
                 fingerprints[i] = FlowFingerprint.of(flow, SECRET);
-                last.put(number, i);
+                lastIndex.put(number, i);
             }
-            assertThat(FlowFingerprint.lastOfEach(fingerprints))
-                    .isEqualTo(last.values().stream().mapToInt(i -> i).sorted().toArray());
+            assertThat(FlowFingerprint.lastIndices(fingerprints))
+                    .isEqualTo(lastIndex.values().stream().mapToInt(i -> i).sorted().toArray());
         });
     }
 
     @Test
     void the_set_behaves_like_a_map_under_random_puts_and_removals() {
-        Seed.times(10, random -> {
+        Seed.runCases(10, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Map<Integer, Long> map = new HashMap<>();
             int range = 1 + random.nextInt(5_000);
             for (int i = 0; i < 10_000; i++) {
                 int number = random.nextInt(range);
-                FlowRecord flow = Flows.to(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
+                FlowRecord flow = Flows.withTarget(Flows.numbered(number), "10.1.0." + (1 + random.nextInt(2)) + ":80");
                 long fingerprint = flows.of(flow);
                 if (random.nextInt(3) == 0) {
                     assertThat(flows.contains(fingerprint)).isEqualTo(map.remove(number) != null);
                     flows.remove(fingerprint);
                 } else {
                     Long before = map.put(number, fingerprint);
-                    assertThat(flows.containsAsIs(fingerprint)).isEqualTo(before != null && before == fingerprint);
+                    assertThat(flows.containsExact(fingerprint)).isEqualTo(before != null && before == fingerprint);
                     flows.put(fingerprint);
                 }
             }
-            assertSame(flows, map.values());
+            assertContainsExactly(flows, map.values());
         });
     }
 
     @Test
     void a_flagged_flow_stays_flagged_until_it_is_replaced_or_removed() {
-        Seed.times(20, random -> {
+        Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> flagged = new HashSet<>();
             for (int i = 0; i < 20_000; i++) {
@@ -90,18 +90,18 @@ class FlowFingerprintSetTest {
         });
     }
 
-    private static void assertSame(FlowFingerprintSet flows, Iterable<Long> expected) {
-        FlowFingerprintSet fresh = new FlowFingerprintSet(SECRET);
-        expected.forEach(fresh::put);
-        assertThat(flows.digest()).isEqualTo(fresh.digest());
-        assertThat(flows.differing(fresh.counts(), fresh.sums()).isEmpty()).isTrue();
+    private static void assertContainsExactly(FlowFingerprintSet flows, Iterable<Long> expected) {
+        FlowFingerprintSet rebuilt = new FlowFingerprintSet(SECRET);
+        expected.forEach(rebuilt::put);
+        assertThat(flows.digest()).isEqualTo(rebuilt.digest());
+        assertThat(flows.differing(rebuilt.counts(), rebuilt.sums()).isEmpty()).isTrue();
         expected.forEach(
-                fingerprint -> assertThat(flows.containsAsIs(fingerprint)).isTrue());
+                fingerprint -> assertThat(flows.containsExact(fingerprint)).isTrue());
     }
 
     @Test
     void mark_and_sweep_removes_only_unmarked_flows_in_the_selected_buckets() {
-        Seed.times(20, random -> {
+        Seed.runCases(20, random -> {
             FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
             Set<Long> kept = new HashSet<>();
             long[] all = IntStream.range(0, 3_000)
@@ -116,67 +116,67 @@ class FlowFingerprintSetTest {
                     flows.put(flow);
                 }
                 kept.clear();
-                flows.begin();
+                flows.beginMark();
                 if (random.nextBoolean()) {
-                    flows.begin(); // restarting the mark phase must discard the earlier marks
+                    flows.beginMark(); // restarting the mark phase must discard the earlier marks
                 }
                 for (long flow : all) {
-                    boolean again = random.nextBoolean();
-                    if (again) {
+                    boolean marked = random.nextBoolean();
+                    if (marked) {
                         flows.put(flow);
                     }
-                    if (again || !buckets.get(FlowFingerprint.bucket(flow))) {
+                    if (marked || !buckets.get(FlowFingerprint.bucket(flow))) {
                         kept.add(flow);
                     }
                 }
                 assertThat(flows.sweep(buckets)).isEqualTo(all.length - kept.size());
-                assertSame(flows, kept);
+                assertContainsExactly(flows, kept);
             }
         });
     }
 
     @Test
     void comparing_two_sets_finds_the_hash_bucket_in_which_they_differ() {
-        FlowFingerprintSet one = new FlowFingerprintSet(SECRET);
-        FlowFingerprintSet other = new FlowFingerprintSet(SECRET);
+        FlowFingerprintSet left = new FlowFingerprintSet(SECRET);
+        FlowFingerprintSet right = new FlowFingerprintSet(SECRET);
         IntStream.range(0, 10_000)
                 .mapToLong(i -> FlowFingerprint.of(Flows.numbered(i), SECRET))
                 .forEach(flow -> {
-                    one.put(flow);
-                    other.put(flow);
+                    left.put(flow);
+                    right.put(flow);
                 });
-        long moved = one.of(Flows.to(Flows.numbered(77), "10.1.0.9:80"));
-        other.put(moved);
+        long moved = left.of(Flows.withTarget(Flows.numbered(77), "10.1.0.9:80"));
+        right.put(moved);
 
-        assertThat(one.digest()).isNotEqualTo(other.digest());
-        BitSet differing = one.differing(other.counts(), other.sums());
+        assertThat(left.digest()).isNotEqualTo(right.digest());
+        BitSet differing = left.differing(right.counts(), right.sums());
         assertThat(differing.stream()).containsExactly(FlowFingerprint.bucket(moved));
     }
 
     @Test
     void swapping_the_targets_of_two_flows_changes_the_digest_of_their_hash_bucket() {
-        List<FlowRecord> two = IntStream.range(0, 200_000)
+        List<FlowRecord> pair = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
                 .limit(2)
                 .toList();
-        String here = "10.1.0.1:80";
-        String there = "10.1.0.2:80";
+        String targetA = "10.1.0.1:80";
+        String targetB = "10.1.0.2:80";
 
-        assertThat(differing(going(two, here, here), going(two, there, there))).containsExactly(7);
-        assertThat(differing(going(two, here, there), going(two, there, here))).containsExactly(7);
+        assertThat(differingBuckets(setWithTargets(pair, targetA, targetA), setWithTargets(pair, targetB, targetB))).containsExactly(7);
+        assertThat(differingBuckets(setWithTargets(pair, targetA, targetB), setWithTargets(pair, targetB, targetA))).containsExactly(7);
     }
 
-    private static FlowFingerprintSet going(List<FlowRecord> two, String first, String second) {
+    private static FlowFingerprintSet setWithTargets(List<FlowRecord> pair, String firstTarget, String secondTarget) {
         FlowFingerprintSet flows = new FlowFingerprintSet(SECRET);
-        flows.put(flows.of(Flows.to(two.getFirst(), first)));
-        flows.put(flows.of(Flows.to(two.getLast(), second)));
+        flows.put(flows.of(Flows.withTarget(pair.getFirst(), firstTarget)));
+        flows.put(flows.of(Flows.withTarget(pair.getLast(), secondTarget)));
         return flows;
     }
 
-    private static IntStream differing(FlowFingerprintSet one, FlowFingerprintSet other) {
-        assertThat(one.digest()).isNotEqualTo(other.digest());
-        return one.differing(other.counts(), other.sums()).stream();
+    private static IntStream differingBuckets(FlowFingerprintSet left, FlowFingerprintSet right) {
+        assertThat(left.digest()).isNotEqualTo(right.digest());
+        return left.differing(right.counts(), right.sums()).stream();
     }
 
     @Test
@@ -198,11 +198,11 @@ class FlowFingerprintSetTest {
      */
     @Test
     void changing_the_secret_resolves_a_digest_collision() {
-        List<FlowRecord> chosen = sameSums();
-        List<FlowRecord> half = chosen.subList(0, chosen.size() / 2);
-        List<FlowRecord> otherHalf = chosen.subList(chosen.size() / 2, chosen.size());
+        List<FlowRecord> colliding = collidingFlows();
+        List<FlowRecord> half = colliding.subList(0, colliding.size() / 2);
+        List<FlowRecord> otherHalf = colliding.subList(colliding.size() / 2, colliding.size());
         assertThat(digest(half, SECRET)).isEqualTo(digest(otherHalf, SECRET));
-        Seed.times(10, random -> {
+        Seed.runCases(10, random -> {
             long secret = random.nextLong();
             assertThat(digest(half, secret)).isNotEqualTo(digest(otherHalf, secret));
         });
@@ -215,7 +215,7 @@ class FlowFingerprintSetTest {
     }
 
     /** Constructs a digest collision: both halves of the returned list have the same digest under {@link #SECRET}. */
-    private static List<FlowRecord> sameSums() {
+    private static List<FlowRecord> collidingFlows() {
         List<FlowRecord> bucket = IntStream.range(0, 200_000)
                 .mapToObj(Flows::numbered)
                 .filter(flow -> FlowFingerprint.bucket(FlowFingerprint.of(flow, SECRET)) == 7)
@@ -228,18 +228,18 @@ class FlowFingerprintSetTest {
             // in half, so the set's size must be even. To ensure that, set bit 0 in every fingerprint: this bit cancels
             // out only in an even number of fingerprints.
             long sum = FlowFingerprint.of(bucket.get(i), SECRET) | 1;
-            BitSet of = new BitSet();
-            of.set(i);
+            BitSet subset = new BitSet();
+            subset.set(i);
             while (sum != 0 && sums[Long.numberOfTrailingZeros(sum)] != 0) {
                 int pivot = Long.numberOfTrailingZeros(sum);
                 sum ^= sums[pivot];
-                of.xor(members[pivot]);
+                subset.xor(members[pivot]);
             }
             if (sum == 0) {
-                return of.stream().mapToObj(bucket::get).toList();
+                return subset.stream().mapToObj(bucket::get).toList();
             }
             sums[Long.numberOfTrailingZeros(sum)] = sum;
-            members[Long.numberOfTrailingZeros(sum)] = of;
+            members[Long.numberOfTrailingZeros(sum)] = subset;
         }
         throw new AssertionError("unreachable: 128 values of 64 bits cannot be linearly independent");
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class FlowFrameTest {
 
-    private static final Path RECORDED = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
+    private static final Path RECORDED_FRAMES = Path.of("src/test/resources/io/weir/flow/frames-0.1.0.txt");
 
     /**
      * A recorded replication frame of version 3. It holds a header, the listeners, the targets and two flows: an open
@@ -32,44 +32,44 @@ class FlowFrameTest {
 
     @Test
     void every_frame_survives_a_round_trip() {
-        Seed.times(500, random -> {
-            FlowFrame frame = Flows.frame(random);
+        Seed.runCases(500, random -> {
+            FlowFrame frame = Flows.randomFrame(random);
             byte[] bytes = FlowFrameWriter.write(frame);
 
             assertThat(bytes.length).isLessThanOrEqualTo(PeerLink.MAX_FRAME);
-            FlowFrame read = FlowFrameReader.read(bytes);
-            assertThat(FlowFrameWriter.write(read)).isEqualTo(bytes);
+            FlowFrame decoded = FlowFrameReader.read(bytes);
+            assertThat(FlowFrameWriter.write(decoded)).isEqualTo(bytes);
             if (!(frame instanceof FlowFrame.BucketSums)) { // BucketSums.equals() compares arrays by identity
-                assertThat(read).isEqualTo(frame);
+                assertThat(decoded).isEqualTo(frame);
             }
         });
     }
 
     @Test
     void frames_match_those_recorded_from_the_first_release() throws IOException {
-        List<String> lines = Files.readAllLines(RECORDED);
+        List<String> lines = Files.readAllLines(RECORDED_FRAMES);
         assertThat(lines).hasSize(FlowFrameType.values().length);
         for (String line : lines) {
             String name = line.substring(0, line.indexOf(' '));
-            byte[] sent = HexFormat.of().parseHex(line.substring(name.length() + 1));
+            byte[] recorded = HexFormat.of().parseHex(line.substring(name.length() + 1));
             FlowFrame frame = RecordedFrames.frames().get(name);
             assertThat(FlowFrameWriter.write(frame))
                     .as("encoded frame: " + name)
-                    .isEqualTo(sent);
-            FlowFrame read = FlowFrameReader.read(sent);
+                    .isEqualTo(recorded);
+            FlowFrame decoded = FlowFrameReader.read(recorded);
             if (frame instanceof FlowFrame.BucketSums sums) { // BucketSums.equals() compares arrays by identity
-                assertThat(((FlowFrame.BucketSums) read).counts()).isEqualTo(sums.counts());
-                assertThat(((FlowFrame.BucketSums) read).sums()).isEqualTo(sums.sums());
+                assertThat(((FlowFrame.BucketSums) decoded).counts()).isEqualTo(sums.counts());
+                assertThat(((FlowFrame.BucketSums) decoded).sums()).isEqualTo(sums.sums());
             } else {
-                assertThat(read).as("decoded frame: " + name).isEqualTo(frame);
+                assertThat(decoded).as("decoded frame: " + name).isEqualTo(frame);
             }
         }
     }
 
     @Test
     void a_corrupted_frame_is_rejected_unless_it_is_still_a_valid_encoding() {
-        Seed.times(5_000, random -> {
-            byte[] bytes = FlowFrameWriter.write(Flows.frame(random));
+        Seed.runCases(5_000, random -> {
+            byte[] bytes = FlowFrameWriter.write(Flows.randomFrame(random));
             switch (random.nextInt(3)) {
                 case 0 -> bytes[random.nextInt(Math.min(bytes.length, 100))] ^= (byte) (1 << random.nextInt(8));
                 case 1 -> bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length + 10));
@@ -78,8 +78,8 @@ class FlowFrameTest {
             try {
                 // If the frame still parses, serializing it again must give the same bytes.
                 assertThat(FlowFrameWriter.write(FlowFrameReader.read(bytes))).isEqualTo(bytes);
-            } catch (Frames.MalformedException refused) {
-                assertThat(refused.getMessage()).isNotBlank();
+            } catch (Frames.MalformedException e) {
+                assertThat(e.getMessage()).isNotBlank();
             }
         });
     }
@@ -101,21 +101,21 @@ class FlowFrameTest {
     @ParameterizedTest
     @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
     })
-    void a_replication_frame_with_an_invalid_sni_routed_flow_is_refused(String right, String wrong, String why) {
-        byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(right, wrong));
+    void a_replication_frame_with_an_invalid_sni_routed_flow_is_refused(String pattern, String replacement, String message) {
+        byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(pattern, replacement));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
                 .isInstanceOf(Frames.MalformedException.class)
-                .hasMessageContaining(why);
+                .hasMessageContaining(message);
     }
 
     @Test
     void a_frame_of_an_unknown_version_is_refused() {
         byte[] bytes = FlowFrameWriter.write(new FlowFrame.Ack(1, 2));
-        assertThat(FlowFrameReader.isOfAnotherVersion(bytes)).isFalse();
+        assertThat(FlowFrameReader.hasUnknownVersion(bytes)).isFalse();
         bytes[0] = 1;
 
-        assertThat(FlowFrameReader.isOfAnotherVersion(bytes)).isTrue();
+        assertThat(FlowFrameReader.hasUnknownVersion(bytes)).isTrue();
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))
                 .isInstanceOf(Frames.MalformedException.class)
                 .hasMessage("unknown version");
@@ -131,13 +131,13 @@ class FlowFrameTest {
 
     @Test
     void a_listener_index_out_of_range_is_refused() {
-        byte[] none = ByteBuffer.allocate(FlowFrameWriter.HEAD + 6)
+        byte[] withoutListeners = ByteBuffer.allocate(FlowFrameWriter.HEAD_BYTES + 6)
                 .put(FlowFrameWriter.VERSION)
                 .put(FlowFrameType.CHANGES.number)
-                .putShort(FlowFrameWriter.HEAD + 4, (short) 1)
+                .putShort(FlowFrameWriter.HEAD_BYTES + 4, (short) 1)
                 .array();
 
-        assertThatThrownBy(() -> FlowFrameReader.read(Arrays.copyOf(none, none.length + 20)))
+        assertThatThrownBy(() -> FlowFrameReader.read(Arrays.copyOf(withoutListeners, withoutListeners.length + 20)))
                 .hasMessage("listener or target index is out of range");
     }
 
@@ -166,9 +166,9 @@ class FlowFrameTest {
     void a_second_flow_with_the_same_listener_and_target_adds_19_bytes_to_a_frame() {
         ChangesWriter writer = new ChangesWriter();
         writer.add(true, Flows.numbered(1));
-        int one = writer.bytes();
+        int oneFlowBytes = writer.bytes();
         writer.add(true, Flows.numbered(2));
 
-        assertThat(writer.bytes() - one).isEqualTo(19);
+        assertThat(writer.bytes() - oneFlowBytes).isEqualTo(19);
     }
 }

@@ -12,40 +12,40 @@ import java.util.Set;
 final class FlowNode implements Process {
 
     /** The size of the simulated ring buffer for flow events. It is small, so that it overflows while Weir is down. */
-    private static final int RING = 40;
+    private static final int RING_CAPACITY = 40;
 
-    private static final long SUM_NANOS = 5_000_000_000L;
+    private static final long DIGEST_INTERVAL_NANOS = 5_000_000_000L;
 
     private final Host host;
-    private final Machine machine;
-    private final Set<NodeId> earlier;
+    private final KernelState kernel;
+    private final Set<NodeId> olderNodes;
     private final FlowExchange exchange;
 
     /** The kernel state of a simulated node, which survives a restart of the process. */
-    static final class Machine {
+    static final class KernelState {
         ModelTables tables;
         private final Deque<Event> events = new ArrayDeque<>();
 
         private record Event(boolean open, FlowRecord flow) {}
 
-        Machine(ModelTables tables) {
+        KernelState(ModelTables tables) {
             this.tables = tables;
             tables.onEvent((open, flow) -> {
-                if (events.size() < RING) {
+                if (events.size() < RING_CAPACITY) {
                     events.add(new Event(open, flow));
                 } else {
-                    tables.lost++;
+                    tables.lostEvents++;
                 }
             });
         }
     }
 
-    /** @param earlier the nodes that simulate an older version, which cannot replicate spliced (SNI-routed) flows */
-    FlowNode(Host host, Machine machine, Set<NodeId> earlier) {
-        this.earlier = earlier;
+    /** @param olderNodes the nodes that simulate an older version, which cannot replicate spliced (SNI-routed) flows */
+    FlowNode(Host host, KernelState kernel, Set<NodeId> olderNodes) {
+        this.olderNodes = olderNodes;
         this.host = host;
-        this.machine = machine;
-        this.exchange = new FlowExchange(host.id(), machine.tables, machine.tables, host.random(), SUM_NANOS, now());
+        this.kernel = kernel;
+        this.exchange = new FlowExchange(host.id(), kernel.tables, kernel.tables, host.random(), DIGEST_INTERVAL_NANOS, now());
     }
 
     FlowExchange exchange() {
@@ -58,39 +58,39 @@ final class FlowNode implements Process {
 
     @Override
     public void tick() {
-        while (!machine.events.isEmpty()) {
-            Machine.Event event = machine.events.remove();
-            exchange.owners.changed(event.open(), event.flow(), now(), now());
+        while (!kernel.events.isEmpty()) {
+            KernelState.Event event = kernel.events.remove();
+            exchange.owners.onChange(event.open(), event.flow(), now(), now());
         }
-        int turns = 0;
+        int iterations = 0;
         do {
             exchange.tick(now());
-        } while (exchange.due(now()) <= now() && ++turns < 10);
+        } while (exchange.nextTickAt(now()) <= now() && ++iterations < 10);
     }
 
     @Override
-    public void up(NodeId peer) {
-        exchange.up(new TestLink(peer, !earlier.contains(peer), frame -> host.offer(peer, Lane.FLOWS, frame)), now());
+    public void onPeerUp(NodeId peer) {
+        exchange.onLinkUp(new TestLink(peer, !olderNodes.contains(peer), frame -> host.offer(peer, Lane.FLOWS, frame)), now());
     }
 
     @Override
-    public void down(NodeId peer) {
-        exchange.down(peer);
+    public void onPeerDown(NodeId peer) {
+        exchange.onLinkDown(peer);
     }
 
     @Override
-    public void left(NodeId peer) {
-        exchange.left(peer, now());
+    public void onPeerLeft(NodeId peer) {
+        exchange.onPeerLeft(peer, now());
     }
 
     @Override
-    public void dead(NodeId peer, Set<NodeId> survivors) {
-        exchange.dead(peer, survivors, now());
+    public void onPeerDead(NodeId peer, Set<NodeId> survivors) {
+        exchange.onPeerDead(peer, survivors, now());
     }
 
     @Override
-    public void received(NodeId from, Lane lane, byte[] frame) {
-        exchange.frame(from, frame, now());
+    public void onFrame(NodeId from, Lane lane, byte[] frame) {
+        exchange.onFrame(from, frame, now());
         tick();
     }
 }

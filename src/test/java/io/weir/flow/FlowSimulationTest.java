@@ -3,8 +3,8 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.flow.ModelTables.Key;
-import io.weir.flow.ModelTables.Shadow;
-import io.weir.flow.Site.Conversation;
+import io.weir.flow.ModelTables.ReplicaFlow;
+import io.weir.flow.Site.SimulatedConnection;
 import io.weir.model.NodeId;
 import io.weir.sim.Chaos;
 import io.weir.sim.World;
@@ -28,27 +28,27 @@ class FlowSimulationTest {
 
     @Test
     void replicated_flows_match_the_originals_after_any_sequence_of_faults() {
-        Seed.times(CASES, FlowSimulationTest::storm);
+        Seed.runCases(CASES, FlowSimulationTest::randomFaults);
     }
 
     @Test
     void replication_converges_if_some_nodes_cannot_replicate_sni_routed_flows() {
-        Seed.times(CASES / 2, FlowSimulationTest::mixedStorm);
+        Seed.runCases(CASES / 2, FlowSimulationTest::mixedVersionFaults);
     }
 
     @Test
     void established_flows_survive_consecutive_node_deaths() {
-        Seed.times(CASES, FlowSimulationTest::deaths);
+        Seed.runCases(CASES, FlowSimulationTest::consecutiveCrashes);
     }
 
     @Test
     void no_flow_has_two_owners_after_a_clean_restart() {
-        Seed.times(CASES, FlowSimulationTest::cleanRestarts);
+        Seed.runCases(CASES, FlowSimulationTest::cleanRestarts);
     }
 
     @Test
     void each_orphaned_flow_gets_exactly_one_new_owner_despite_node_restarts() {
-        Seed.times(CASES, FlowSimulationTest::departure);
+        Seed.runCases(CASES, FlowSimulationTest::departure);
     }
 
     /**
@@ -57,24 +57,24 @@ class FlowSimulationTest {
      */
     @Test
     void the_same_seed_gives_the_same_simulation() {
-        long first = Seed.pick();
-        for (long seed = first; seed < first + 10; seed++) {
-            Random once = Seed.random(seed);
-            Random again = Seed.random(seed);
-            storm(once);
-            storm(again);
-            assertThat(again.nextLong()).as(Seed.replay(seed)).isEqualTo(once.nextLong());
+        long firstSeed = Seed.pick();
+        for (long seed = firstSeed; seed < firstSeed + 10; seed++) {
+            Random firstRun = Seed.random(seed);
+            Random secondRun = Seed.random(seed);
+            randomFaults(firstRun);
+            randomFaults(secondRun);
+            assertThat(secondRun.nextLong()).as(Seed.replayHint(seed)).isEqualTo(firstRun.nextLong());
         }
     }
 
     @Test
     @Tag("slow")
     void all_scenarios_pass_with_ten_thousand_seeds() {
-        Seed.times(10_000, FlowSimulationTest::storm);
-        Seed.times(10_000, FlowSimulationTest::mixedStorm);
-        Seed.times(10_000, FlowSimulationTest::deaths);
-        Seed.times(10_000, FlowSimulationTest::cleanRestarts);
-        Seed.times(10_000, FlowSimulationTest::departure);
+        Seed.runCases(10_000, FlowSimulationTest::randomFaults);
+        Seed.runCases(10_000, FlowSimulationTest::mixedVersionFaults);
+        Seed.runCases(10_000, FlowSimulationTest::consecutiveCrashes);
+        Seed.runCases(10_000, FlowSimulationTest::cleanRestarts);
+        Seed.runCases(10_000, FlowSimulationTest::departure);
     }
 
     /** Creates a simulation. When a failed seed is being replayed, the simulation also logs every event. */
@@ -83,58 +83,58 @@ class FlowSimulationTest {
         return Seed.isGiven() ? world.traced() : world;
     }
 
-    private static void deaths(Random random) {
+    private static void consecutiveCrashes(Random random) {
         World world = world(random, 20);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
-        site.clients(30, 25_000);
-        List<Long> deaths = new ArrayList<>();
+        site.scheduleClients(30, 25_000);
+        List<Long> crashTimes = new ArrayList<>();
         world.run(2_000 + random.nextInt(3_000));
         for (int i = 0; i < 3; i++) {
             site.reroute();
             world.run(random.nextInt(2_000));
             NodeId victim =
-                    List.copyOf(world.all()).get(random.nextInt(world.all().size()));
-            site.dies(victim, random.nextInt(3) > 0);
+                    List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+            site.setFailureMode(victim, random.nextInt(3) > 0);
             world.kill(victim);
-            deaths.add(world.time());
+            crashTimes.add(world.time());
             world.run(random.nextInt(10_000));
             world.restart(victim);
             world.run(3_000);
         }
-        assertNoneReset(site, world, deaths);
+        assertNoneReset(site, world, crashTimes);
     }
 
-    private static void assertNoneReset(Site site, World world, List<Long> deaths) {
-        assertThat(site.conversations().stream()
-                        .filter(conversation -> conversation.reset)
-                        .filter(conversation -> isOlder(conversation, deaths))
-                        .map(conversation -> conversation.key.client() + " since " + conversation.opened))
-                .as(() -> "reset connections that had time to replicate; crashes at " + deaths + world.history())
+    private static void assertNoneReset(Site site, World world, List<Long> crashTimes) {
+        assertThat(site.connections().stream()
+                        .filter(connection -> connection.reset)
+                        .filter(connection -> hadTimeToReplicate(connection, crashTimes))
+                        .map(connection -> connection.key.client() + " since " + connection.openedAt))
+                .as(() -> "reset connections that had time to replicate; crashes at " + crashTimes + world.history())
                 .isEmpty();
     }
 
-    private static boolean isOlder(Conversation conversation, List<Long> deaths) {
-        return deaths.stream().noneMatch(death -> death >= conversation.opened && death - conversation.opened < LAG_MS);
+    private static boolean hadTimeToReplicate(SimulatedConnection connection, List<Long> crashTimes) {
+        return crashTimes.stream().noneMatch(crashTime -> crashTime >= connection.openedAt && crashTime - connection.openedAt < LAG_MS);
     }
 
     /** Simulates clean restarts of the Weir process. The BPF programs keep forwarding while the process is down. */
     private static void cleanRestarts(Random random) {
         World world = world(random, 50);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
-        site.clients(20, 8_000);
+        site.scheduleClients(20, 8_000);
         world.run(2_000 + random.nextInt(3_000));
         for (int i = 0; i < 2; i++) {
             NodeId victim =
-                    List.copyOf(world.all()).get(random.nextInt(world.all().size()));
-            site.dies(victim, false);
+                    List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+            site.setFailureMode(victim, false);
             world.leave(victim);
-            for (int away = 1 + random.nextInt(25); away > 0; away--) {
+            for (int downtimeSeconds = 1 + random.nextInt(25); downtimeSeconds > 0; downtimeSeconds--) {
                 world.run(1_000);
-                assertThat(carriers(site, world.all())).as(world::history).allMatch(owners -> owners.size() <= 1);
+                assertThat(flowOwners(site, world.allNodes())).as(world::history).allMatch(owners -> owners.size() <= 1);
             }
             world.restart(victim);
             world.run(3_000);
-            assertThat(carriers(site, world.all())).as(world::history).allMatch(owners -> owners.size() <= 1);
+            assertThat(flowOwners(site, world.allNodes())).as(world::history).allMatch(owners -> owners.size() <= 1);
         }
         assertNoneReset(site, world, List.of());
     }
@@ -142,108 +142,108 @@ class FlowSimulationTest {
     private static void departure(Random random) {
         World world = world(random, 50);
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
-        site.clients(20, 5_000);
+        site.scheduleClients(20, 5_000);
         world.run(8_000);
-        NodeId gone = List.copyOf(world.all()).get(random.nextInt(world.all().size()));
-        site.dies(gone, true);
+        NodeId departed = List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+        site.setFailureMode(departed, true);
         if (random.nextBoolean()) {
-            world.leave(gone);
+            world.leave(departed);
         } else {
-            world.kill(gone);
+            world.kill(departed);
         }
-        long death = world.time();
+        long crashTime = world.time();
         for (NodeId other : world.running()) {
             world.run(random.nextInt(2_000));
             if (random.nextBoolean()) {
-                site.dies(other, false);
+                site.setFailureMode(other, false);
                 world.restart(other);
             }
         }
         world.run(70_000);
-        assertNoneReset(site, world, List.of(death));
-        assertThat(carriers(site, world.running())).as(world::history).allMatch(owners -> owners.size() == 1);
+        assertNoneReset(site, world, List.of(crashTime));
+        assertThat(flowOwners(site, world.running())).as(world::history).allMatch(owners -> owners.size() == 1);
         assertThat(world.running())
                 .as(world::history)
-                .allMatch(node -> site.tables(node).count(gone) == 0);
+                .allMatch(node -> site.tables(node).count(departed) == 0);
     }
 
     /** Lists the owner nodes of each open connection. */
-    private static List<List<NodeId>> carriers(Site site, Set<NodeId> nodes) {
-        return site.conversations().stream()
-                .filter(conversation -> !conversation.over)
-                .map(conversation -> nodes.stream()
-                        .filter(id -> site.tables(id).own.containsKey(conversation.key))
+    private static List<List<NodeId>> flowOwners(Site site, Set<NodeId> nodes) {
+        return site.connections().stream()
+                .filter(connection -> !connection.closed)
+                .map(connection -> nodes.stream()
+                        .filter(id -> site.tables(id).own.containsKey(connection.key))
                         .toList())
                 .toList();
     }
 
-    private static void storm(Random random) {
-        storm(random, Set.of());
+    private static void randomFaults(Random random) {
+        randomFaults(random, Set.of());
     }
 
-    private static void mixedStorm(Random random) {
-        storm(random, Set.of(new NodeId("lb-" + (1 + random.nextInt(2)))));
+    private static void mixedVersionFaults(Random random) {
+        randomFaults(random, Set.of(new NodeId("lb-" + (1 + random.nextInt(2)))));
     }
 
-    private static void storm(Random random, Set<NodeId> earlier) {
+    private static void randomFaults(Random random, Set<NodeId> olderNodes) {
         World world = world(random, 100);
-        Site site = new Site(world, 2 + random.nextInt(2), Duration.ofSeconds(15), 1_000, earlier);
-        site.clients(20, 10_000);
-        Chaos.unleash(world, 8, 12_000);
+        Site site = new Site(world, 2 + random.nextInt(2), Duration.ofSeconds(15), 1_000, olderNodes);
+        site.scheduleClients(20, 10_000);
+        Chaos.scheduleFaults(world, 8, 12_000);
         for (int i = 0; i < 4; i++) {
-            world.in(random.nextInt(12_000), site::reroute);
+            world.schedule(random.nextInt(12_000), site::reroute);
         }
-        NodeId leaver = List.copyOf(world.all()).get(random.nextInt(world.all().size()));
-        world.in(random.nextInt(12_000), () -> world.leave(leaver));
+        NodeId leavingNode = List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+        world.schedule(random.nextInt(12_000), () -> world.leave(leavingNode));
         world.run(12_000);
-        world.quiet(35_000);
-        settle(site, world);
+        world.healAndRun(35_000);
+        awaitConvergence(site, world);
     }
 
     /** Runs the simulation until all replicas match the original flows. Fails if that takes over two seconds. */
-    private static void settle(Site site, World world) {
-        List<String> wrong = List.of("not checked yet");
-        for (int i = 0; i < 200 && !wrong.isEmpty(); i++) {
+    private static void awaitConvergence(Site site, World world) {
+        List<String> mismatches = List.of("not checked yet");
+        for (int i = 0; i < 200 && !mismatches.isEmpty(); i++) {
             world.run(10);
-            wrong = differences(site, world);
+            mismatches = differences(site, world);
         }
-        assertThat(wrong).as(() -> world.history()).isEmpty();
+        assertThat(mismatches).as(() -> world.history()).isEmpty();
     }
 
     private static List<String> differences(Site site, World world) {
-        List<String> wrong = new ArrayList<>();
-        for (NodeId owner : world.all()) {
+        List<String> mismatches = new ArrayList<>();
+        for (NodeId owner : world.allNodes()) {
             if (!site.exchange(owner).isInSync()) {
-                wrong.add(owner + " is not in sync: " + site.exchange(owner).status(0));
+                mismatches.add(owner + " is not in sync: " + site.exchange(owner).status(0));
             }
-            for (NodeId peer : world.all()) {
+            for (NodeId peer : world.allNodes()) {
                 if (!owner.equals(peer)) {
-                    compare(site, owner, peer, wrong);
+                    compare(site, owner, peer, mismatches);
                 }
             }
         }
-        carriers(site, world.all()).stream()
+        flowOwners(site, world.allNodes()).stream()
                 .filter(owners -> owners.size() != 1)
-                .forEach(owners -> wrong.add("a connection is owned by " + owners));
-        return wrong;
+                .forEach(owners -> mismatches.add("a connection is owned by " + owners));
+        return mismatches;
     }
 
-    private static void compare(Site site, NodeId owner, NodeId peer, List<String> wrong) {
-        ModelTables own = site.tables(owner);
-        ModelTables there = site.tables(peer);
-        own.own.forEach((key, carried) -> {
-            Shadow shadow = there.shadows.get(key);
-            boolean carries = there.own.containsKey(key);
-            if (!carries
-                    && site.canHold(peer, carried.way())
-                    && (shadow == null || !shadow.way().equals(carried.way()))) {
-                wrong.add(key.client() + " of " + owner + " is not replicated on " + peer + "; found " + shadow);
+    private static void compare(Site site, NodeId owner, NodeId peer, List<String> mismatches) {
+        ModelTables ownerTables = site.tables(owner);
+        ModelTables peerTables = site.tables(peer);
+        ownerTables.own.forEach((key, ownFlow) -> {
+            ReplicaFlow replica = peerTables.replicas.get(key);
+            boolean peerOwnsFlow = peerTables.own.containsKey(key);
+            if (!peerOwnsFlow
+                    && site.supports(peer, ownFlow.route())
+                    && (replica == null || !replica.route().equals(ownFlow.route()))) {
+                mismatches.add(key.client() + " of " + owner + " is not replicated on " + peer + "; found " + replica);
             }
         });
-        for (Map.Entry<Key, Shadow> shadow : there.shadows.entrySet()) {
-            if (shadow.getValue().owner().equals(owner) && !own.own.containsKey(shadow.getKey())) {
-                wrong.add(
-                        shadow.getKey().client() + " is replicated on " + peer + " for " + owner + ", which does not own it");
+        for (Map.Entry<Key, ReplicaFlow> replica : peerTables.replicas.entrySet()) {
+            if (replica.getValue().owner().equals(owner) && !ownerTables.own.containsKey(replica.getKey())) {
+                mismatches.add(
+                        replica.getKey().client() + " is replicated on " + peer + " for " + owner + ", which does not own it");
             }
         }
     }

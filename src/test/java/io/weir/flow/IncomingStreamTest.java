@@ -18,31 +18,31 @@ class IncomingStreamTest {
 
     private final ModelTables tables = new ModelTables(() -> 0, 1, 500);
     private final List<String> calls = new ArrayList<>();
-    private final List<FlowFrame.Answer> answers = new ArrayList<>();
+    private final List<FlowFrame.Reply> replies = new ArrayList<>();
     private final IncomingStream stream = new IncomingStream(
             new NodeId("lb-1"),
-            new FlowOwners(tables, counting(tables), new OwnFlowIndex(SECRET), Map.of(), Map.of()),
-            answers::add);
-    private int number;
+            new FlowOwners(tables, recordingCalls(tables), new OwnFlowIndex(SECRET), Map.of(), Map.of()),
+            replies::add);
+    private int sequence;
 
-    private Shadows counting(Shadows shadows) {
-        return (Shadows) Proxy.newProxyInstance(
-                getClass().getClassLoader(), new Class<?>[] {Shadows.class}, (_, method, arguments) -> {
+    private Replicas recordingCalls(Replicas replicas) {
+        return (Replicas) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Replicas.class}, (_, method, arguments) -> {
                     calls.add(method.getName());
-                    return method.invoke(shadows, arguments);
+                    return method.invoke(replicas, arguments);
                 });
     }
 
     private void open(int flows) {
         receive(new FlowFrame.Changes(
-                head(),
+                nextHeader(),
                 IntStream.range(0, flows)
                         .mapToObj(i -> new FlowFrame.Change(true, Flows.numbered(i)))
                         .toList()));
     }
 
-    private FlowFrame.Head head() {
-        return new FlowFrame.Head(STREAM, ++number, 0);
+    private FlowFrame.Head nextHeader() {
+        return new FlowFrame.Head(STREAM, ++sequence, 0);
     }
 
     private void receive(FlowFrame.OwnerFrame frame) {
@@ -51,29 +51,29 @@ class IncomingStreamTest {
 
     private void syncEmptyTable() {
         begin();
-        receive(new FlowFrame.End(head(), nothing()));
+        receive(new FlowFrame.End(nextHeader(), emptyDigest()));
     }
 
     private void begin() {
-        receive(new FlowFrame.Hello(head(), 1, SECRET));
-        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        receive(new FlowFrame.Hello(nextHeader(), 1, SECRET));
+        receive(new FlowFrame.Begin(nextHeader(), OwnFlowIndex.ALL));
     }
 
-    private static Digest nothing() {
+    private static Digest emptyDigest() {
         return new FlowFingerprintSet(SECRET).digest();
     }
 
     @Test
     void flow_tables_are_not_compared_while_a_bulk_transfer_of_flows_is_running() {
         syncEmptyTable();
-        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        receive(new FlowFrame.Begin(nextHeader(), OwnFlowIndex.ALL));
         assertThat(stream.isInSync()).isTrue();
-        answers.clear();
+        replies.clear();
         stream.compareNow();
         assertThat(stream.isInSync()).isFalse();
-        assertThat(answers).isEmpty();
+        assertThat(replies).isEmpty();
 
-        receive(new FlowFrame.End(head(), nothing()));
+        receive(new FlowFrame.End(nextHeader(), emptyDigest()));
         assertThat(stream.isInSync()).isTrue();
     }
 
@@ -82,14 +82,14 @@ class IncomingStreamTest {
         receive(FlowFrame.Silence.FRAME);
         stream.compareNow();
         assertThat(stream.isInSync()).isTrue();
-        assertThat(answers).isEmpty();
+        assertThat(replies).isEmpty();
         // The peer restarts with replication enabled, and sends flow changes. This node has missed the start of that
         // stream, so it must ask for a new stream (an Again frame).
-        receive(new FlowFrame.Changes(head(), List.of()));
+        receive(new FlowFrame.Changes(nextHeader(), List.of()));
         assertThat(stream.isInSync()).isTrue();
-        assertThat(answers).singleElement().isInstanceOf(FlowFrame.Again.class);
+        assertThat(replies).singleElement().isInstanceOf(FlowFrame.RestartRequest.class);
 
-        stream.dead();
+        stream.onPeerDead();
         assertThat(stream.isInSync()).isFalse();
     }
 
@@ -99,7 +99,7 @@ class IncomingStreamTest {
         begin();
         open(1_000);
 
-        assertThat(tables.shadows).hasSize(100);
+        assertThat(tables.replicas).hasSize(100);
         assertThat(stream.flows().size()).isEqualTo(200);
         assertThat(stream.flows().refused).isEqualTo(900);
     }
@@ -108,10 +108,10 @@ class IncomingStreamTest {
     void the_initial_sync_writes_flows_in_batches_without_scanning_the_table() {
         begin();
         open(1_000);
-        receive(new FlowFrame.End(head(), stream.flows().digest()));
-        stream.drop(true, 0);
+        receive(new FlowFrame.End(nextHeader(), stream.flows().digest()));
+        stream.dropStale(true, 0);
 
-        assertThat(tables.shadows).hasSize(1_000);
+        assertThat(tables.replicas).hasSize(1_000);
         assertThat(calls).hasSizeLessThan(10).doesNotContain("removeIf", "claim");
     }
 
@@ -121,14 +121,14 @@ class IncomingStreamTest {
         open(1);
         open(1);
         assertThat(stream.progress).isEqualTo(2);
-        receive(new FlowFrame.End(head(), stream.flows().digest()));
-        long complete = stream.progress;
+        receive(new FlowFrame.End(nextHeader(), stream.flows().digest()));
+        long progressAfterSync = stream.progress;
 
         open(2);
-        receive(new FlowFrame.Sum(head(), nothing()));
-        receive(new FlowFrame.Begin(head(), OwnFlowIndex.ALL));
+        receive(new FlowFrame.Sum(nextHeader(), emptyDigest()));
+        receive(new FlowFrame.Begin(nextHeader(), OwnFlowIndex.ALL));
         open(2);
-        assertThat(stream.progress).isEqualTo(complete);
+        assertThat(stream.progress).isEqualTo(progressAfterSync);
     }
 
     @Test

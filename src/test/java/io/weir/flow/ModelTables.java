@@ -28,29 +28,29 @@ import java.util.stream.Collectors;
  * An in-memory model of the BPF flow table. It holds this node's own flows and replicas, which are copies of the flows
  * of peers. Like the pinned BPF map, it survives a restart of the process.
  */
-final class ModelTables implements OwnFlows, Shadows {
+final class ModelTables implements OwnFlows, Replicas {
 
-    private static final Duration GRAIN = Duration.ofSeconds(1);
+    private static final Duration LAST_SEEN_RESOLUTION = Duration.ofSeconds(1);
 
-    final Map<Key, Own> own = new LinkedHashMap<>();
-    final Map<Key, Shadow> shadows = new LinkedHashMap<>();
-    private final Map<NodeId, Long> tables = new HashMap<>();
+    final Map<Key, OwnFlow> own = new LinkedHashMap<>();
+    final Map<Key, ReplicaFlow> replicas = new LinkedHashMap<>();
+    private final Map<NodeId, Long> peerTableIds = new HashMap<>();
     private final LongSupplier clock;
-    private final long table;
+    private final long tableId;
     private final Consumer<Supplier<String>> trace;
-    private final int sliceFlows;
-    private BiConsumer<Boolean, FlowRecord> events = (open, flow) -> {};
+    private final int flowsPerBatch;
+    private BiConsumer<Boolean, FlowRecord> eventListener = (open, flow) -> {};
 
     /** The FIN and RST flags of each flow. For a peer's flow, these are the flags that the peer last reported. */
     final Map<Key, CloseFlags> closeFlags = new HashMap<>();
 
     int probeRequests;
-    long lost;
+    long lostEvents;
     long capacity = Long.MAX_VALUE;
-    boolean fails;
+    boolean failOnPut;
 
     /** The table refuses to store a replica with this key. This simulates a full table. */
-    Optional<Key> unwanted = Optional.empty();
+    Optional<Key> rejectedKey = Optional.empty();
 
     /**
      * Simulates a target that is missing from this node's configuration. The table still stores replicated flows to
@@ -64,21 +64,21 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    record Way(
+    record FlowRoute(
             Endpoint target,
             String proxy,
             Optional<Flow.Splice> splice,
             Optional<TranslatedSource> source,
             Optional<DirectReturn> directReturn) {
-        Way(Endpoint target, String proxy) {
+        FlowRoute(Endpoint target, String proxy) {
             this(target, proxy, Optional.empty(), Optional.empty(), Optional.empty());
         }
 
-        static Way of(FlowRecord flow) {
-            return new Way(flow.target(), flow.proxy(), flow.splice(), flow.source(), flow.directReturn());
+        static FlowRoute of(FlowRecord flow) {
+            return new FlowRoute(flow.target(), flow.proxy(), flow.splice(), flow.source(), flow.directReturn());
         }
 
-        boolean isOf(FlowRecord flow) {
+        boolean matches(FlowRecord flow) {
             return target.equals(flow.target())
                     && splice.equals(flow.splice())
                     && source.equals(flow.source())
@@ -86,109 +86,109 @@ final class ModelTables implements OwnFlows, Shadows {
         }
     }
 
-    /** @param seen the time of the last packet, updated at most once a second as in the real data path */
-    record Own(Way way, long created, long seen) {}
+    /** @param lastSeenAt the time of the last packet, updated at most once a second as in the real data path */
+    record OwnFlow(FlowRoute route, long createdAt, long lastSeenAt) {}
 
-    record Shadow(NodeId owner, Way way, long created, long heard) {}
+    record ReplicaFlow(NodeId owner, FlowRoute route, long createdAt, long updatedAt) {}
 
-    ModelTables(LongSupplier clock, long table, int sliceFlows) {
-        this(clock, table, sliceFlows, _ -> {});
+    ModelTables(LongSupplier clock, long tableId, int flowsPerBatch) {
+        this(clock, tableId, flowsPerBatch, _ -> {});
     }
 
     /** @param trace receives a description of every change to the table, for debugging */
-    ModelTables(LongSupplier clock, long table, int sliceFlows, Consumer<Supplier<String>> trace) {
+    ModelTables(LongSupplier clock, long tableId, int flowsPerBatch, Consumer<Supplier<String>> trace) {
         this.clock = clock;
         this.trace = trace;
-        this.table = table;
-        this.sliceFlows = sliceFlows;
+        this.tableId = tableId;
+        this.flowsPerBatch = flowsPerBatch;
     }
 
     /** Sets the callback for flow events. Its first argument is true if a flow was opened, and false if closed. */
     void onEvent(BiConsumer<Boolean, FlowRecord> consumer) {
-        events = consumer;
+        eventListener = consumer;
     }
 
     /** Simulates a packet that opens a connection to the given target. */
-    void open(Key key, Way way) {
+    void open(Key key, FlowRoute route) {
         close(key);
-        carry(key, way, clock.getAsLong());
+        addOwnFlow(key, route, clock.getAsLong());
     }
 
     /**
      * Simulates the arrival of a packet. If its flow was replicated from a peer, this node becomes the flow's owner.
      * Returns the flow's target, or empty if the flow is unknown.
      */
-    Optional<Way> packet(Key key) {
-        Own carried = own.get(key);
-        if (carried != null) {
-            if (clock.getAsLong() - carried.seen() >= GRAIN.toNanos()) {
-                own.put(key, new Own(carried.way(), carried.created(), clock.getAsLong()));
+    Optional<FlowRoute> receivePacket(Key key) {
+        OwnFlow ownFlow = own.get(key);
+        if (ownFlow != null) {
+            if (clock.getAsLong() - ownFlow.lastSeenAt() >= LAST_SEEN_RESOLUTION.toNanos()) {
+                own.put(key, new OwnFlow(ownFlow.route(), ownFlow.createdAt(), clock.getAsLong()));
             }
-            return Optional.of(carried.way());
+            return Optional.of(ownFlow.route());
         }
-        Shadow shadow = shadows.remove(key);
-        if (shadow == null) {
+        ReplicaFlow replica = replicas.remove(key);
+        if (replica == null) {
             return Optional.empty();
         }
-        carry(key, shadow.way(), shadow.created());
-        return Optional.of(shadow.way());
+        addOwnFlow(key, replica.route(), replica.createdAt());
+        return Optional.of(replica.route());
     }
 
     /** Returns the target to which the flow's next packet would be sent, or empty if the flow is unknown. */
-    Optional<Way> way(Key key) {
+    Optional<FlowRoute> route(Key key) {
         return Optional.ofNullable(own.get(key))
-                .map(Own::way)
-                .or(() -> Optional.ofNullable(shadows.get(key)).map(Shadow::way));
+                .map(OwnFlow::route)
+                .or(() -> Optional.ofNullable(replicas.get(key)).map(ReplicaFlow::route));
     }
 
-    private void carry(Key key, Way way, long created) {
-        trace.accept(() -> line(key, "own flow to " + way.target()));
-        own.put(key, new Own(way, created, clock.getAsLong()));
-        shadows.remove(key); // the new flow replaces a peer's flow with the same 5-tuple
-        events.accept(true, record(key, way, clock.getAsLong() - created, 0));
+    private void addOwnFlow(Key key, FlowRoute route, long createdAt) {
+        trace.accept(() -> traceLine(key, "own flow to " + route.target()));
+        own.put(key, new OwnFlow(route, createdAt, clock.getAsLong()));
+        replicas.remove(key); // the new flow replaces a peer's flow with the same 5-tuple
+        eventListener.accept(true, record(key, route, clock.getAsLong() - createdAt, 0));
     }
 
     void close(Key key) {
-        Own carried = own.remove(key);
-        if (carried != null) {
-            trace.accept(() -> line(key, "end " + carried));
-            events.accept(false, record(key, carried));
+        OwnFlow ownFlow = own.remove(key);
+        if (ownFlow != null) {
+            trace.accept(() -> traceLine(key, "end " + ownFlow));
+            eventListener.accept(false, record(key, ownFlow));
         }
     }
 
-    private String line(Key key, String what) {
-        return key.client() + " in table " + table + ": " + what + "; it had " + own.get(key) + ", " + shadows.get(key);
+    private String traceLine(Key key, String action) {
+        return key.client() + " in table " + tableId + ": " + action + "; it had " + own.get(key) + ", " + replicas.get(key);
     }
 
     void expire(Duration timeout) {
         List.copyOf(own.entrySet()).stream()
-                .filter(entry -> clock.getAsLong() - entry.getValue().seen() > timeout.toNanos())
+                .filter(entry -> clock.getAsLong() - entry.getValue().lastSeenAt() > timeout.toNanos())
                 .forEach(entry -> close(entry.getKey()));
     }
 
-    private FlowRecord record(Key key, Own carried) {
-        return record(key, carried.way(), clock.getAsLong() - carried.created(), clock.getAsLong() - carried.seen())
+    private FlowRecord record(Key key, OwnFlow ownFlow) {
+        return record(key, ownFlow.route(), clock.getAsLong() - ownFlow.createdAt(), clock.getAsLong() - ownFlow.lastSeenAt())
                 .withCloseFlags(closeFlags.getOrDefault(key, CloseFlags.NONE));
     }
 
-    private FlowRecord record(Key key, Shadow shadow) {
-        return record(key, shadow.way(), clock.getAsLong() - shadow.created(), clock.getAsLong() - shadow.heard());
+    private FlowRecord record(Key key, ReplicaFlow replica) {
+        return record(key, replica.route(), clock.getAsLong() - replica.createdAt(), clock.getAsLong() - replica.updatedAt());
     }
 
-    private static FlowRecord record(Key key, Way way, long age, long idle) {
+    private static FlowRecord record(Key key, FlowRoute route, long ageNanos, long idleNanos) {
         FlowRecord flow = new FlowRecord(
                 key.protocol(),
                 key.client(),
                 key.vip(),
-                way.target(),
-                way.proxy(),
-                Duration.ofNanos(age).toMillis(),
-                Duration.ofNanos(idle).truncatedTo(ChronoUnit.SECONDS).toMillis(),
-                way.splice(),
+                route.target(),
+                route.proxy(),
+                Duration.ofNanos(ageNanos).toMillis(),
+                Duration.ofNanos(idleNanos).truncatedTo(ChronoUnit.SECONDS).toMillis(),
+                route.splice(),
                 Optional.empty(),
                 Optional.empty(),
                 CloseFlags.NONE);
-        return FlowCopies.withDirectReturn(FlowCopies.withSource(flow, way.source()), way.directReturn());
+        return FlowCopies.withDirectReturn(FlowCopies.withSource(flow, route.source()), route.directReturn());
     }
 
     @Override
@@ -202,16 +202,16 @@ final class ModelTables implements OwnFlows, Shadows {
     }
 
     @Override
-    public Walk walk() {
+    public Scan scan() {
         List<Key> keys = new ArrayList<>(own.keySet());
-        return new Walk() {
+        return new Scan() {
             private int next;
 
             @Override
             public boolean next(Consumer<FlowRecord> consumer) {
-                for (int i = 0; i < sliceFlows && next < keys.size(); i++) {
+                for (int i = 0; i < flowsPerBatch && next < keys.size(); i++) {
                     Key key = keys.get(next++);
-                    Optional.ofNullable(own.get(key)).ifPresent(carried -> consumer.accept(record(key, carried)));
+                    Optional.ofNullable(own.get(key)).ifPresent(ownFlow -> consumer.accept(record(key, ownFlow)));
                 }
                 return next < keys.size();
             }
@@ -226,22 +226,22 @@ final class ModelTables implements OwnFlows, Shadows {
     @Override
     public Optional<FlowRecord> find(FlowRecord flow) {
         Key key = Key.of(flow);
-        return Optional.ofNullable(own.get(key)).map(carried -> record(key, carried));
+        return Optional.ofNullable(own.get(key)).map(ownFlow -> record(key, ownFlow));
     }
 
     @Override
-    public long lost() {
-        return lost;
+    public long lostEvents() {
+        return lostEvents;
     }
 
     @Override
-    public long table() {
-        return table;
+    public long tableId() {
+        return tableId;
     }
 
     @Override
     public Result put(NodeId owner, List<FlowRecord> flows) {
-        if (fails) {
+        if (failOnPut) {
             throw new IllegalStateException("simulated kernel error");
         }
         List<FlowRecord> kept = new ArrayList<>();
@@ -249,26 +249,26 @@ final class ModelTables implements OwnFlows, Shadows {
         int stored = 0;
         for (FlowRecord flow : flows) {
             Key key = Key.of(flow);
-            Own carried = own.get(key);
-            trace.accept(() -> line(key, "put for " + owner + " as " + flow.target() + ", idle " + flow.idle()));
-            if (carried != null && staysHere(carried, flow)) {
+            OwnFlow ownFlow = own.get(key);
+            trace.accept(() -> traceLine(key, "put for " + owner + " as " + flow.target() + ", idle " + flow.idle()));
+            if (ownFlow != null && keepsOwnership(ownFlow, flow)) {
                 kept.add(flow);
-                if (carried.way().isOf(flow) && !flow.closeFlags().isEmpty()) {
-                    closeFlags.merge(key, flow.closeFlags(), (own, peers) -> new CloseFlags(own.bits() | peers.bits()));
+                if (ownFlow.route().matches(flow) && !flow.closeFlags().isEmpty()) {
+                    closeFlags.merge(key, flow.closeFlags(), (own, peerFlags) -> new CloseFlags(own.bits() | peerFlags.bits()));
                 }
             } else if (isOutdated(owner, flow)) {
                 continue;
-            } else if (unwanted.equals(Optional.of(key)) || shadows.size() >= capacity && !shadows.containsKey(key)) {
+            } else if (rejectedKey.equals(Optional.of(key)) || replicas.size() >= capacity && !replicas.containsKey(key)) {
                 refused.add(flow);
             } else {
                 close(key);
                 stored++;
                 closeFlags.put(key, flow.closeFlags());
-                shadows.put(
+                replicas.put(
                         key,
-                        new Shadow(
+                        new ReplicaFlow(
                                 owner,
-                                Way.of(flow),
+                                FlowRoute.of(flow),
                                 clock.getAsLong() - flow.age().toNanos(),
                                 clock.getAsLong()));
             }
@@ -279,31 +279,31 @@ final class ModelTables implements OwnFlows, Shadows {
         return new Result(stored, kept, refused, unknown);
     }
 
-    private boolean staysHere(Own carried, FlowRecord flow) {
-        if (!carried.way().isOf(flow)) {
-            return clock.getAsLong() - carried.created() < flow.age().toNanos();
+    private boolean keepsOwnership(OwnFlow ownFlow, FlowRecord flow) {
+        if (!ownFlow.route().matches(flow)) {
+            return clock.getAsLong() - ownFlow.createdAt() < flow.age().toNanos();
         }
-        Duration idle = Duration.ofNanos(clock.getAsLong() - carried.seen());
+        Duration idle = Duration.ofNanos(clock.getAsLong() - ownFlow.lastSeenAt());
         return idle.compareTo(flow.idle()) < 0 || idle.compareTo(Duration.ofSeconds(2)) < 0;
     }
 
     /** Whether the table already has a newer flow with the same 5-tuple, from a peer other than {@code owner}. */
     private boolean isOutdated(NodeId owner, FlowRecord flow) {
-        Shadow shadow = shadows.get(Key.of(flow));
-        return shadow != null
-                && !shadow.owner().equals(owner)
-                && !shadow.way().isOf(flow)
-                && clock.getAsLong() - shadow.created() < flow.age().toNanos();
+        ReplicaFlow replica = replicas.get(Key.of(flow));
+        return replica != null
+                && !replica.owner().equals(owner)
+                && !replica.route().matches(flow)
+                && clock.getAsLong() - replica.createdAt() < flow.age().toNanos();
     }
 
     @Override
     public void remove(NodeId owner, List<FlowRecord> flows) {
         for (FlowRecord flow : flows) {
-            trace.accept(() -> line(Key.of(flow), "remove for " + owner));
-            Shadow shadow = shadows.get(Key.of(flow));
-            if (shadow != null && shadow.owner().equals(owner)) {
+            trace.accept(() -> traceLine(Key.of(flow), "remove for " + owner));
+            ReplicaFlow replica = replicas.get(Key.of(flow));
+            if (replica != null && replica.owner().equals(owner)) {
                 closeFlags.put(Key.of(flow), flow.closeFlags());
-                shadows.remove(Key.of(flow));
+                replicas.remove(Key.of(flow));
             }
         }
     }
@@ -312,39 +312,39 @@ final class ModelTables implements OwnFlows, Shadows {
     public void handOver(NodeId from, NodeId to, List<FlowRecord> flows) {
         for (FlowRecord flow : flows) {
             Key key = Key.of(flow);
-            trace.accept(() -> line(key, "of " + from + " to " + flow.target() + " handed over to " + to));
-            shadows.computeIfPresent(
+            trace.accept(() -> traceLine(key, "of " + from + " to " + flow.target() + " handed over to " + to));
+            replicas.computeIfPresent(
                     key,
-                    (_, shadow) -> shadow.owner().equals(from) && shadow.way().isOf(flow)
-                            ? new Shadow(to, shadow.way(), shadow.created(), shadow.heard())
-                            : shadow);
+                    (_, replica) -> replica.owner().equals(from) && replica.route().matches(flow)
+                            ? new ReplicaFlow(to, replica.route(), replica.createdAt(), replica.updatedAt())
+                            : replica);
         }
     }
 
     @Override
-    public long removeIf(NodeId owner, Predicate<FlowRecord> gone) {
-        List<Key> taken = of(owner, gone);
-        taken.forEach(key -> trace.accept(() -> line(key, "drop for " + owner)));
-        taken.forEach(shadows::remove);
-        return taken.size();
+    public long removeIf(NodeId owner, Predicate<FlowRecord> filter) {
+        List<Key> keys = of(owner, filter);
+        keys.forEach(key -> trace.accept(() -> traceLine(key, "drop for " + owner)));
+        keys.forEach(replicas::remove);
+        return keys.size();
     }
 
     @Override
-    public long claim(NodeId owner, Predicate<FlowRecord> mine) {
-        List<Key> taken = of(owner, mine);
-        for (Key key : taken) {
-            Shadow shadow = shadows.remove(key);
+    public long claim(NodeId owner, Predicate<FlowRecord> filter) {
+        List<Key> keys = of(owner, filter);
+        for (Key key : keys) {
+            ReplicaFlow replica = replicas.remove(key);
             if (!own.containsKey(key)) {
-                carry(key, shadow.way(), shadow.created());
+                addOwnFlow(key, replica.route(), replica.createdAt());
             }
         }
-        return taken.size();
+        return keys.size();
     }
 
-    private List<Key> of(NodeId owner, Predicate<FlowRecord> wanted) {
-        return shadows.entrySet().stream()
+    private List<Key> of(NodeId owner, Predicate<FlowRecord> filter) {
+        return replicas.entrySet().stream()
                 .filter(entry -> entry.getValue().owner().equals(owner))
-                .filter(entry -> wanted.test(record(entry.getKey(), entry.getValue())
+                .filter(entry -> filter.test(record(entry.getKey(), entry.getValue())
                         .withCloseFlags(closeFlags.getOrDefault(entry.getKey(), CloseFlags.NONE))))
                 .map(Map.Entry::getKey)
                 .toList();
@@ -352,30 +352,30 @@ final class ModelTables implements OwnFlows, Shadows {
 
     @Override
     public Set<NodeId> owners() {
-        return shadows.values().stream().map(Shadow::owner).collect(Collectors.toCollection(TreeSet::new));
+        return replicas.values().stream().map(ReplicaFlow::owner).collect(Collectors.toCollection(TreeSet::new));
     }
 
     @Override
-    public OptionalLong table(NodeId owner) {
-        Long table = tables.get(owner);
-        return table == null ? OptionalLong.empty() : OptionalLong.of(table);
+    public OptionalLong tableId(NodeId owner) {
+        Long tableId = peerTableIds.get(owner);
+        return tableId == null ? OptionalLong.empty() : OptionalLong.of(tableId);
     }
 
     @Override
-    public void noteTable(NodeId owner, long noted) {
-        tables.put(owner, noted);
+    public void setTableId(NodeId owner, long peerTableId) {
+        peerTableIds.put(owner, peerTableId);
     }
 
     @Override
     public long count(NodeId owner) {
-        return shadows.values().stream()
-                .filter(shadow -> shadow.owner().equals(owner))
+        return replicas.values().stream()
+                .filter(replica -> replica.owner().equals(owner))
                 .count();
     }
 
     @Override
     public long size() {
-        return shadows.size();
+        return replicas.size();
     }
 
     @Override

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 public class NoFlows implements OwnFlows {
 
     @Override
-    public Walk walk() {
-        return new Walk() {
+    public Scan scan() {
+        return new Scan() {
             @Override
             public boolean next(Consumer<FlowRecord> consumer) {
                 return false;
@@ -33,12 +33,12 @@ public class NoFlows implements OwnFlows {
     }
 
     @Override
-    public long lost() {
+    public long lostEvents() {
         return 0;
     }
 
     @Override
-    public long table() {
+    public long tableId() {
         return 1;
     }
 }

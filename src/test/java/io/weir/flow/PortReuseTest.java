@@ -2,7 +2,7 @@ package io.weir.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.flow.ModelTables.Way;
+import io.weir.flow.ModelTables.FlowRoute;
 import io.weir.model.Endpoint;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -14,12 +14,12 @@ import org.junit.jupiter.api.Test;
  */
 class PortReuseTest {
 
-    private static final String EARLIER = "10.1.0.5:8080";
-    private static final String LATER = "10.1.0.17:8080";
+    private static final String FIRST_TARGET = "10.1.0.5:8080";
+    private static final String SECOND_TARGET = "10.1.0.17:8080";
 
-    private final SideBySide nodes = new SideBySide();
-    private final SideBySide.Node one = nodes.add("lb-1");
-    private final SideBySide.Node other = nodes.add("lb-3");
+    private final LockstepCluster nodes = new LockstepCluster();
+    private final LockstepCluster.Node node1 = nodes.add("lb-1");
+    private final LockstepCluster.Node node3 = nodes.add("lb-3");
 
     /**
      * Opens two connections with the same 5-tuple, and returns the node lb-2. The steps are:
@@ -30,43 +30,43 @@ class PortReuseTest {
      *   <li>lb-3 comes back, with the first connection still in its flow table.
      * </ol>
      */
-    private SideBySide.Node openLater() {
-        other.open(1, EARLIER);
+    private LockstepCluster.Node openTwiceWithSameTuple() {
+        node3.open(1, FIRST_TARGET);
         nodes.run(Duration.ofSeconds(1));
-        nodes.leave(other);
-        SideBySide.Node two = nodes.add("lb-2");
+        nodes.leave(node3);
+        LockstepCluster.Node node2 = nodes.add("lb-2");
         nodes.run(Duration.ofSeconds(1));
-        two.open(1, LATER);
+        node2.open(1, SECOND_TARGET);
         nodes.run(Duration.ofSeconds(1));
-        nodes.leave(two);
-        nodes.start(other, true);
+        nodes.leave(node2);
+        nodes.start(node3, true);
         nodes.run(Duration.ofSeconds(1));
-        return two;
+        return node2;
     }
 
     @Test
     void the_newer_of_two_flows_with_the_same_5_tuple_always_wins() {
-        SideBySide.Node two = openLater();
-        assertWay(one, LATER);
-        assertThat(one.tables.count(two.id)).isEqualTo(1);
+        LockstepCluster.Node node2 = openTwiceWithSameTuple();
+        assertTarget(node1, SECOND_TARGET);
+        assertThat(node1.tables.count(node2.id)).isEqualTo(1);
 
-        nodes.start(two, true);
+        nodes.start(node2, true);
         nodes.run(Duration.ofSeconds(1));
-        assertThat(other.tables.own).isEmpty();
-        assertWay(other, LATER);
+        assertThat(node3.tables.own).isEmpty();
+        assertTarget(node3, SECOND_TARGET);
     }
 
     @Test
     void if_two_flows_share_a_5_tuple_the_older_replica_is_restored_when_the_newer_flow_closes() {
-        SideBySide.Node two = openLater();
-        two.close(1);
-        nodes.start(two, true);
+        LockstepCluster.Node node2 = openTwiceWithSameTuple();
+        node2.close(1);
+        nodes.start(node2, true);
         nodes.run(Duration.ofSeconds(1));
-        assertWay(one, EARLIER);
-        assertThat(one.tables.count(other.id)).isEqualTo(1);
+        assertTarget(node1, FIRST_TARGET);
+        assertThat(node1.tables.count(node3.id)).isEqualTo(1);
     }
 
-    private static void assertWay(SideBySide.Node node, String target) {
-        assertThat(node.tables.way(SideBySide.key(1)).map(Way::target)).contains(Endpoint.parse(target));
+    private static void assertTarget(LockstepCluster.Node node, String target) {
+        assertThat(node.tables.route(LockstepCluster.key(1)).map(FlowRoute::target)).contains(Endpoint.parse(target));
     }
 }

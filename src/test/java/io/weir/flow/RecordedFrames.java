@@ -20,7 +20,7 @@ final class RecordedFrames {
 
     static final long SECRET = 0x5eed_0f_f1075L;
 
-    private static final FlowFrame.Head HEAD = new FlowFrame.Head(7, 3, 123_456);
+    private static final FlowFrame.Head HEADER = new FlowFrame.Head(7, 3, 123_456);
 
     private RecordedFrames() {}
 
@@ -39,8 +39,8 @@ final class RecordedFrames {
             int vipPort,
             String target,
             String proxy,
-            int age,
-            int idle) {
+            int ageSeconds,
+            int idleSeconds) {
         return new FlowRecord(
                 protocol,
                 new Flow.Peer(IpAddress.parse(client), clientPort),
@@ -50,8 +50,8 @@ final class RecordedFrames {
                         target.startsWith("fe80") ? Optional.of("eth1") : Optional.empty(),
                         8080),
                 proxy,
-                Duration.ofSeconds(age),
-                Duration.ofSeconds(idle));
+                Duration.ofSeconds(ageSeconds),
+                Duration.ofSeconds(idleSeconds));
     }
 
     static Map<String, FlowFrame> frames() {
@@ -66,25 +66,25 @@ final class RecordedFrames {
             sums[FlowFingerprint.bucket(fingerprint)] += fingerprint;
         }
         Map<String, FlowFrame> frames = new LinkedHashMap<>();
-        frames.put("hello", new FlowFrame.Hello(HEAD, -4711, SECRET));
-        frames.put("begin", new FlowFrame.Begin(HEAD, buckets));
+        frames.put("hello", new FlowFrame.Hello(HEADER, -4711, SECRET));
+        frames.put("begin", new FlowFrame.Begin(HEADER, buckets));
         frames.put(
                 "changes",
                 new FlowFrame.Changes(
-                        HEAD,
+                        HEADER,
                         List.of(
                                 new FlowFrame.Change(true, flows().get(0)),
                                 new FlowFrame.Change(true, flows().get(1)),
                                 new FlowFrame.Change(true, flows().get(2)),
                                 new FlowFrame.Change(false, flows().get(0)))));
-        frames.put("end", new FlowFrame.End(HEAD, new Digest(3, sums[0] + 1)));
-        frames.put("sum", new FlowFrame.Sum(HEAD, new Digest(3, -1)));
-        frames.put("bucket-sums", new FlowFrame.BucketSums(HEAD, counts, sums));
+        frames.put("end", new FlowFrame.End(HEADER, new Digest(3, sums[0] + 1)));
+        frames.put("sum", new FlowFrame.Sum(HEADER, new Digest(3, -1)));
+        frames.put("bucket-sums", new FlowFrame.BucketSums(HEADER, counts, sums));
         frames.put("silence", new FlowFrame.Silence(new FlowFrame.Head(0, 0, 0)));
         frames.put("ack", new FlowFrame.Ack(7, 3));
-        frames.put("differ", new FlowFrame.Differ(7));
-        frames.put("ask", new FlowFrame.Ask(7, buckets));
-        frames.put("again", new FlowFrame.Again(7));
+        frames.put("differ", new FlowFrame.SumsRequest(7));
+        frames.put("ask", new FlowFrame.ResendRequest(7, buckets));
+        frames.put("again", new FlowFrame.RestartRequest(7));
         return frames;
     }
 

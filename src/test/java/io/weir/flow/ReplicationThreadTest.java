@@ -15,36 +15,36 @@ import org.junit.jupiter.api.Test;
 
 class ReplicationThreadTest {
 
-    private static final NodeId ONE = new NodeId("lb-1");
-    private static final NodeId TWO = new NodeId("lb-2");
-    private static final int MANY = 100_000;
+    private static final NodeId NODE_1 = new NodeId("lb-1");
+    private static final NodeId NODE_2 = new NodeId("lb-2");
+    private static final int MANY_FLOWS = 100_000;
 
     private final List<ReplicationThread> threads = new ArrayList<>();
-    private final ModelTables held = new ModelTables(System::nanoTime, 2, 1_000);
+    private final ModelTables peerTables = new ModelTables(System::nanoTime, 2, 1_000);
 
     @AfterEach
-    void end() {
+    void closeThreads() {
         threads.forEach(ReplicationThread::close);
     }
 
     /** A fake flow table with a given number of flows. A scan of the table blocks until the latch opens. */
-    private static class Carried extends NoFlows {
+    private static class FakeFlowTable extends NoFlows {
         private final int flows;
-        private final CountDownLatch walks;
+        private final CountDownLatch scanLatch;
 
-        Carried(int flows, CountDownLatch walks) {
+        FakeFlowTable(int flows, CountDownLatch scanLatch) {
             this.flows = flows;
-            this.walks = walks;
+            this.scanLatch = scanLatch;
         }
 
         @Override
-        public Walk walk() {
+        public Scan scan() {
             try {
-                walks.await();
-            } catch (InterruptedException ended) {
-                throw new IllegalStateException(ended);
+                scanLatch.await();
+            } catch (InterruptedException e) {
+                throw new IllegalStateException(e);
             }
-            return new Walk() {
+            return new Scan() {
                 @Override
                 public boolean next(Consumer<FlowRecord> consumer) {
                     IntStream.range(0, flows).mapToObj(Flows::numbered).forEach(consumer);
@@ -62,87 +62,87 @@ class ReplicationThreadTest {
         }
     }
 
-    private ReplicationThread start(NodeId id, OwnFlows own, Shadows shadows) {
-        ReplicationThread thread = ReplicationThread.start(id, own, shadows, Duration.ofSeconds(1));
+    private ReplicationThread start(NodeId id, OwnFlows own, Replicas replicas) {
+        ReplicationThread thread = ReplicationThread.start(id, own, replicas, Duration.ofSeconds(1));
         threads.add(thread);
         return thread;
     }
 
-    private static void link(NodeId from, ReplicationThread one, NodeId to, ReplicationThread other) {
-        one.up(link(from, to, other));
-        other.up(link(to, from, one));
+    private static void link(NodeId from, ReplicationThread fromThread, NodeId to, ReplicationThread toThread) {
+        fromThread.up(link(from, to, toThread));
+        toThread.up(link(to, from, fromThread));
     }
 
     /** Returns a link that delivers frames on the sender's thread, and blocks while the receiver's queue is full. */
-    private static PeerLink link(NodeId from, NodeId to, ReplicationThread there) {
+    private static PeerLink link(NodeId from, NodeId to, ReplicationThread receiver) {
         return new TestLink(to, true, frame -> {
-            there.frame(from, frame);
+            receiver.frame(from, frame);
             return true;
         });
     }
 
     @Test
     void flow_events_are_replicated_to_the_peer() {
-        ReplicationThread one = start(ONE, new NoFlows(), new ModelTables(System::nanoTime, 1, 1));
-        ReplicationThread two = start(TWO, new NoFlows(), held);
-        link(ONE, one, TWO, two);
+        ReplicationThread node1 = start(NODE_1, new NoFlows(), new ModelTables(System::nanoTime, 1, 1));
+        ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
+        link(NODE_1, node1, NODE_2, node2);
         Await.until("the initial sync has been sent", () -> {
-            ReplicationStatus.Peer peer = one.status().peers().get(TWO);
+            ReplicationStatus.Peer peer = node1.status().peers().get(NODE_2);
             return peer != null && peer.told();
         });
 
-        IntStream.range(0, 1_000).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
-        IntStream.range(0, 400).forEach(i -> one.closed(Flows.numbered(i), System.nanoTime()));
+        IntStream.range(0, 1_000).forEach(i -> node1.opened(Flows.numbered(i), System.nanoTime()));
+        IntStream.range(0, 400).forEach(i -> node1.closed(Flows.numbered(i), System.nanoTime()));
 
-        Await.until("the peer has 600 replicas", () -> two.status().shadows() == 600);
-        Await.until("all flows are replicated", () -> one.status().unprotected() == 0);
-        Await.until("the lag is known", () -> one.status().lagMedian().isPositive());
+        Await.until("the peer has 600 replicas", () -> node2.status().shadows() == 600);
+        Await.until("all flows are replicated", () -> node1.status().unprotected() == 0);
+        Await.until("the lag is known", () -> node1.status().lagMedian().isPositive());
     }
 
     @Test
     void a_table_scan_recovers_missed_flows_after_the_event_queue_overflows() {
-        CountDownLatch walks = new CountDownLatch(1);
-        ReplicationThread one = start(ONE, new Carried(MANY, walks), new ModelTables(System::nanoTime, 1, 1));
-        ReplicationThread two = start(TWO, new NoFlows(), held);
-        link(ONE, one, TWO, two);
+        CountDownLatch scanLatch = new CountDownLatch(1);
+        ReplicationThread node1 = start(NODE_1, new FakeFlowTable(MANY_FLOWS, scanLatch), new ModelTables(System::nanoTime, 1, 1));
+        ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
+        link(NODE_1, node1, NODE_2, node2);
 
         // The replication thread is blocked in a table scan, so these events overflow its queue.
-        IntStream.range(0, MANY).forEach(i -> one.opened(Flows.numbered(i), System.nanoTime()));
-        walks.countDown();
+        IntStream.range(0, MANY_FLOWS).forEach(i -> node1.opened(Flows.numbered(i), System.nanoTime()));
+        scanLatch.countDown();
 
-        Await.until("the peer has all flows", () -> two.status().shadows() == MANY);
-        Await.until("the peer is in sync", () -> two.status().inSync());
+        Await.until("the peer has all flows", () -> node2.status().shadows() == MANY_FLOWS);
+        Await.until("the peer is in sync", () -> node2.status().inSync());
     }
 
     @Test
     void the_replication_thread_survives_a_failure_of_the_flow_table() {
-        OwnFlows failing = new Carried(500, new CountDownLatch(0)) {
-            private int walks;
+        OwnFlows failing = new FakeFlowTable(500, new CountDownLatch(0)) {
+            private int scans;
 
             @Override
-            public Walk walk() {
-                if (walks++ == 0) {
+            public Scan scan() {
+                if (scans++ == 0) {
                     throw new IllegalStateException("simulated kernel error");
                 }
-                return super.walk();
+                return super.scan();
             }
         };
-        ReplicationThread one = start(ONE, failing, new ModelTables(System::nanoTime, 1, 1));
-        ReplicationThread two = start(TWO, new NoFlows(), held);
-        link(ONE, one, TWO, two);
+        ReplicationThread node1 = start(NODE_1, failing, new ModelTables(System::nanoTime, 1, 1));
+        ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
+        link(NODE_1, node1, NODE_2, node2);
 
-        Await.until("the peer has all flows", () -> two.status().shadows() == 500);
+        Await.until("the peer has all flows", () -> node2.status().shadows() == 500);
     }
 
     @Test
     void callers_do_not_block_after_the_replication_thread_is_closed() {
-        ReplicationThread one = start(ONE, new NoFlows(), held);
-        one.close();
+        ReplicationThread node1 = start(NODE_1, new NoFlows(), peerTables);
+        node1.close();
 
         for (int i = 0; i < 1_000; i++) {
-            one.frame(TWO, new byte[1]);
+            node1.frame(NODE_2, new byte[1]);
         }
-        one.opened(Flows.numbered(1), System.nanoTime());
-        assertThat(one.status()).isNotNull();
+        node1.opened(Flows.numbered(1), System.nanoTime());
+        assertThat(node1.status()).isNotNull();
     }
 }

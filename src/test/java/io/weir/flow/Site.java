@@ -1,8 +1,8 @@
 package io.weir.flow;
 
-import io.weir.flow.FlowNode.Machine;
+import io.weir.flow.FlowNode.KernelState;
 import io.weir.flow.ModelTables.Key;
-import io.weir.flow.ModelTables.Way;
+import io.weir.flow.ModelTables.FlowRoute;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -28,15 +28,15 @@ import java.util.TreeSet;
 final class Site {
 
     private final World world;
-    private final Duration timeout;
+    private final Duration idleTimeout;
     private final int lagMs;
-    private final Map<NodeId, Machine> machines = new LinkedHashMap<>();
-    private final Set<NodeId> hostDies = new TreeSet<>();
+    private final Map<NodeId, KernelState> kernels = new LinkedHashMap<>();
+    private final Set<NodeId> failWholeHost = new TreeSet<>();
     private final Set<NodeId> unready = new TreeSet<>();
-    private final List<Conversation> conversations = new ArrayList<>();
-    private final Set<NodeId> earlier;
-    private long tables;
-    private long lives;
+    private final List<SimulatedConnection> connections = new ArrayList<>();
+    private final Set<NodeId> olderNodes;
+    private long lastTableId;
+    private long nextTarget;
 
     /**
      * Selects where the simulated router sends packets.
@@ -47,18 +47,18 @@ final class Site {
      * <li>2 or more: spread over the nodes by ECMP, with this value as the hash seed
      * </ul>
      */
-    private int shuffle;
+    private int routing;
 
     /** A client's connection, as the client sees it. */
-    static final class Conversation {
+    static final class SimulatedConnection {
         final Key key;
-        final Way way;
-        final long opened;
+        final FlowRoute route;
+        final long openedAt;
         /** The hosts that had a copy of this connection {@code lagMs} after it was opened. */
-        final Set<Machine> replicas = new HashSet<>();
+        final Set<KernelState> replicas = new HashSet<>();
 
-        long lastPacket;
-        boolean over;
+        long lastPacketAt;
+        boolean closed;
 
         /**
          * Whether the connection was reset. This happens if a packet reaches a node before the flow is replicated
@@ -66,84 +66,84 @@ final class Site {
          */
         boolean reset;
 
-        Conversation(Key key, Way way, long opened) {
+        SimulatedConnection(Key key, FlowRoute route, long openedAt) {
             this.key = key;
-            this.way = way;
-            this.opened = opened;
-            this.lastPacket = opened;
+            this.route = route;
+            this.openedAt = openedAt;
+            this.lastPacketAt = openedAt;
         }
     }
 
     /**
      * Creates a simulated cluster.
      *
-     * @param timeout the idle timeout of a flow
+     * @param idleTimeout the idle timeout of a flow
      * @param lagMs the time within which a new flow must be replicated to every reachable peer
      */
-    Site(World world, int nodes, Duration timeout, int lagMs) {
-        this(world, nodes, timeout, lagMs, Set.of());
+    Site(World world, int nodes, Duration idleTimeout, int lagMs) {
+        this(world, nodes, idleTimeout, lagMs, Set.of());
     }
 
     /**
      * Creates a simulated cluster in which some nodes run an older version.
      *
-     * @param earlier the nodes with the older version, which cannot replicate SNI-routed flows
+     * @param olderNodes the nodes with the older version, which cannot replicate SNI-routed flows
      */
-    Site(World world, int nodes, Duration timeout, int lagMs, Set<NodeId> earlier) {
-        this.earlier = earlier;
+    Site(World world, int nodes, Duration idleTimeout, int lagMs, Set<NodeId> olderNodes) {
+        this.olderNodes = olderNodes;
         this.world = world;
         this.lagMs = lagMs;
-        this.timeout = timeout;
+        this.idleTimeout = idleTimeout;
         for (int i = 1; i <= nodes; i++) {
             NodeId id = new NodeId("lb-" + i);
-            machines.put(id, machine());
+            kernels.put(id, newKernel());
             world.add(id, host -> {
-                if (hostDies.contains(id) && host.boot() > 1) {
-                    machines.put(id, machine()); // a reboot loses the flow tables
+                if (failWholeHost.contains(id) && host.bootId() > 1) {
+                    kernels.put(id, newKernel()); // a reboot loses the flow tables
                     if (unready.add(id)) {
-                        getReady(id, false);
+                        scheduleReadinessCheck(id, false);
                     }
                 }
                 if (world.random().nextBoolean()) {
-                    hostDies.add(id);
+                    failWholeHost.add(id);
                 } else {
-                    hostDies.remove(id);
+                    failWholeHost.remove(id);
                 }
-                return new FlowNode(host, machines.get(id), earlier);
+                return new FlowNode(host, kernels.get(id), olderNodes);
             });
         }
-        expire();
+        scheduleExpiry();
     }
 
-    private Machine machine() {
-        return new Machine(new ModelTables(
-                () -> world.time() * 1_000_000, ++tables, 1 + world.random().nextInt(7), world::note));
+    private KernelState newKernel() {
+        return new KernelState(new ModelTables(
+                () -> world.time() * 1_000_000, ++lastTableId, 1 + world.random().nextInt(7), world::trace));
     }
 
     ModelTables tables(NodeId id) {
-        return machines.get(id).tables;
+        return kernels.get(id).tables;
     }
 
     FlowExchange exchange(NodeId id) {
         return ((FlowNode) world.process(id).orElseThrow()).exchange();
     }
 
-    List<Conversation> conversations() {
-        return conversations;
+    List<SimulatedConnection> connections() {
+        return connections;
     }
 
     /** Chooses how this node will fail: the whole host dies if {@code host} is true, otherwise only the process. */
-    void dies(NodeId id, boolean host) {
-        if (host) {
-            hostDies.add(id);
+    void setFailureMode(NodeId id, boolean wholeHost) {
+        if (wholeHost) {
+            failWholeHost.add(id);
         } else {
-            hostDies.remove(id);
+            failWholeHost.remove(id);
         }
     }
 
     /** Picks a new random routing, which changes the nodes that receive the clients' packets. */
     void reroute() {
-        shuffle = world.random().nextInt(4);
+        routing = world.random().nextInt(4);
     }
 
     /**
@@ -151,21 +151,21 @@ final class Site {
      * peers for one second.
      */
     private boolean forwards(NodeId id) {
-        return !unready.contains(id) && (world.process(id).isPresent() || !hostDies.contains(id));
+        return !unready.contains(id) && (world.process(id).isPresent() || !failWholeHost.contains(id));
     }
 
-    private void getReady(NodeId id, boolean knew) {
-        world.in(1_000, () -> {
-            boolean knows = world.process(id).isPresent() && knowsAll(id);
-            if (knew && knows) {
+    private void scheduleReadinessCheck(NodeId id, boolean wasInSync) {
+        world.schedule(1_000, () -> {
+            boolean inSync = world.process(id).isPresent() && isInSyncWithAllPeers(id);
+            if (wasInSync && inSync) {
                 unready.remove(id);
             } else {
-                getReady(id, knows);
+                scheduleReadinessCheck(id, inSync);
             }
         });
     }
 
-    private boolean knowsAll(NodeId id) {
+    private boolean isInSyncWithAllPeers(NodeId id) {
         Set<NodeId> others = world.running();
         others.remove(id);
         Map<NodeId, ReplicationStatus.Peer> peers = exchange(id).status(0).peers();
@@ -175,36 +175,36 @@ final class Site {
                         && peers.get(other).inSync());
     }
 
-    private Optional<NodeId> route(Key key) {
+    private Optional<NodeId> ingressNode(Key key) {
         List<NodeId> forwarding =
-                machines.keySet().stream().filter(this::forwards).toList();
+                kernels.keySet().stream().filter(this::forwards).toList();
         if (forwarding.isEmpty()) {
             return Optional.empty();
         }
-        int place = shuffle < 2 ? shuffle : (key.client().port() + shuffle) * 31;
-        return Optional.of(forwarding.get(place % forwarding.size()));
+        int index = routing < 2 ? routing : (key.client().port() + routing) * 31;
+        return Optional.of(forwarding.get(index % forwarding.size()));
     }
 
     /**
      * Waits for the maximum replication lag, then records which hosts have the connection's flow. The simulation later
      * checks that these hosts never send the connection to a different target.
      */
-    private void recordReplicas(Conversation conversation) {
-        world.in(
+    private void recordReplicas(SimulatedConnection connection) {
+        world.schedule(
                 lagMs,
-                () -> machines.values().stream()
-                        .filter(machine -> machine.tables.way(conversation.key).equals(Optional.of(conversation.way)))
-                        .forEach(conversation.replicas::add));
+                () -> kernels.values().stream()
+                        .filter(kernel -> kernel.tables.route(connection.key).equals(Optional.of(connection.route)))
+                        .forEach(connection.replicas::add));
     }
 
-    private void expire() {
-        world.in(1_000, () -> {
-            machines.forEach((id, machine) -> {
+    private void scheduleExpiry() {
+        world.schedule(1_000, () -> {
+            kernels.forEach((id, kernel) -> {
                 if (forwards(id)) {
-                    machine.tables.expire(timeout);
+                    kernel.tables.expire(idleTimeout);
                 }
             });
-            expire();
+            scheduleExpiry();
         });
     }
 
@@ -212,10 +212,10 @@ final class Site {
      * Opens connections at random times within the next {@code withinMs}. Each connection sends some packets, with
      * pauses between them.
      */
-    void clients(int count, int withinMs) {
+    void scheduleClients(int count, int withinMs) {
         for (int i = 0; i < count; i++) {
             int port = 1_000 + i;
-            world.in(world.random().nextInt(withinMs), () -> open(key(port)));
+            world.schedule(world.random().nextInt(withinMs), () -> open(key(port)));
         }
     }
 
@@ -229,15 +229,15 @@ final class Site {
                 port % 4 == 0 ? Protocol.UDP : Protocol.TCP, new Flow.Peer(client, port), new Flow.Peer(vip, 443));
     }
 
-    Optional<Conversation> open(Key key) {
-        return route(key).map(node -> {
-            Conversation conversation = new Conversation(key, way(node, key), world.time());
-            conversations.add(conversation);
-            tables(node).open(key, conversation.way);
-            world.note(() -> key.client() + " connects through " + node + " to " + conversation.way);
-            recordReplicas(conversation);
-            next(conversation);
-            return conversation;
+    Optional<SimulatedConnection> open(Key key) {
+        return ingressNode(key).map(node -> {
+            SimulatedConnection connection = new SimulatedConnection(key, pickRoute(node, key), world.time());
+            connections.add(connection);
+            tables(node).open(key, connection.route);
+            world.trace(() -> key.client() + " connects through " + node + " to " + connection.route);
+            recordReplicas(connection);
+            scheduleNextPacket(connection);
+            return connection;
         });
     }
 
@@ -245,59 +245,59 @@ final class Site {
      * Picks a target for a new connection. Some TCP connections, chosen at random, simulate SNI routing: they get a
      * fixed target and a random TCP sequence offset.
      */
-    private Way way(NodeId node, Key key) {
+    private FlowRoute pickRoute(NodeId node, Key key) {
         if (key.protocol() == Protocol.TCP
-                && !earlier.contains(node)
+                && !olderNodes.contains(node)
                 && world.random().nextBoolean()) {
-            return new Way(
+            return new FlowRoute(
                     Endpoint.of("10.1.0.1", 8080),
                     "web",
-                    Optional.of(Flows.splice(world.random())),
+                    Optional.of(Flows.randomSplice(world.random())),
                     Optional.empty(),
                     Optional.empty());
         }
-        return new Way(Endpoint.of("10.1.0." + (1 + lives++ % 250), 8080), "web");
+        return new FlowRoute(Endpoint.of("10.1.0." + (1 + nextTarget++ % 250), 8080), "web");
     }
 
-    boolean canHold(NodeId node, Way way) {
-        return way.splice().isEmpty() || !earlier.contains(node);
+    boolean supports(NodeId node, FlowRoute route) {
+        return route.splice().isEmpty() || !olderNodes.contains(node);
     }
 
-    private void next(Conversation conversation) {
+    private void scheduleNextPacket(SimulatedConnection connection) {
         Random random = world.random();
-        int pause = random.nextInt(4) == 0 ? 8_000 : 800;
-        world.in(1 + random.nextInt(pause), () -> {
-            if (!conversation.over) {
-                packet(conversation);
+        int maxPauseMs = random.nextInt(4) == 0 ? 8_000 : 800;
+        world.schedule(1 + random.nextInt(maxPauseMs), () -> {
+            if (!connection.closed) {
+                sendPacket(connection);
             }
         });
     }
 
-    private void packet(Conversation conversation) {
-        route(conversation.key).ifPresent(node -> {
-            Optional<Way> way = tables(node).packet(conversation.key);
-            conversation.lastPacket = world.time();
-            if (way.isEmpty()) {
-                world.note(() -> conversation.key.client() + " is not known by " + node);
-                conversation.reset = world.time() - conversation.opened > lagMs
+    private void sendPacket(SimulatedConnection connection) {
+        ingressNode(connection.key).ifPresent(node -> {
+            Optional<FlowRoute> route = tables(node).receivePacket(connection.key);
+            connection.lastPacketAt = world.time();
+            if (route.isEmpty()) {
+                world.trace(() -> connection.key.client() + " is not known by " + node);
+                connection.reset = world.time() - connection.openedAt > lagMs
                         && world.process(node).isPresent()
-                        && canHold(node, conversation.way)
-                        && knowsAll(node);
-                conversation.over = true;
-            } else if (!way.get().equals(conversation.way)) {
-                conversation.over = true;
-                if (conversation.replicas.contains(machines.get(node))) {
-                    throw new AssertionError(conversation.key.client() + " was routed to "
-                            + conversation.way + ", and " + node + " sends it to "
-                            + way.get() + world.history());
+                        && supports(node, connection.route)
+                        && isInSyncWithAllPeers(node);
+                connection.closed = true;
+            } else if (!route.get().equals(connection.route)) {
+                connection.closed = true;
+                if (connection.replicas.contains(kernels.get(node))) {
+                    throw new AssertionError(connection.key.client() + " was routed to "
+                            + connection.route + ", and " + node + " sends it to "
+                            + route.get() + world.history());
                 }
             } else if (world.random().nextInt(30) == 0) {
-                world.note(() -> conversation.key.client() + " closes through " + node);
-                conversation.over = true;
-                tables(node).close(conversation.key);
-                world.in(500 + world.random().nextInt(10_000), () -> open(conversation.key));
+                world.trace(() -> connection.key.client() + " closes through " + node);
+                connection.closed = true;
+                tables(node).close(connection.key);
+                world.schedule(500 + world.random().nextInt(10_000), () -> open(connection.key));
             }
         });
-        next(conversation);
+        scheduleNextPacket(connection);
     }
 }

@@ -2,7 +2,7 @@ package io.weir.flow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.flow.ModelTables.Way;
+import io.weir.flow.ModelTables.FlowRoute;
 import io.weir.model.NodeId;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -14,106 +14,106 @@ import org.junit.jupiter.api.Test;
  */
 class SplicedFlowsTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SETTLE_TIME = Duration.ofMillis(300);
 
-    private final SideBySide nodes = new SideBySide();
-    private final SideBySide.Node one = nodes.add("lb-1");
-    private final SideBySide.Node two = nodes.add("lb-2");
-    private final SideBySide.Node earlier;
+    private final LockstepCluster nodes = new LockstepCluster();
+    private final LockstepCluster.Node node1 = nodes.add("lb-1");
+    private final LockstepCluster.Node node2 = nodes.add("lb-2");
+    private final LockstepCluster.Node olderNode;
 
     SplicedFlowsTest() {
-        nodes.earlier.add(new NodeId("lb-3"));
-        earlier = nodes.add("lb-3");
-        nodes.run(MOMENT);
+        nodes.withoutSplices.add(new NodeId("lb-3"));
+        olderNode = nodes.add("lb-3");
+        nodes.run(SETTLE_TIME);
     }
 
     @Test
     void an_older_node_receives_no_sni_routed_flows_until_it_is_upgraded() {
-        one.open(1);
-        one.splice(2, -7);
-        assertEarlierHoldsWithoutRepair(1);
-        assertHolds(two, 2, -7);
+        node1.open(1);
+        node1.openSpliced(2, -7);
+        assertOlderNodeInSyncWithoutRepair(1);
+        assertHasSplicedFlow(node2, 2, -7);
 
-        nodes.restart(earlier, false);
-        assertEarlierHoldsWithoutRepair(1);
+        nodes.restart(olderNode, false);
+        assertOlderNodeInSyncWithoutRepair(1);
 
-        nodes.earlier.clear();
-        nodes.restart(earlier, true);
-        nodes.run(MOMENT);
-        assertHolds(earlier, 2, -7);
+        nodes.withoutSplices.clear();
+        nodes.restart(olderNode, true);
+        nodes.run(SETTLE_TIME);
+        assertHasSplicedFlow(olderNode, 2, -7);
     }
 
     @Test
     void sni_routed_flows_count_as_unreplicated_if_no_peer_supports_them() {
-        one.open(1);
-        one.splice(2, 7);
-        nodes.run(MOMENT);
-        assertThat(nodes.status(one).unprotected()).isZero();
-        nodes.kill(two);
-        assertThat(nodes.status(one).unprotected()).isEqualTo(1);
-        one.close(2);
-        assertThat(nodes.status(one).unprotected()).isZero();
+        node1.open(1);
+        node1.openSpliced(2, 7);
+        nodes.run(SETTLE_TIME);
+        assertThat(nodes.status(node1).unprotected()).isZero();
+        nodes.kill(node2);
+        assertThat(nodes.status(node1).unprotected()).isEqualTo(1);
+        node1.close(2);
+        assertThat(nodes.status(node1).unprotected()).isZero();
     }
 
     @Test
     void the_sni_flows_of_a_dead_node_are_taken_over_at_once_by_an_sni_capable_peer() {
-        IntStream.range(0, 50).forEach(number -> one.splice(number, number));
-        nodes.run(MOMENT);
-        nodes.kill(one);
-        assertThat(two.tables.own).hasSize(50);
-        assertHolds(two, 49, 49);
+        IntStream.range(0, 50).forEach(number -> node1.openSpliced(number, number));
+        nodes.run(SETTLE_TIME);
+        nodes.kill(node1);
+        assertThat(node2.tables.own).hasSize(50);
+        assertHasSplicedFlow(node2, 49, 49);
     }
 
     @Test
     void peers_stay_in_sync_when_an_sni_flow_reuses_the_5_tuple_of_a_plain_flow_or_vice_versa() {
-        one.open(1);
-        nodes.run(MOMENT);
-        one.tables.own.clear();
-        one.splice(1, 7);
-        assertEarlierHoldsWithoutRepair(0);
-        one.tables.own.clear();
-        one.open(1);
-        assertEarlierHoldsWithoutRepair(1);
+        node1.open(1);
+        nodes.run(SETTLE_TIME);
+        node1.tables.own.clear();
+        node1.openSpliced(1, 7);
+        assertOlderNodeInSyncWithoutRepair(0);
+        node1.tables.own.clear();
+        node1.open(1);
+        assertOlderNodeInSyncWithoutRepair(1);
     }
 
     @Test
     void a_node_without_sni_support_stays_in_sync_when_an_sni_flow_replaces_a_plain_flow() {
-        earlier.open(1);
-        nodes.run(MOMENT);
-        one.splice(1, 7);
-        nodes.restart(earlier, true);
-        assertEarlierHoldsWithoutRepair(0);
-        assertHolds(one, 1, 7);
-        assertHolds(two, 1, 7);
+        olderNode.open(1);
+        nodes.run(SETTLE_TIME);
+        node1.openSpliced(1, 7);
+        nodes.restart(olderNode, true);
+        assertOlderNodeInSyncWithoutRepair(0);
+        assertHasSplicedFlow(node1, 1, 7);
+        assertHasSplicedFlow(node2, 1, 7);
     }
 
     @Test
     void the_periodic_checksum_comparison_repairs_a_wrong_sequence_offset_in_a_replica() {
-        one.splice(1, 7);
-        nodes.run(MOMENT);
-        one.tables.onEvent((_, _) -> {});
-        one.splice(1, 8);
+        node1.openSpliced(1, 7);
+        nodes.run(SETTLE_TIME);
+        node1.tables.onEvent((_, _) -> {});
+        node1.openSpliced(1, 8);
         // The flow on lb-1 now has offset 8. Its replicas still have 7, because the test dropped the change
         // event.
         //
         // A node rescans its flows when any peer reconnects, so reconnect the older node to make lb-1 notice the
         // change. Node lb-2 stays connected, so only the checksum comparison can repair its replica.
-        nodes.relink(one, earlier);
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
-        assertHolds(two, 1, 8);
+        nodes.relink(node1, olderNode);
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
+        assertHasSplicedFlow(node2, 1, 8);
     }
 
-    private void assertEarlierHoldsWithoutRepair(int flows) {
-        nodes.run(SideBySide.DIGESTS.multipliedBy(2));
-        nodes.compare(earlier);
-        nodes.run(MOMENT);
-        assertThat(earlier.tables.shadows).hasSize(flows);
-        assertThat(nodes.status(earlier).inSync()).isTrue();
-        assertThat(nodes.status(earlier).peers().values()).allMatch(peer -> peer.repairs() + peer.restarts() == 0);
-        assertThat(nodes.status(one).peers().values()).allMatch(peer -> peer.repairs() == 0);
+    private void assertOlderNodeInSyncWithoutRepair(int flows) {
+        nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
+        nodes.compareDigests(olderNode);
+        nodes.run(SETTLE_TIME);
+        assertThat(olderNode.tables.replicas).hasSize(flows);
+        assertThat(nodes.status(olderNode).inSync()).isTrue();
+        assertThat(nodes.status(olderNode).peers().values()).allMatch(peer -> peer.repairs() + peer.restarts() == 0);
+        assertThat(nodes.status(node1).peers().values()).allMatch(peer -> peer.repairs() == 0);
     }
 
-    private static void assertHolds(SideBySide.Node node, int number, int offset) {
-        assertThat(node.tables.way(SideBySide.key(number))).contains(Way.of(Flows.spliced(number, offset)));
+    private static void assertHasSplicedFlow(LockstepCluster.Node node, int number, int offset) {
+        assertThat(node.tables.route(LockstepCluster.key(number))).contains(FlowRoute.of(Flows.spliced(number, offset)));
     }
 }

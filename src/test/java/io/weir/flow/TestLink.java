@@ -8,20 +8,20 @@ import java.util.function.Predicate;
  *
  * @param transport accepts a frame, or returns false if its queue is full
  */
-record TestLink(NodeId peer, FlowKind holds, boolean readsCloseFlags, Predicate<byte[]> transport) implements PeerLink {
+record TestLink(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, Predicate<byte[]> transport) implements PeerLink {
 
     TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> transport) {
         this(peer, holds, holds == FlowKind.NEWEST, transport);
     }
 
-    TestLink(NodeId peer, boolean holdsSplices, Predicate<byte[]> transport) {
-        this(peer, holdsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, transport);
+    TestLink(NodeId peer, boolean supportsSplices, Predicate<byte[]> transport) {
+        this(peer, supportsSplices ? FlowKind.NEWEST : FlowKind.PLAIN, transport);
     }
 
     @Override
     public boolean offer(byte[] frame) {
-        if (frame[0] > (holds.covers(FlowKind.CROSS_FAMILY) ? 7 : readsCloseFlags ? 6 : 2 + holds.ordinal())) {
-            throw new AssertionError(peer + " supports " + holds + ", but got a frame of version " + frame[0]);
+        if (frame[0] > (newestKind.covers(FlowKind.CROSS_FAMILY) ? 7 : readsCloseFlags ? 6 : 2 + newestKind.ordinal())) {
+            throw new AssertionError(peer + " supports " + newestKind + ", but got a frame of version " + frame[0]);
         }
         return transport.test(frame);
     }

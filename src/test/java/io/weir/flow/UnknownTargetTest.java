@@ -15,19 +15,19 @@ import org.junit.jupiter.api.Test;
  */
 class UnknownTargetTest {
 
-    private static final String UNKNOWN = "10.1.0.9:8080";
+    private static final String UNKNOWN_TARGET = "10.1.0.9:8080";
 
-    private final SideBySide nodes = new SideBySide();
-    private final SideBySide.Node master = nodes.add("lb-1");
-    private final SideBySide.Node backup = nodes.add("lb-2");
+    private final LockstepCluster nodes = new LockstepCluster();
+    private final LockstepCluster.Node master = nodes.add("lb-1");
+    private final LockstepCluster.Node backup = nodes.add("lb-2");
 
     @BeforeEach
     void openFlows() {
-        backup.tables.unknownTarget = Optional.of(Endpoint.parse(UNKNOWN));
+        backup.tables.unknownTarget = Optional.of(Endpoint.parse(UNKNOWN_TARGET));
         master.open(1);
         assertThat(canTakeOver()).isTrue();
-        master.open(2, UNKNOWN);
-        master.open(3, UNKNOWN);
+        master.open(2, UNKNOWN_TARGET);
+        master.open(3, UNKNOWN_TARGET);
         assertThat(canTakeOver()).isFalse();
     }
 
@@ -48,15 +48,15 @@ class UnknownTargetTest {
 
     @Test
     void the_backup_cannot_take_over_until_a_reload_adds_the_missing_target() {
-        backup.exchange.configured();
+        backup.exchange.onConfigured();
         assertThat(canTakeOver()).isFalse();
         backup.tables.unknownTarget = Optional.empty();
-        backup.exchange.configured();
+        backup.exchange.onConfigured();
         assertThat(canTakeOver()).isTrue();
     }
 
     private boolean canTakeOver() {
         nodes.run(Duration.ofSeconds(2));
-        return !backup.exchange.incomplete().contains(master.id);
+        return !backup.exchange.incompletePeers().contains(master.id);
     }
 }

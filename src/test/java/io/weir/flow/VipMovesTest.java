@@ -11,19 +11,19 @@ import org.junit.jupiter.api.Test;
 
 class VipMovesTest {
 
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SETTLE_TIME = Duration.ofMillis(300);
     private static final IpAddress VIP = Flows.numbered(0).vip().address();
 
-    private final SideBySide nodes = new SideBySide();
-    private final SideBySide.Node master = nodes.add("lb-1");
-    private final SideBySide.Node backup = nodes.add("lb-2");
+    private final LockstepCluster nodes = new LockstepCluster();
+    private final LockstepCluster.Node master = nodes.add("lb-1");
+    private final LockstepCluster.Node backup = nodes.add("lb-2");
 
     @BeforeEach
     void openTwoConnections() {
-        hasAddresses(master, VIP);
-        hasAddresses(backup);
-        nodes.carry(master, 2);
-        nodes.run(MOMENT);
+        setAddresses(master, VIP);
+        setAddresses(backup);
+        nodes.openAndReplicate(master, 2);
+        nodes.run(SETTLE_TIME);
     }
 
     /** Connection 1 has been reset, so the new master must take over only connection 0. */
@@ -31,20 +31,20 @@ class VipMovesTest {
     void a_new_vrrp_master_takes_over_connections_after_a_delay() {
         master.setCloseFlags(0, new CloseFlags(CloseFlags.CLIENT_FIN));
         master.setCloseFlags(1, new CloseFlags(CloseFlags.RESET));
-        hasAddresses(backup, VIP);
-        nodes.run(VipMoves.DELAY.minus(MOMENT));
+        setAddresses(backup, VIP);
+        nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
         assertThat(backup.tables.count()).isZero();
 
-        nodes.run(MOMENT.multipliedBy(2));
+        nodes.run(SETTLE_TIME.multipliedBy(2));
         assertThat(backup.tables.find(Flows.numbered(0))).isPresent();
-        assertThat(backup.tables.shadows).containsOnlyKeys(SideBySide.key(1));
+        assertThat(backup.tables.replicas).containsOnlyKeys(LockstepCluster.key(1));
     }
 
     @Test
     void a_node_that_has_the_vip_only_briefly_takes_over_no_connections() {
-        hasAddresses(backup, VIP);
-        hasAddresses(backup, IpAddress.parse("192.0.2.81"));
-        nodes.run(VipMoves.DELAY.plus(MOMENT));
+        setAddresses(backup, VIP);
+        setAddresses(backup, IpAddress.parse("192.0.2.81"));
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
         assertThat(backup.tables.count()).isZero();
     }
 
@@ -54,13 +54,13 @@ class VipMovesTest {
      */
     @Test
     void a_node_that_loses_the_vip_probes_its_idle_connections_once() {
-        int before = master.tables.probeRequests;
-        hasAddresses(master);
-        nodes.run(VipMoves.DELAY.minus(MOMENT));
-        assertThat(master.tables.probeRequests).isEqualTo(before);
+        int probesBefore = master.tables.probeRequests;
+        setAddresses(master);
+        nodes.run(VipMoves.DELAY.minus(SETTLE_TIME));
+        assertThat(master.tables.probeRequests).isEqualTo(probesBefore);
 
         nodes.run(VipMoves.DELAY.multipliedBy(3));
-        assertThat(master.tables.probeRequests).isEqualTo(before + 1);
+        assertThat(master.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
     /**
@@ -69,32 +69,32 @@ class VipMovesTest {
      */
     @Test
     void the_new_master_takes_over_idle_connections_even_if_rerouting_the_vip_is_delayed() {
-        hasAddresses(master);
-        hasAddresses(backup, VIP);
-        nodes.run(VipMoves.DELAY.plus(MOMENT));
+        setAddresses(master);
+        setAddresses(backup, VIP);
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
         // The backup has just taken over both flows, but packets still reach the old master. A packet makes the
         // master claim that flow back. The backup gives in only if its own copy has been idle for 2 s:
         // - Flow 0 gets a packet at once. The backup's copy is still fresh, so both nodes own the flow.
         // - Flow 1 gets a packet after 4 s. The backup's copy is idle by then, so only the master owns the flow.
-        master.packet(0);
+        master.receivePacket(0);
         nodes.run(Duration.ofSeconds(4));
-        master.packet(1);
+        master.receivePacket(1);
         nodes.run(Duration.ofSeconds(10));
-        assertThat(master.tables.own).containsOnlyKeys(SideBySide.key(0), SideBySide.key(1));
-        assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0));
+        assertThat(master.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
+        assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0));
 
-        int before = backup.tables.probeRequests;
+        int probesBefore = backup.tables.probeRequests;
         backup.exchange.vipMoves.routed(Set.of(VIP), nodes.now());
-        nodes.run(VipMoves.DELAY.plus(MOMENT));
-        assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
-        backup.packet(0); // simulates the reply to the backup's TCP probe
+        nodes.run(VipMoves.DELAY.plus(SETTLE_TIME));
+        assertThat(backup.tables.probeRequests).isEqualTo(probesBefore + 1);
+        backup.receivePacket(0); // simulates the reply to the backup's TCP probe
         nodes.run(Duration.ofSeconds(20));
         assertThat(master.tables.own).isEmpty();
-        assertThat(backup.tables.own).containsOnlyKeys(SideBySide.key(0), SideBySide.key(1));
-        assertThat(backup.tables.probeRequests).isEqualTo(before + 1);
+        assertThat(backup.tables.own).containsOnlyKeys(LockstepCluster.key(0), LockstepCluster.key(1));
+        assertThat(backup.tables.probeRequests).isEqualTo(probesBefore + 1);
     }
 
-    private void hasAddresses(SideBySide.Node node, IpAddress... addresses) {
+    private void setAddresses(LockstepCluster.Node node, IpAddress... addresses) {
         node.exchange.vipMoves.update(Set.of(addresses), nodes.now());
     }
 }

@@ -32,7 +32,7 @@ abstract class AccessLogCases {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MEGABYTE = 1 << 20;
     private static final int UDP_HEADER = 8;
-    private static final Settings.Timeouts SHORT = new Settings.Timeouts(
+    private static final Settings.Timeouts SHORT_TIMEOUTS = new Settings.Timeouts(
             Duration.ofSeconds(300), Duration.ofSeconds(1), Duration.ofSeconds(30), Duration.ofSeconds(1));
 
     private final ControlSite shared;
@@ -51,20 +51,20 @@ abstract class AccessLogCases {
      */
     @BeforeAll
     void enableLog() {
-        site.cables().forEach(Link::withoutOffloads);
-        nginx = Nginx.serve(site.serverHost(1));
+        site.links().forEach(Link::withoutOffloads);
+        nginx = Nginx.start(site.serverHost(1));
         List<Proxy> proxies = List.of(
-                files("download", Site.VIP_V4, site.serverV4(1)),
-                files("download6", Site.VIP_V6, site.serverV6(1)),
+                downloadProxy("download", Site.VIP_V4, site.serverV4(1)),
+                downloadProxy("download6", Site.VIP_V6, site.serverV6(1)),
                 Site.proxy("datagrams", Site.VIP_V4, Site.group(site::serverV4, 100)),
                 Site.proxy("datagrams6", Site.VIP_V6, Site.group(site::serverV6, 100)));
         shared.weir().reconfigure(shared.config(new Desired(proxies, settings())));
     }
 
     private Settings settings() {
-        Settings plain = Settings.DEFAULT.withTimeouts(SHORT);
-        ControlPlane control = plain.control();
-        return plain.withControl(new ControlPlane(
+        Settings base = Settings.DEFAULT.withTimeouts(SHORT_TIMEOUTS);
+        ControlPlane control = base.control();
+        return base.withControl(new ControlPlane(
                 control.health(),
                 control.drains(),
                 control.loadBalancing(),
@@ -78,32 +78,32 @@ abstract class AccessLogCases {
                 control.vrrpNotifyFifo()));
     }
 
-    private static Proxy files(String name, String vip, Endpoint server) {
+    private static Proxy downloadProxy(String name, String vip, Endpoint server) {
         Endpoint target = new Endpoint(server.address(), server.zone(), Nginx.PORT);
         return Site.proxy(name, Site.listen(Optional.of(vip), Nginx.PORT), new Group(List.of(Target.of(target))));
     }
 
     @AfterAll
     void restoreSite() {
-        site.cables().forEach(Link::withOffloads);
+        site.links().forEach(Link::withOffloads);
         nginx.close();
     }
 
     @ParameterizedTest
     @CsvSource({Site.VIP_V4 + ", download, datagrams, 20", Site.VIP_V6 + ", download6, datagrams6, 40"})
     void a_tcp_download_and_a_udp_exchange_are_each_logged_with_their_byte_counts(
-            String vip, String files, String web, int header) throws Exception {
-        Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 1);
+            String vip, String tcpProxy, String udpProxy, int ipHeaderBytes) throws Exception {
+        Nginx.Asset asset = Nginx.createAsset(site.lab(), "asset", 1);
         String host = vip.contains(":") ? "[" + vip + "]" : vip;
         site.client().run("curl -sf -o /dev/null http://" + host + ":" + Nginx.PORT + "/" + asset.name());
-        String question = "question";
-        int answer;
-        try (Conversation talk = Conversation.udp(site.client(), vip, Site.PORT)) {
-            answer = talk.exchange(question).length();
-            assertThat(talk.exchange(question)).hasSize(answer);
+        String request = "question";
+        int replyLength;
+        try (EchoClient connection = EchoClient.udp(site.client(), vip, Site.PORT)) {
+            replyLength = connection.exchange(request).length();
+            assertThat(connection.exchange(request)).hasSize(replyLength);
         }
 
-        JsonNode download = line(files);
+        JsonNode download = awaitLogLine(tcpProxy);
         assertThat(download.path("protocol").asText()).isEqualTo("tcp");
         assertThat(download.path("vip").asText()).isEqualTo(host + ":" + Nginx.PORT);
         assertThat(download.path("target").asText()).endsWith(":" + Nginx.PORT);
@@ -112,31 +112,31 @@ abstract class AccessLogCases {
         assertThat(download.path("bytes-to-client").asInt()).isBetween(MEGABYTE, MEGABYTE + MEGABYTE / 10);
         assertThat(download.path("packets-to-target").asInt()).isPositive();
 
-        JsonNode datagrams = line(web);
+        JsonNode datagrams = awaitLogLine(udpProxy);
         assertThat(datagrams.path("protocol").asText()).isEqualTo("udp");
         assertThat(datagrams.path("ended").asText()).isEqualTo("timeout");
         // The exact packet counts are unpredictable, because the client may resend datagrams. Also, Weir starts
         // counting a UDP flow only when the client sends again after the first reply.
-        int questions = datagrams.path("packets-to-target").asInt();
-        int answers = datagrams.path("packets-to-client").asInt();
-        assertThat(questions).isPositive();
-        assertThat(answers).isPositive();
+        int requests = datagrams.path("packets-to-target").asInt();
+        int replies = datagrams.path("packets-to-client").asInt();
+        assertThat(requests).isPositive();
+        assertThat(replies).isPositive();
         assertThat(datagrams.path("bytes-to-target").asInt())
-                .isEqualTo(questions * (header + UDP_HEADER + question.length()));
-        assertThat(datagrams.path("bytes-to-client").asInt()).isEqualTo(answers * (header + UDP_HEADER + answer));
-        Proof.say("%s: logged a download of %s bytes and a UDP flow", vip, download.path("bytes-to-client"));
+                .isEqualTo(requests * (ipHeaderBytes + UDP_HEADER + request.length()));
+        assertThat(datagrams.path("bytes-to-client").asInt()).isEqualTo(replies * (ipHeaderBytes + UDP_HEADER + replyLength));
+        Measurements.report("%s: logged a download of %s bytes and a UDP flow", vip, download.path("bytes-to-client"));
     }
 
-    private JsonNode line(String proxy) {
+    private JsonNode awaitLogLine(String proxy) {
         return Await.present(
                 "the access log has a line for " + proxy,
-                Await.LONG,
-                () -> lines().stream()
+                Await.DEFAULT_TIMEOUT,
+                () -> logLines().stream()
                         .filter(line -> line.path("proxy").asText().equals(proxy))
                         .findFirst());
     }
 
-    private List<JsonNode> lines() {
+    private List<JsonNode> logLines() {
         try {
             return Files.exists(log)
                     ? Files.readAllLines(log).stream()
@@ -151,8 +151,8 @@ abstract class AccessLogCases {
     private static JsonNode parse(String line) {
         try {
             return JSON.readTree(line);
-        } catch (IOException broken) {
-            throw new UncheckedIOException("malformed log line: " + line, broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException("malformed log line: " + line, e);
         }
     }
 }

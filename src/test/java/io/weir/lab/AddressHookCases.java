@@ -25,29 +25,29 @@ abstract class AddressHookCases {
 
     private final ControlSite shared;
     private final Host host;
-    private final Path cloud;
+    private final Path cloudDirectory;
 
     AddressHookCases(ControlSite shared) {
         this.shared = shared;
         this.host = shared.site().balancer();
-        this.cloud = host.lab().file("cloud");
+        this.cloudDirectory = host.lab().file("cloud");
     }
 
     @BeforeEach
     void writeScript() {
-        host.run("mkdir " + cloud);
+        host.run("mkdir " + cloudDirectory);
         host.lab().write("cloud/hook", SCRIPT);
-        inCloud("touch routed");
+        runInCloudDirectory("touch routed");
     }
 
     @AfterEach
     void removeHook() {
         shared.withNewService(1, "", "");
-        host.run("rm -r " + cloud);
+        host.run("rm -r " + cloudDirectory);
     }
 
-    private String inCloud(String command) {
-        return host.run("cd " + cloud + "; " + command).strip();
+    private String runInCloudDirectory(String command) {
+        return host.run("cd " + cloudDirectory + "; " + command).strip();
     }
 
     private void reload(String proxy, String settings) {
@@ -55,33 +55,33 @@ abstract class AddressHookCases {
                 1,
                 proxy,
                 ":commands {\"cloud\" [\"/bin/sh\" \"%s/hook\"]} :address-hook \"cloud\" %s"
-                        .formatted(cloud, settings));
+                        .formatted(cloudDirectory, settings));
     }
 
     private void awaitRouted(String addresses) {
         Await.until(
-                "the hook has routed " + addresses, () -> inCloud("cat routed").equals(addresses));
+                "the hook has routed " + addresses, () -> runInCloudDirectory("cat routed").equals(addresses));
     }
 
     private List<String> failures() {
-        return shared.console()
+        return shared.api()
                 .get("status")
                 .path("outages")
                 .valueStream()
-                .filter(outage -> outage.path("kind").asText().equals("address_hook_failed"))
-                .map(outage -> outage.path("message").asText())
+                .filter(problem -> problem.path("kind").asText().equals("address_hook_failed"))
+                .map(problem -> problem.path("message").asText())
                 .toList();
     }
 
     /** The address hook is an external command that asks the cloud provider to route addresses to this node. */
     @Test
     void an_address_hook_failure_is_reported_until_the_hook_succeeds() {
-        inCloud("touch refuse");
+        runInCloudDirectory("touch refuse");
         reload("", "");
         Await.until("the failure is reported", () -> !failures().isEmpty());
         assertThat(failures().getFirst()).contains(Site.VIP_V4, "exit code 7: the token has expired");
 
-        inCloud("rm refuse");
+        runInCloudDirectory("rm refuse");
         reload(":mode :full-nat :source-addresses [\"10.0.0.81\" \"2001:db8:1::81\"]", "");
         awaitRouted("10.0.0.81 " + Site.VIP_V4 + " 2001:db8:1::81");
         Await.until("the failure is cleared", () -> failures().isEmpty());
@@ -89,23 +89,23 @@ abstract class AddressHookCases {
 
     @Test
     void a_running_hook_is_killed_when_the_vrrp_master_becomes_the_backup() {
-        inCloud("mkfifo -m 600 vrrp; touch hang");
-        reload("", ":vrrp-notify-fifo \"%s/vrrp\"".formatted(cloud));
-        report("MASTER");
-        Await.until("the hook runs", () -> Files.exists(cloud.resolve("pid")));
-        ProcessHandle call =
-                ProcessHandle.of(Long.parseLong(inCloud("cat pid"))).orElseThrow();
+        runInCloudDirectory("mkfifo -m 600 vrrp; touch hang");
+        reload("", ":vrrp-notify-fifo \"%s/vrrp\"".formatted(cloudDirectory));
+        notifyVrrpState("MASTER");
+        Await.until("the hook runs", () -> Files.exists(cloudDirectory.resolve("pid")));
+        ProcessHandle hook =
+                ProcessHandle.of(Long.parseLong(runInCloudDirectory("cat pid"))).orElseThrow();
 
-        inCloud("rm hang");
-        report("BACKUP");
-        Await.until("the hook has exited", () -> !call.isAlive());
-        assertThat(inCloud("cat routed")).isEmpty();
+        runInCloudDirectory("rm hang");
+        notifyVrrpState("BACKUP");
+        Await.until("the hook has exited", () -> !hook.isAlive());
+        assertThat(runInCloudDirectory("cat routed")).isEmpty();
 
-        report("MASTER");
+        notifyVrrpState("MASTER");
         awaitRouted(Site.VIP_V4);
     }
 
-    private void report(String role) {
-        inCloud("echo 'INSTANCE \"clients\" " + role + " 100' >vrrp");
+    private void notifyVrrpState(String state) {
+        runInCloudDirectory("echo 'INSTANCE \"clients\" " + state + " 100' >vrrp");
     }
 }

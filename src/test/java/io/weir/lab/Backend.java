@@ -24,17 +24,17 @@ import java.util.concurrent.Executors;
  */
 final class Backend implements AutoCloseable {
 
-    private static final int QUEUE = 4096;
+    private static final int BACKLOG = 4096;
 
     private final String name;
     private final ServerSocketChannel listener;
     private final DatagramChannel datagrams;
-    private final ExecutorService accepting =
+    private final ExecutorService acceptExecutor =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory());
-    private final ExecutorService echoing =
+    private final ExecutorService udpExecutor =
             Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().factory());
-    private volatile boolean resetting;
-    private final Set<SocketChannel> open = ConcurrentHashMap.newKeySet();
+    private volatile boolean resetsConnections;
+    private final Set<SocketChannel> connections = ConcurrentHashMap.newKeySet();
 
     private Backend(String name, ServerSocketChannel listener, DatagramChannel datagrams) {
         this.name = name;
@@ -50,77 +50,77 @@ final class Backend implements AutoCloseable {
     static Backend start(Host host, String name, InetSocketAddress address) {
         Backend backend = host.in(() -> {
             ServerSocketChannel listener = ServerSocketChannel.open();
-            listener.bind(address, QUEUE);
+            listener.bind(address, BACKLOG);
             DatagramChannel datagrams = DatagramChannel.open();
             datagrams.setOption(StandardSocketOptions.SO_RCVBUF, 4 << 20);
             datagrams.bind(address);
             return new Backend(name, listener, datagrams);
         });
-        backend.accepting.execute(backend::accept);
-        backend.echoing.execute(backend::echo);
-        return host.lab().closes(backend);
+        backend.acceptExecutor.execute(backend::accept);
+        backend.udpExecutor.execute(backend::echoDatagrams);
+        return host.lab().autoClose(backend);
     }
 
-    void resets(boolean all) {
-        resetting = all;
+    void setResetsConnections(boolean enabled) {
+        resetsConnections = enabled;
     }
 
     private void accept() {
         try {
             while (true) {
                 SocketChannel connection = listener.accept();
-                open.add(connection);
-                Thread.ofVirtual().start(() -> answer(connection));
+                connections.add(connection);
+                Thread.ofVirtual().start(() -> serve(connection));
             }
         } catch (IOException closed) {
             // The listening socket was closed, so stop accepting.
         }
     }
 
-    private void answer(SocketChannel connection) {
+    private void serve(SocketChannel connection) {
         try (connection) {
-            if (resetting) {
+            if (resetsConnections) {
                 connection.setOption(StandardSocketOptions.SO_LINGER, 0);
                 return;
             }
-            String client = client((InetSocketAddress) connection.getRemoteAddress());
+            String client = formatClient((InetSocketAddress) connection.getRemoteAddress());
             BufferedReader lines = new BufferedReader(
                     new InputStreamReader(Channels.newInputStream(connection), StandardCharsets.US_ASCII));
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-                ByteBuffer answer = StandardCharsets.US_ASCII.encode(name + " " + client + " " + line + "\n");
-                while (answer.hasRemaining()) {
-                    connection.write(answer);
+                ByteBuffer reply = StandardCharsets.US_ASCII.encode(name + " " + client + " " + line + "\n");
+                while (reply.hasRemaining()) {
+                    connection.write(reply);
                 }
             }
         } catch (IOException clientLeft) {
             // the client ended the connection
         } finally {
-            open.remove(connection);
+            connections.remove(connection);
         }
     }
 
-    private void echo() {
+    private void echoDatagrams() {
         ByteBuffer request = ByteBuffer.allocate(65_536);
         try {
             while (true) {
                 request.clear();
                 InetSocketAddress client = (InetSocketAddress) datagrams.receive(request);
                 request.flip();
-                byte[] head = (name + " " + client(client) + " ").getBytes(StandardCharsets.US_ASCII);
-                ByteBuffer answer = ByteBuffer.allocate(head.length + request.remaining());
-                answer.put(head).put(request).flip();
-                datagrams.send(answer, client);
+                byte[] prefix = (name + " " + formatClient(client) + " ").getBytes(StandardCharsets.US_ASCII);
+                ByteBuffer reply = ByteBuffer.allocate(prefix.length + request.remaining());
+                reply.put(prefix).put(request).flip();
+                datagrams.send(reply, client);
             }
         } catch (IOException closed) {
             // The socket was closed, so stop answering.
         }
     }
 
-    private static String client(InetSocketAddress address) {
+    private static String formatClient(InetSocketAddress address) {
         return literal(address.getAddress()) + " " + address.getPort();
     }
 
-    /** Formats an address without its IPv6 zone ID (such as %eth0), as {@link Conversation} does. */
+    /** Formats an address without its IPv6 zone ID (such as %eth0), as {@link EchoClient} does. */
     static String literal(InetAddress address) {
         return address.getHostAddress().replaceFirst("%.*", "");
     }
@@ -131,9 +131,9 @@ final class Backend implements AutoCloseable {
         try {
             listener.close();
             datagrams.close();
-            accepting.close();
-            echoing.close();
-            for (SocketChannel connection : open) {
+            acceptExecutor.close();
+            udpExecutor.close();
+            for (SocketChannel connection : connections) {
                 connection.close();
             }
         } catch (IOException failed) {

@@ -32,15 +32,15 @@ class BadStartTest {
 
     private static Site site;
     private static Path xdpProgram;
-    private static int tests;
+    private static int testCount;
 
-    private final Weir weir = new Weir(site.balancer(), "weir" + ++tests);
-    private List<String> before = Traces.of(site.balancer());
+    private final Weir weir = new Weir(site.balancer(), "weir" + ++testCount);
+    private List<String> initialHostState = KernelNetworkState.of(site.balancer());
 
     @BeforeAll
     static void build() throws IOException {
-        site = Site.twoArm(1, Frames.WHOLE);
-        xdpProgram = Files.write(site.lab().file("other.o"), Clang.object("""
+        site = Site.twoArm(1, Frames.NO_OFFLOADS);
+        xdpProgram = Files.write(site.lab().file("other.o"), Clang.compileBpf("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>
                 SEC("xdp") int somebody_else(struct xdp_md *context) { return XDP_PASS; }
@@ -59,15 +59,15 @@ class BadStartTest {
 
     @Test
     void weir_run_without_privileges_reports_the_missing_capability() {
-        Path config = write(site.desired(Settings.DEFAULT.withPinPath(weir.pins()), 100));
-        Program.End end = weir.start(
+        Path config = writeConfig(site.desired(Settings.DEFAULT.withPinPath(weir.pinPath()), 100));
+        Program.Exit result = weir.start(
                         List.of("setpriv", "--inh-caps=-all", "--bounding-set=-all"), "run", "-c", config.toString())
-                .end();
+                .awaitExit();
 
-        refused(end, 4, "weir: run: CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root: ");
-        assertThat(end.errors()).hasSize(1);
-        assertThat(end.output()).isEmpty();
-        nothingIsLeft();
+        assertRefused(result, 4, "weir: run: CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, even for root: ");
+        assertThat(result.errors()).hasSize(1);
+        assertThat(result.output()).isEmpty();
+        assertHostUnchanged();
     }
 
     @Test
@@ -80,22 +80,22 @@ class BadStartTest {
                 proxy.listen().protocols());
         Desired desired = new Desired(List.of(Site.proxy("web", listen, proxy.defaultGroup())), Settings.DEFAULT);
 
-        refused(weir.begin(desired).end(), 1, "eth77");
-        nothingIsLeft();
+        assertRefused(weir.launch(desired).awaitExit(), 1, "eth77");
+        assertHostUnchanged();
     }
 
     /** Omits XdpMode.AUTO, which tolerates an existing XDP program and is tested in {@link SharedHostCases}. */
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC"})
     void weir_run_reports_an_existing_xdp_program_and_does_not_replace_it(XdpMode mode) {
-        String how = mode == XdpMode.GENERIC ? "xdpgeneric" : "xdpdrv";
-        site.balancer().run("ip link set front " + how + " obj " + xdpProgram + " sec xdp");
-        before = Traces.of(site.balancer());
+        String attachMode = mode == XdpMode.GENERIC ? "xdpgeneric" : "xdpdrv";
+        site.balancer().run("ip link set front " + attachMode + " obj " + xdpProgram + " sec xdp");
+        initialHostState = KernelNetworkState.of(site.balancer());
 
-        Program node = weir.begin(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
+        Program node = weir.launch(site.desired(Settings.DEFAULT.withXdpMode(mode), 100));
 
-        refused(node.end(), 1, "front already has an XDP program", "which is not weir's");
-        nothingIsLeft();
+        assertRefused(node.awaitExit(), 1, "front already has an XDP program", "which is not weir's");
+        assertHostUnchanged();
         assertThat(site.balancer().run("bpftool net show"))
                 .contains("front")
                 .contains(mode == XdpMode.GENERIC ? "generic" : "driver");
@@ -103,21 +103,21 @@ class BadStartTest {
 
     @Test
     void a_pin_path_outside_of_a_bpf_file_system_is_refused() {
-        Path elsewhere = site.lab().file("pins");
-        Path config = write(site.desired(Settings.DEFAULT.withPinPath(elsewhere), 100));
+        Path nonBpfPath = site.lab().file("pins");
+        Path config = writeConfig(site.desired(Settings.DEFAULT.withPinPath(nonBpfPath), 100));
 
-        Program.End end = weir.start(List.of(), "run", "-c", config.toString()).end();
+        Program.Exit result = weir.start(List.of(), "run", "-c", config.toString()).awaitExit();
 
-        refused(end, 1, elsewhere + " does not lie in a BPF file system");
-        assertThat(elsewhere).doesNotExist();
-        nothingIsLeft();
+        assertRefused(result, 1, nonBpfPath + " does not lie in a BPF file system");
+        assertThat(nonBpfPath).doesNotExist();
+        assertHostUnchanged();
     }
 
     @Test
     void weir_run_fails_if_the_pin_path_holds_pins_of_another_program() throws IOException {
         // Pin an unrelated BPF map under the pin path. Weir must name that map in its error, and must not delete it.
-        Files.createDirectories(weir.pins());
-        Path foreign = weir.pins().resolve("somebodys");
+        Files.createDirectories(weir.pinPath());
+        Path foreign = weir.pinPath().resolve("somebodys");
         Run.command(
                 "bpftool",
                 "map",
@@ -134,12 +134,12 @@ class BadStartTest {
                 "name",
                 "somebodys");
 
-        refused(weir.begin(site.desired(Settings.DEFAULT, 100)).end(), 1, "somebodys");
+        assertRefused(weir.launch(site.desired(Settings.DEFAULT, 100)).awaitExit(), 1, "somebodys");
 
         assertThat(foreign).exists();
-        assertThat(Traces.of(site.balancer())).containsExactlyElementsOf(before);
-        try (var left = Files.list(weir.pins())) {
-            assertThat(left).containsExactly(foreign);
+        assertThat(KernelNetworkState.of(site.balancer())).containsExactlyElementsOf(initialHostState);
+        try (var remaining = Files.list(weir.pinPath())) {
+            assertThat(remaining).containsExactly(foreign);
         }
     }
 
@@ -148,13 +148,13 @@ class BadStartTest {
         Proxy proxy = site.desired(Settings.DEFAULT, 100).proxies().getFirst();
         Desired desired = new Desired(
                 List.of(proxy, Site.proxy("again", proxy.listen(), proxy.defaultGroup())),
-                Settings.DEFAULT.withPinPath(weir.pins()));
+                Settings.DEFAULT.withPinPath(weir.pinPath()));
 
-        refused(weir.begin(ConfigText.of(desired)).end(), 2, "proxies[0].listen", "proxies[1].listen", "twice");
-        nothingIsLeft();
+        assertRefused(weir.launch(ConfigText.of(desired)).awaitExit(), 2, "proxies[0].listen", "proxies[1].listen", "twice");
+        assertHostUnchanged();
     }
 
-    private Path write(Desired desired) {
+    private Path writeConfig(Desired desired) {
         return site.lab().write("config.edn", ConfigText.of(desired));
     }
 
@@ -162,18 +162,18 @@ class BadStartTest {
      * Asserts that Weir exited with this status and one error line, without a stack trace. The line must contain all
      * {@code names}.
      */
-    static void refused(Program.End end, int status, String... names) {
-        List<String> complaints =
-                end.errors().stream().filter(line -> line.startsWith("weir: ")).toList();
-        assertThat(complaints).as(end.toString()).hasSize(1);
-        assertThat(complaints.getFirst()).contains(names);
-        assertThat(end.errors()).noneMatch(line -> line.startsWith("\tat ") || line.contains("Exception"));
-        assertThat(end.status()).as(end.toString()).isEqualTo(status);
-        Proof.say("refused with %d: %s", end.status(), complaints.getFirst());
+    static void assertRefused(Program.Exit result, int status, String... fragments) {
+        List<String> errorLines =
+                result.errors().stream().filter(line -> line.startsWith("weir: ")).toList();
+        assertThat(errorLines).as(result.toString()).hasSize(1);
+        assertThat(errorLines.getFirst()).contains(fragments);
+        assertThat(result.errors()).noneMatch(line -> line.startsWith("\tat ") || line.contains("Exception"));
+        assertThat(result.status()).as(result.toString()).isEqualTo(status);
+        Measurements.report("refused with %d: %s", result.status(), errorLines.getFirst());
     }
 
-    private void nothingIsLeft() {
-        assertThat(weir.pins()).doesNotExist();
-        assertThat(Traces.of(site.balancer())).containsExactlyElementsOf(before);
+    private void assertHostUnchanged() {
+        assertThat(weir.pinPath()).doesNotExist();
+        assertThat(KernelNetworkState.of(site.balancer())).containsExactlyElementsOf(initialHostState);
     }
 }

@@ -44,10 +44,10 @@ class BfdTest {
         lab.link(node, "eth0", router, "eth0");
         lab.link(node, "eth1", router, "eth1");
         for (Host host : List.of(node, router)) {
-            int own = host.equals(node) ? 1 : 2;
-            String config = "router id 192.0.2." + own + "; protocol device {} protocol bfd {}\n";
+            int hostNumber = host.equals(node) ? 1 : 2;
+            String config = "router id 192.0.2." + hostNumber + "; protocol device {} protocol bfd {}\n";
             for (String device : List.of("eth0", "eth1")) {
-                host.address(device, "fe80::" + own + "/64");
+                host.address(device, "fe80::" + hostNumber + "/64");
                 config += """
                         protocol bgp {
                             local fe80::%d as 6500%1$d; neighbor fe80::%d%%%s external; bfd %s;
@@ -55,7 +55,7 @@ class BfdTest {
                             ipv6 { import none; export none; };
                         }
                         """.formatted(
-                                own, 3 - own, device, host.equals(router) && device.equals("eth0") ? "off" : "on");
+                                hostNumber, 3 - hostNumber, device, host.equals(router) && device.equals("eth0") ? "off" : "on");
             }
             host.start(
                     "bird", "-f", "-c", lab.write(host.role() + ".conf", config).toString(), "-s", socket(host));
@@ -82,7 +82,7 @@ class BfdTest {
     }
 
     private String writeBirdConfig(Host host, boolean hasBfd) {
-        int own = host.equals(node) ? 1 : 2;
+        int hostNumber = host.equals(node) ? 1 : 2;
         return lab.write(host.role() + ".conf", """
                         router id 192.0.2.%d;
                         protocol device {}
@@ -93,7 +93,7 @@ class BfdTest {
                             ipv4 { import none; export none; };
                         }
                         """.formatted(
-                                own, hasBfd ? "protocol bfd {}" : "", 3 - own, hasBfd ? "on" : "off"))
+                                hostNumber, hasBfd ? "protocol bfd {}" : "", 3 - hostNumber, hasBfd ? "on" : "off"))
                 .toString();
     }
 

@@ -19,20 +19,20 @@ abstract class BgpFixture {
 
     static final String PREFIX = "weirbgp";
     static final int CONNECTIONS = 200;
-    static final Duration WATCH = Duration.ofMillis(500);
+    static final Duration OBSERVATION_TIME = Duration.ofMillis(500);
 
     /**
      * Asks a node to enter standby, and returns its answer. The node refuses until a peer is ready to take the VIPs, so
      * this method retries. Waiting for the peer's BGP route is not enough, because the route can appear a moment before
      * the peer counts as ready.
      */
-    static String enterStandby(RoutedCluster cluster, Place at) {
-        AtomicReference<String> answer = new AtomicReference<>();
+    static String enterStandby(RoutedCluster cluster, Place node) {
+        AtomicReference<String> response = new AtomicReference<>();
         Await.until("a peer is ready", () -> {
-            answer.set(cluster.api(at, "POST", "standby"));
-            return !answer.get().contains("no other node can take the VIPs");
+            response.set(cluster.api(node, "POST", "standby"));
+            return !response.get().contains("no other node can take the VIPs");
         });
-        return answer.get();
+        return response.get();
     }
 
     /** Lists the established connections of both servers. */
@@ -42,7 +42,7 @@ abstract class BgpFixture {
                 + cluster.rack().in(Rack.SECOND_BACKEND, "ss -Htn state established");
     }
 
-    static RoutedCluster started(Layout layout, int hosts, Place... first) throws Exception {
+    static RoutedCluster startCluster(Layout layout, int hosts, Place... initialNodes) throws Exception {
         RoutedCluster cluster = new RoutedCluster(PREFIX, hosts, layout);
         try {
             // The tests with four nodes open 10,000 connections. That load can delay BFD packets on a small machine,
@@ -50,10 +50,10 @@ abstract class BgpFixture {
             if (hosts == 4) {
                 cluster.slowDownBfd();
             }
-            together(Stream.of(first)
+            runInParallel(Stream.of(initialNodes)
                     .<Runnable>map(place -> () -> cluster.start(place))
                     .toArray(Runnable[]::new));
-            cluster.awaitRoutes(first);
+            cluster.awaitRoutes(initialNodes);
             return cluster;
         } catch (RuntimeException failed) {
             cluster.close();
@@ -61,26 +61,26 @@ abstract class BgpFixture {
         }
     }
 
-    static CheckingClient holding(RoutedCluster cluster, int connections, Place... nodes) {
+    static CheckingClient openConnections(RoutedCluster cluster, int connections, Place... nodes) {
         CheckingClient client = CheckingClient.start(cluster.rack());
         client.hold(connections);
         cluster.awaitSync(nodes);
-        client.mark();
+        client.startMeasurement();
         return client;
     }
 
-    static void together(Runnable... works) {
-        Stream.of(works)
-                .map(work -> CompletableFuture.runAsync(work, Thread.ofPlatform()::start))
+    static void runInParallel(Runnable... tasks) {
+        Stream.of(tasks)
+                .map(task -> CompletableFuture.runAsync(task, Thread.ofPlatform()::start))
                 .toList()
                 .forEach(CompletableFuture::join);
     }
 
-    static Outcome allLive(CheckingClient client, int connections) {
-        Outcome outcome = client.survey(WATCH, Await.LONG);
+    static Outcome assertAllSurvive(CheckingClient client, int connections) {
+        Outcome outcome = client.measure(OBSERVATION_TIME, Await.DEFAULT_TIMEOUT);
         assertThat(outcome.failures()).isEmpty();
         assertThat(outcome.survivors()).isEqualTo(connections);
-        client.mark();
+        client.startMeasurement();
         return outcome;
     }
 }

@@ -29,27 +29,27 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     @Test
     @Tag("slow")
     void a_joining_node_gets_no_traffic_until_it_has_received_the_flows_of_a_dead_peer() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 3, ONE, TWO);
-                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+        try (RoutedCluster cluster = startCluster(DIRECT_RETURN, 3, ONE, TWO);
+                CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
             drain(cluster, TWO);
-            cluster.rack().cut(ONE);
+            cluster.rack().disconnect(ONE);
             cluster.start(THREE);
             cluster.awaitRoutes(TWO, THREE);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
         }
     }
 
     @Test
     @Tag("slow")
     void all_10000_connections_survive_node_failures_joins_upgrades_and_a_drain() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 4, ONE, TWO, THREE);
+        try (RoutedCluster cluster = startCluster(DIRECT_RETURN, 4, ONE, TWO, THREE);
                 AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
-                CheckingClient client = holding(cluster, 10_000, ONE, TWO, THREE)) {
+                CheckingClient client = openConnections(cluster, 10_000, ONE, TWO, THREE)) {
             // An upgrade can make a node copy its flows to a new table. Force such a copy by changing the table's size.
-            cluster.edit(
+            cluster.editConfig(
                     TWO,
                     text -> text.replace(":health-check-enabled", ":max-connections 150000 :health-check-enabled"));
-            together(
+            runInParallel(
                     () -> cluster.powerOff(ONE),
                     () -> cluster.start(FOUR),
                     () -> {
@@ -58,8 +58,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
                     },
                     () -> drain(cluster, THREE));
             cluster.awaitRoutes(TWO, THREE, FOUR);
-            Outcome outcome = allLive(client, 10_000);
-            Proof.say(
+            Outcome outcome = assertAllSurvive(client, 10_000);
+            Measurements.report(
                     "one node died, a fourth joined, one was upgraded, a target drained: %,d of %,d connections survive",
                     outcome.survivors(), outcome.total());
         }
@@ -68,7 +68,7 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     @Test
     @Tag("slow")
     void all_10000_full_NAT_connections_survive_when_one_of_four_nodes_dies_and_returns() throws Exception {
-        try (RoutedCluster cluster = started(ROUTED_SOURCES, 4, ONE);
+        try (RoutedCluster cluster = startCluster(ROUTED_SOURCES, 4, ONE);
                 AutoCloseable _ = () -> System.out.println(cluster.diagnosis());
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             // Start the nodes one at a time. Loading their BPF programs in parallel can exceed the start timeout.
@@ -76,23 +76,23 @@ abstract class BgpNodeFailureCases extends BgpFixture {
             cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
             client.hold(10_000);
             cluster.awaitSync(ONE, TWO, THREE, FOUR);
-            client.mark();
-            long ofTwo = serverSockets(cluster)
+            client.startMeasurement();
+            long node2Connections = serverSockets(cluster)
                     .lines()
                     .filter(line -> line.matches(".*(10.9.0.2|2001:db8:9::2)]?:\\d+ *"))
                     .count();
-            assertThat(ofTwo).isPositive();
+            assertThat(node2Connections).isPositive();
 
             cluster.powerOff(TWO);
             cluster.awaitRoutes(ONE, THREE, FOUR);
-            Outcome outcome = allLive(client, 10_000);
+            Outcome outcome = assertAllSurvive(client, 10_000);
             cluster.rack().reconnect(TWO);
             cluster.start(TWO);
             cluster.awaitRoutes(ONE, TWO, THREE, FOUR);
-            allLive(client, 10_000);
-            Proof.say(
+            assertAllSurvive(client, 10_000);
+            Measurements.report(
                     "full NAT, four nodes: %,d of %,d connections survive the death and return of a node that opened %,d",
-                    outcome.survivors(), outcome.total(), ofTwo);
+                    outcome.survivors(), outcome.total(), node2Connections);
         }
     }
 
@@ -103,30 +103,30 @@ abstract class BgpNodeFailureCases extends BgpFixture {
     @Test
     @Tag("slow")
     void a_node_failure_breaks_only_the_connections_that_use_its_NAT_source_address() throws Exception {
-        try (RoutedCluster cluster = started(HOST_SOURCES, 3, ONE, TWO);
-                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
-            long ofOne = serverSockets(cluster)
+        try (RoutedCluster cluster = startCluster(HOST_SOURCES, 3, ONE, TWO);
+                CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
+            long node1Connections = serverSockets(cluster)
                     .lines()
                     .filter(line -> line.matches(".*[.:]251]?:\\d+ *"))
                     .count();
             cluster.start(THREE);
             cluster.awaitRoutes(ONE, TWO, THREE);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
             assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it", "end if it goes down");
             cluster.awaitRoutes(TWO, THREE);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
 
             cluster.powerOff(ONE);
-            client.mark();
-            Outcome outcome = client.survey(WATCH, Duration.ofSeconds(5));
+            client.startMeasurement();
+            Outcome outcome = client.measure(OBSERVATION_TIME, Duration.ofSeconds(5));
             assertThat(outcome.survivors())
                     .isBetween(1L, CONNECTIONS - 1L)
                     // Only the connections from the dead node's NAT source address should break. They were counted on
                     // the servers, where a few health checks may have been counted too. So allow a small error.
-                    .isCloseTo(CONNECTIONS - ofOne, within(4L));
-            Proof.say(
+                    .isCloseTo(CONNECTIONS - node1Connections, within(4L));
+            Measurements.report(
                     "full NAT: all survive a join and a standby; %d of %d survive the failure of a node that opened %d",
-                    outcome.survivors(), outcome.total(), ofOne);
+                    outcome.survivors(), outcome.total(), node1Connections);
         }
     }
 
@@ -137,8 +137,8 @@ abstract class BgpNodeFailureCases extends BgpFixture {
      * before, so the loss goes unnoticed. But a drained server cannot be picked, so a connection to it would move to
      * the other server and break.
      */
-    private static void drain(RoutedCluster cluster, Place at) {
+    private static void drain(RoutedCluster cluster, Place node) {
         Stream.of("10.0.0.1:443", "[2001:db8:1::1]:443")
-                .forEach(target -> cluster.weir(at, "drain", target, "--timeout", "600"));
+                .forEach(target -> cluster.weir(node, "drain", target, "--timeout", "600"));
     }
 }

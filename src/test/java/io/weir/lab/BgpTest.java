@@ -47,9 +47,9 @@ class BgpTest extends BgpNodeFailureCases {
     @Test
     @Order(1)
     void connections_survive_a_node_failure_if_NAT_source_addresses_are_announced_by_bgp() throws Exception {
-        RoutedCluster cluster = started(ROUTED_SOURCES, 2, ONE, TWO);
+        RoutedCluster cluster = startCluster(ROUTED_SOURCES, 2, ONE, TWO);
         pair = cluster;
-        try (CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+        try (CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(serverSockets(cluster)).contains("10.9.0.1", "10.9.0.2", "2001:db8:9::1", "2001:db8:9::2");
             assertThat(cluster.weir(ONE, "status"))
                     .containsPattern("10.9.0.1/32 +yes")
@@ -61,17 +61,17 @@ class BgpTest extends BgpNodeFailureCases {
 
             assertThat(enterStandby(cluster, ONE)).contains("the VIPs have left it\"");
             cluster.awaitRoutes(TWO);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
             cluster.api(ONE, "DELETE", "standby");
             cluster.awaitRoutes(ONE, TWO);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
 
             cluster.awaitSync(ONE, TWO);
             cluster.powerOff(TWO);
             cluster.awaitRoutes(ONE);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
             try (Program trace = Program.of("weir trace", cluster.trace(ONE))) {
-                trace.await(line -> line.contains("tracing"));
+                trace.awaitLine(line -> line.contains("tracing"));
                 assertTracesReplies(trace, "10.9.0.2", Rack.VIP);
                 assertTracesReplies(trace, "[2001:db8:9::2]", "[" + Rack.VIP6 + "]");
             }
@@ -79,7 +79,7 @@ class BgpTest extends BgpNodeFailureCases {
             cluster.rack().reconnect(TWO);
             cluster.start(TWO);
             cluster.awaitRoutes(ONE, TWO);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
             client.release();
         } catch (RuntimeException | AssertionError failed) {
             closePair(); // do not let the next test reuse the nodes of a failed test
@@ -92,18 +92,18 @@ class BgpTest extends BgpNodeFailureCases {
      * Weir forwarded the reply with {@code vip} as the sender.
      */
     private static void assertTracesReplies(Program trace, String source, String vip) {
-        String to = " > " + source + ":";
-        assertThat(trace.await(line -> line.contains(to)))
-                .containsSubsequence(" web", to, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
+        String destination = " > " + source + ":";
+        assertThat(trace.awaitLine(line -> line.contains(destination)))
+                .containsSubsequence(" web", destination, " => " + vip + ":" + Rack.PORT + " > ", " forwarded");
     }
 
     /** Returns a two-node cluster in direct server return mode. Reuses the cluster of an earlier test if possible. */
     private RoutedCluster pairInDirectReturn() throws Exception {
         RoutedCluster cluster = pair;
         if (cluster == null) {
-            return started(DIRECT_RETURN, 2, ONE, TWO);
+            return startCluster(DIRECT_RETURN, 2, ONE, TWO);
         }
-        cluster.change(DIRECT_RETURN);
+        cluster.changeLayout(DIRECT_RETURN);
         Await.until(
                 "the reload withdraws the source prefixes",
                 () -> Stream.of(ONE, TWO)
@@ -123,7 +123,7 @@ class BgpTest extends BgpNodeFailureCases {
     @Order(2)
     void a_node_withdraws_bgp_routes_when_on_standby_or_without_healthy_targets() throws Exception {
         try (RoutedCluster cluster = pairInDirectReturn();
-                CheckingClient client = holding(cluster, CONNECTIONS, ONE, TWO)) {
+                CheckingClient client = openConnections(cluster, CONNECTIONS, ONE, TWO)) {
             assertThat(cluster.weir(ONE, "status"))
                     .containsPattern("192.0.2.10 +yes")
                     .containsPattern("router2 +2001:db8::1 +established +1");
@@ -136,7 +136,7 @@ class BgpTest extends BgpNodeFailureCases {
             assertThatThrownBy(() -> cluster.detach(ONE, false))
                     .hasMessageContaining("this host announces VIPs by BGP");
             cluster.awaitRoutes(ONE, TWO);
-            cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :announce :when-healthy"));
+            cluster.editConfig(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :announce :when-healthy"));
             cluster.start(ONE);
             cluster.awaitSync(ONE, TWO);
 
@@ -167,18 +167,18 @@ class BgpTest extends BgpNodeFailureCases {
             cluster.awaitRoutes(TWO);
             assertThat(cluster.api(TWO, "POST", "standby")).contains("no other node can take the VIPs");
             assertThatThrownBy(() -> cluster.doctor(ONE)).hasMessageContaining("BIRD does not answer");
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
         }
     }
 
     @Test
     @Tag("slow")
     void dsr_connections_survive_a_planned_failover_to_a_peer_with_different_targets() throws Exception {
-        try (RoutedCluster cluster = started(DIRECT_RETURN, 2, ONE);
+        try (RoutedCluster cluster = startCluster(DIRECT_RETURN, 2, ONE);
                 CheckingClient client = CheckingClient.start(cluster.rack())) {
             client.hold(CONNECTIONS);
-            client.mark();
-            cluster.edit(TWO, text -> text.replace("\"10.0.0.2\"", "\"10.0.0.3\""));
+            client.startMeasurement();
+            cluster.editConfig(TWO, text -> text.replace("\"10.0.0.2\"", "\"10.0.0.3\""));
             cluster.start(TWO);
             cluster.awaitRoutes(ONE, TWO);
 
@@ -186,7 +186,7 @@ class BgpTest extends BgpNodeFailureCases {
                     "the peer can take all connections",
                     () -> cluster.api(ONE, "POST", "standby").contains("the VIPs have left it"));
             cluster.awaitRoutes(TWO);
-            allLive(client, CONNECTIONS);
+            assertAllSurvive(client, CONNECTIONS);
         }
     }
 
@@ -196,8 +196,8 @@ class BgpTest extends BgpNodeFailureCases {
         try (RoutedCluster cluster = new RoutedCluster(PREFIX, 2, DIRECT_RETURN)) {
             // Shorten the idle timeout. In direct server return, a closed connection stays in the flow table until that
             // timeout expires.
-            cluster.edit(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :connection-timeout-sec 5"));
-            cluster.edit(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
+            cluster.editConfig(ONE, text -> text.replace(":name \"web\"", ":name \"web\" :connection-timeout-sec 5"));
+            cluster.editConfig(TWO, text -> text.replace(":name \"web\"", ":name \"other\""));
             cluster.start(ONE);
             cluster.awaitRoutes(ONE);
             try (CheckingClient client = CheckingClient.start(cluster.rack())) {

@@ -44,8 +44,8 @@ class ChangeStormTest {
     private static final int PORTS = 40;
     private static final int FIRST_PORT = 2000;
     private static final int CLIENTS = 6;
-    private static final int KEPT = 4;
-    private static final int QUESTIONS = 12;
+    private static final int MAX_OPEN_PER_CLIENT = 4;
+    private static final int CLOSE_ONE_IN = 12;
     private static final int TIMEOUT_MS = 10_000;
     private static final int FIRST_CLIENT_PORT = 10_000;
 
@@ -57,40 +57,40 @@ class ChangeStormTest {
 
     @Test
     void no_connection_reaches_a_wrong_target_during_20_seconds_of_random_changes() throws Exception {
-        storm(Duration.ofSeconds(20));
+        runRandomChanges(Duration.ofSeconds(20));
     }
 
     @Test
     @Tag("slow")
     void no_connection_reaches_a_wrong_target_during_ten_minutes_of_random_changes() throws Exception {
-        storm(Duration.ofMinutes(10));
+        runRandomChanges(Duration.ofMinutes(10));
     }
 
-    private static void storm(Duration length) throws Exception {
+    private static void runRandomChanges(Duration duration) throws Exception {
         long seed = Seed.pick();
         try (Site site = Site.twoArm(SERVERS, Frames.OFFLOADED)) {
             Path pins = site.lab().pins("storm");
-            Desired nothing = new Desired(List.of(), Settings.DEFAULT.withPinPath(pins));
+            Desired emptyConfig = new Desired(List.of(), Settings.DEFAULT.withPinPath(pins));
             Path namespace = Path.of("/run/netns", site.balancer().namespace());
-            try (LoadBalancer balancer = NetworkNamespace.run(namespace, () -> LoadBalancer.start(nothing))) {
-                new Storm(site, pins, balancer, Seed.random(seed)).rage(length, seed);
+            try (LoadBalancer balancer = NetworkNamespace.run(namespace, () -> LoadBalancer.start(emptyConfig))) {
+                new ChangeRun(site, pins, balancer, Seed.random(seed)).run(duration, seed);
             }
         }
     }
 
-    private static final class Storm {
+    private static final class ChangeRun {
 
         private final Site site;
         private final Path pins;
         private final Operator operator;
-        private final StormLedger ledger = new StormLedger(PORTS);
+        private final AllowedServerHistory ledger = new AllowedServerHistory(PORTS);
         private final Queue<Integer> freePorts = new ConcurrentLinkedQueue<>();
-        private final AtomicBoolean over = new AtomicBoolean();
+        private final AtomicBoolean stopped = new AtomicBoolean();
         private final AtomicLong connections = new AtomicLong();
-        private final AtomicLong answers = new AtomicLong();
+        private final AtomicLong responses = new AtomicLong();
         private final AtomicLong refused = new AtomicLong();
 
-        Storm(Site site, Path pins, LoadBalancer balancer, Random random) {
+        ChangeRun(Site site, Path pins, LoadBalancer balancer, Random random) {
             this.site = site;
             this.pins = pins;
             this.operator = new Operator(site, balancer, ledger, random, SERVERS, FIRST_PORT, PORTS);
@@ -99,104 +99,104 @@ class ChangeStormTest {
             }
         }
 
-        void rage(Duration length, long seed) throws Exception {
+        void run(Duration duration, long seed) throws Exception {
             try (ExecutorService threads =
                     Executors.newThreadPerTaskExecutor(Thread.ofVirtual().factory())) {
                 List<Future<?>> clients = new ArrayList<>();
                 try {
                     for (int i = 0; i < CLIENTS; i++) {
-                        Random own = Seed.random(seed + 1 + i);
-                        clients.add(threads.submit(() -> visit(own)));
+                        Random clientRandom = Seed.random(seed + 1 + i);
+                        clients.add(threads.submit(() -> runClient(clientRandom)));
                     }
-                    long end = System.nanoTime() + length.toNanos();
-                    while (System.nanoTime() < end && clients.stream().noneMatch(Future::isDone)) {
-                        operator.act();
+                    long deadline = System.nanoTime() + duration.toNanos();
+                    while (System.nanoTime() < deadline && clients.stream().noneMatch(Future::isDone)) {
+                        operator.performRandomAction();
                     }
                 } finally {
-                    over.set(true);
+                    stopped.set(true);
                 }
                 for (Future<?> client : clients) {
                     client.get();
                 }
             } catch (ExecutionException failed) {
                 throw new AssertionError(
-                        Seed.replay(seed) + ", after " + operator.times() + " changes", failed.getCause());
+                        Seed.replayHint(seed) + ", after " + operator.totalActions() + " changes", failed.getCause());
             }
-            Proof.say(
+            Measurements.report(
                     "seed %d: %d changes %s during %d connections, %d responses, none wrong; %d connections refused",
-                    seed, operator.times(), operator.done(), connections.get(), answers.get(), refused.get());
+                    seed, operator.totalActions(), operator.actionCounts(), connections.get(), responses.get(), refused.get());
             assertThat(connections.get()).isGreaterThan(100);
-            assertThat(operator.times()).isGreaterThan(100);
-            assertThat(operator.done()).containsOnlyKeys(Operator.Action.values());
+            assertThat(operator.totalActions()).isGreaterThan(100);
+            assertThat(operator.actionCounts()).containsOnlyKeys(Operator.Action.values());
         }
 
         /** Runs a client that opens connections, sends a request over each, and keeps some of them open. */
-        private Void visit(Random own) throws IOException {
-            List<Visit> kept = new ArrayList<>();
-            while (!over.get()) {
-                open(own.nextInt(PORTS)).ifPresent(kept::add);
-                for (Visit visit : kept) {
-                    assertThat(ask(visit.conversation, visit.port, visit.clientPort, visit.then))
+        private Void runClient(Random clientRandom) throws IOException {
+            List<OpenConnection> openConnections = new ArrayList<>();
+            while (!stopped.get()) {
+                open(clientRandom.nextInt(PORTS)).ifPresent(openConnections::add);
+                for (OpenConnection open : openConnections) {
+                    assertThat(request(open.connection, open.portIndex, open.clientPort, open.configVersion))
                             .as("an open connection")
-                            .isEqualTo(visit.server);
+                            .isEqualTo(open.server);
                 }
-                if (kept.size() > KEPT || own.nextInt(QUESTIONS) == 0 && !kept.isEmpty()) {
-                    close(kept.remove(own.nextInt(kept.size())));
+                if (openConnections.size() > MAX_OPEN_PER_CLIENT || clientRandom.nextInt(CLOSE_ONE_IN) == 0 && !openConnections.isEmpty()) {
+                    close(openConnections.remove(clientRandom.nextInt(openConnections.size())));
                 }
             }
-            kept.forEach(this::close);
+            openConnections.forEach(this::close);
             return null;
         }
 
-        private void close(Visit visit) {
-            visit.conversation.close();
-            freePorts.add(visit.clientPort);
+        private void close(OpenConnection open) {
+            open.connection.close();
+            freePorts.add(open.clientPort);
         }
 
         /**
          * Opens a connection from a client port that no other connection uses. If the kernel chose the port, it could
          * pick the same one for two listeners. A server behind both listeners could not tell the two connections apart.
          */
-        private Optional<Visit> open(int port) throws IOException {
-            int then = ledger.now(port);
+        private Optional<OpenConnection> open(int portIndex) throws IOException {
+            int configVersion = ledger.latestChange(portIndex);
             int clientPort = Objects.requireNonNull(freePorts.poll(), "no free port");
-            Conversation conversation;
+            EchoClient connection;
             try {
-                conversation = Conversation.tcp(
-                        site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + port, TIMEOUT_MS);
-            } catch (ConnectException nobody) {
-                if (ledger.alwaysOpenSince(port, then)) {
-                    throw new IOException("refused by an open listener; " + evidence(port, clientPort, then), nobody);
+                connection = EchoClient.tcp(
+                        site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + portIndex, TIMEOUT_MS);
+            } catch (ConnectException e) {
+                if (ledger.hasListenedSince(portIndex, configVersion)) {
+                    throw new IOException("refused by an open listener; " + diagnostics(portIndex, clientPort, configVersion), e);
                 }
                 refused.incrementAndGet();
                 freePorts.add(clientPort);
                 return Optional.empty();
             } catch (IOException failed) {
-                throw new IOException(evidence(port, clientPort, then), failed);
+                throw new IOException(diagnostics(portIndex, clientPort, configVersion), failed);
             }
             connections.incrementAndGet();
-            String server = ask(conversation, port, clientPort, then);
-            int bit = 1 << Integer.parseInt(server.substring("web".length())) - 1;
-            assertThat(ledger.allowedSince(port, then) & bit)
-                    .as("%s answered at port %d", server, port)
+            String server = request(connection, portIndex, clientPort, configVersion);
+            int serverBit = 1 << Integer.parseInt(server.substring("web".length())) - 1;
+            assertThat(ledger.allowedSince(portIndex, configVersion) & serverBit)
+                    .as("%s answered at port %d", server, portIndex)
                     .isNotZero();
-            return Optional.of(new Visit(conversation, port, clientPort, then, server));
+            return Optional.of(new OpenConnection(connection, portIndex, clientPort, configVersion, server));
         }
 
-        private String ask(Conversation conversation, int port, int clientPort, int then) throws IOException {
+        private String request(EchoClient connection, int portIndex, int clientPort, int configVersion) throws IOException {
             try {
-                String server = conversation.ask();
-                answers.incrementAndGet();
+                String server = connection.request();
+                responses.incrementAndGet();
                 return server;
             } catch (IOException failed) {
-                throw new IOException(evidence(port, clientPort, then), failed);
+                throw new IOException(diagnostics(portIndex, clientPort, configVersion), failed);
             }
         }
 
         /** Builds the test's failure message for a connection that could not be opened, or that broke later. */
-        private String evidence(int port, int clientPort, int then) {
+        private String diagnostics(int portIndex, int clientPort, int configVersion) {
             StringBuilder text = new StringBuilder("from port %d to port %d; servers allowed since: %s"
-                    .formatted(clientPort, FIRST_PORT + port, Integer.toBinaryString(ledger.allowedSince(port, then))));
+                    .formatted(clientPort, FIRST_PORT + portIndex, Integer.toBinaryString(ledger.allowedSince(portIndex, configVersion))));
             try (PinnedDataplane dataplane = PinnedDataplane.open(pins).orElseThrow()) {
                 text.append("\nverdicts ").append(dataplane.counters().packetsByReason());
                 text.append("\ntables ").append(dataplane.counters().tables());
@@ -207,7 +207,7 @@ class ChangeStormTest {
             String sockets = "ss -Htan | grep ':" + clientPort + " ' || true";
             text.append("\nclient's sockets\n").append(site.client().run(sockets));
             for (int i = 1; i <= SERVERS; i++) {
-                text.append(Site.name(i))
+                text.append(Site.serverName(i))
                         .append("'s\n")
                         .append(site.serverHost(i).run(sockets));
             }
@@ -218,8 +218,8 @@ class ChangeStormTest {
     /**
      * An open connection.
      *
-     * @param port the zero-based index of the listener's port
-     * @param then how many times the listener's configuration had changed when the connection was opened
+     * @param portIndex the zero-based index of the listener's port
+     * @param configVersion how many times the listener's configuration had changed when the connection was opened
      */
-    private record Visit(Conversation conversation, int port, int clientPort, int then, String server) {}
+    private record OpenConnection(EchoClient connection, int portIndex, int clientPort, int configVersion, String server) {}
 }

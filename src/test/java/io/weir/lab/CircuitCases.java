@@ -15,21 +15,21 @@ abstract class CircuitCases {
         /** No process listens on the server's port, so the server answers each SYN with an RST. */
         REFUSES {
             @Override
-            void begin(ControlSite control) {
+            void inject(ControlSite control) {
                 control.server(2).close();
             }
         },
         /** The port is open, but connections are reset at once. */
         RESETS {
             @Override
-            void begin(ControlSite control) {
-                control.server(2).resets(true);
+            void inject(ControlSite control) {
+                control.server(2).setResetsConnections(true);
             }
         },
         /** Packets to the port are silently dropped. */
-        SWALLOWS {
+        DROPS {
             @Override
-            void begin(ControlSite control) {
+            void inject(ControlSite control) {
                 control.site()
                         .serverHost(2)
                         .run("nft 'add table inet hole; add chain inet hole in { type filter hook input priority 0; };"
@@ -38,7 +38,7 @@ abstract class CircuitCases {
             }
         };
 
-        abstract void begin(ControlSite control);
+        abstract void inject(ControlSite control);
     }
 
     private final ControlSite shared;
@@ -47,24 +47,24 @@ abstract class CircuitCases {
         this.shared = shared;
     }
 
-    static String breaker(int resetMs) {
+    static String breakerConfig(int resetMs) {
         return ":circuit-breaker {:enabled true :window-size-ms 10000 :reset-timeout-ms " + resetMs + "}";
     }
 
     @ParameterizedTest
     @EnumSource
     void the_circuit_breaker_opens_for_a_failing_server(Failure failure) {
-        ControlSite control = shared.withNewService(2, breaker(600_000), ":syn-timeout-sec 1");
-        Console console = control.console();
-        failure.begin(control);
+        ControlSite control = shared.withNewService(2, breakerConfig(600_000), ":syn-timeout-sec 1");
+        LabAdminClient api = control.api();
+        failure.inject(control);
 
-        int unanswered = control.askUntilWeightsAre(100, 0);
+        int unanswered = control.requestUntilWeightsAre(100, 0);
 
-        assertThat(console.reason(2)).startsWith("circuit open");
-        assertThat(control.ask(200)).isEqualTo(Map.of("web1", 200));
-        Proof.say(
+        assertThat(api.reason(2)).startsWith("circuit open");
+        assertThat(control.request(200)).isEqualTo(Map.of("web1", 200));
+        Measurements.report(
                 "the circuit of a server that %s connections opened after %d failures: %s",
-                failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, console.reason(2));
+                failure.name().toLowerCase(java.util.Locale.ROOT), unanswered, api.reason(2));
     }
 
     /**
@@ -74,26 +74,26 @@ abstract class CircuitCases {
     @Test
     void errors_through_one_proxy_do_not_open_the_circuit_of_another_proxy() {
         ControlSite control = shared.withNewService(1, "", "");
-        Console console = control.console();
+        LabAdminClient api = control.api();
         int port = control.target(1).port();
         String proxy = """
                 {:name "%s" :listen {:interfaces ["front"] :address "%s" :ports ["%d-%d"]}
                  :default-target [{:ip "%s"}] %s}""";
         Object server = control.target(1).address();
-        control.weir().write("""
+        control.weir().writeConfig("""
                 {:proxies [%s %s] :settings {:pin-path "%s" :admin-api {:enabled true} :closing-timeout-sec 1}}
                 """.formatted(
-                        proxy.formatted("web", Site.VIP_V4, port, port + 1, server, breaker(600_000)),
-                        proxy.formatted("closed", Site.VIP_V4, port + 2, port + 3, server, breaker(600_000)),
-                        control.weir().pins()));
-        console.post("reload", "");
+                        proxy.formatted("web", Site.VIP_V4, port, port + 1, server, breakerConfig(600_000)),
+                        proxy.formatted("closed", Site.VIP_V4, port + 2, port + 3, server, breakerConfig(600_000)),
+                        control.weir().pinPath()));
+        api.post("reload", "");
 
         Await.until("the circuit of the proxy to the closed port is open", () -> {
-            assertThat(control.askOnPort(port + 2)).isEqualTo(ControlSite.NOBODY);
-            return console.proxiesWithOpenCircuits().contains("closed");
+            assertThat(control.requestOnPort(port + 2)).isEqualTo(ControlSite.NO_RESPONSE);
+            return api.proxiesWithOpenCircuits().contains("closed");
         });
 
-        assertThat(console.proxiesWithOpenCircuits()).containsExactly("closed");
-        assertThat(control.askOnPort(port)).isEqualTo("web1");
+        assertThat(api.proxiesWithOpenCircuits()).containsExactly("closed");
+        assertThat(control.requestOnPort(port)).isEqualTo("web1");
     }
 }

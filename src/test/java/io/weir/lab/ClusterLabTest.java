@@ -33,10 +33,10 @@ class ClusterLabTest {
     private static final String GATEWAY = "10.80.0.1";
     private static final String SERVER = "10.80.0.11";
     /** The default interval of the full state exchange between nodes. */
-    private static final Duration PUSH_PULL = Duration.ofSeconds(10);
+    private static final Duration PUSH_PULL_INTERVAL = Duration.ofSeconds(10);
 
     /** Firewall rules that drop all messages between the nodes. */
-    private static final String SILENCE = """
+    private static final String PARTITION_RULES = """
             table inet silence {
                 chain in { type filter hook input priority 0; tcp dport 7946 drop; tcp sport 7946 drop; }
                 chain out { type filter hook output priority 0; tcp dport 7946 drop; tcp sport 7946 drop; }
@@ -46,7 +46,7 @@ class ClusterLabTest {
     private static Host client;
     private static Host server;
     private static List<Host> nodes;
-    private static List<Program> running;
+    private static List<Program> daemons;
     private static Path keyring;
 
     @BeforeAll
@@ -54,41 +54,41 @@ class ClusterLabTest {
         lab = new Lab();
         Host fabric = lab.host("switch");
         fabric.run("ip link add fabric type bridge && ip link set fabric up");
-        client = port(fabric, "client", "192.0.2.10/24");
+        client = addHost(fabric, "client", "192.0.2.10/24");
         client.defaultRoute("192.0.2.1");
-        server = port(fabric, "web1", SERVER + "/24");
+        server = addHost(fabric, "web1", SERVER + "/24");
         server.defaultRoute(GATEWAY);
         nodes = List.of(
-                port(fabric, "lb1", "192.0.2.1/24", "10.80.0.2/24"),
-                port(fabric, "lb2", "192.0.2.2/24", "10.80.0.3/24"));
+                addHost(fabric, "lb1", "192.0.2.1/24", "10.80.0.2/24"),
+                addHost(fabric, "lb2", "192.0.2.2/24", "10.80.0.3/24"));
         nodes.forEach(node -> {
-            node.forward();
+            node.enableForwarding();
             node.sysctl("net.ipv4.conf.all.send_redirects=0", "net.ipv4.conf.eth0.send_redirects=0");
         });
         Backend.start(server, "web1", 8080);
-        take(node(1));
-        keyring = keyring();
-        List<Program> begun = IntStream.of(1, 2).mapToObj(ClusterLabTest::begin).toList();
-        begun.forEach(program -> program.await(line -> line.contains(" ready: ")));
-        running = new ArrayList<>(begun);
+        assignVip(node(1));
+        keyring = writeKeyring();
+        List<Program> launched = IntStream.of(1, 2).mapToObj(ClusterLabTest::launch).toList();
+        launched.forEach(program -> program.awaitLine(line -> line.contains(" ready: ")));
+        daemons = new ArrayList<>(launched);
     }
 
-    private static Program begin(int number) {
-        return begin(number, config(number));
+    private static Program launch(int number) {
+        return launch(number, config(number));
     }
 
-    private static Program begin(int number, String config) {
-        return new Weir(node(number), "lb-" + number).begin(config);
+    private static Program launch(int number, String config) {
+        return new Weir(node(number), "lb-" + number).launch(config);
     }
 
-    private static void startAgain(int number) {
-        startAgain(number, config(number));
+    private static void restart(int number) {
+        restart(number, config(number));
     }
 
-    private static void startAgain(int number, String config) {
-        Program program = begin(number, config);
-        program.await(line -> line.contains(" ready: "));
-        running.set(number - 1, program);
+    private static void restart(int number, String config) {
+        Program program = launch(number, config);
+        program.awaitLine(line -> line.contains(" ready: "));
+        daemons.set(number - 1, program);
     }
 
     @AfterAll
@@ -98,7 +98,7 @@ class ClusterLabTest {
         }
     }
 
-    private static Host port(Host fabric, String role, String... addresses) {
+    private static Host addHost(Host fabric, String role, String... addresses) {
         Host host = lab.host(role);
         lab.link(fabric, role, host, "eth0").withoutOffloads();
         fabric.run("ip link set " + role + " master fabric");
@@ -106,7 +106,7 @@ class ClusterLabTest {
         return host;
     }
 
-    private static Path keyring() {
+    private static Path writeKeyring() {
         try {
             Path file = lab.write("keyring", "0123456789abcdef".repeat(4) + "\n");
             return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -135,13 +135,13 @@ class ClusterLabTest {
     }
 
     /** Assigns the VIP and the servers' gateway address to a node, as VRRP would. */
-    private static void take(Host node) {
+    private static void assignVip(Host node) {
         node.address("eth0", VIP + "/32", GATEWAY + "/24");
-        lead(node);
+        routeThrough(node);
     }
 
     /** Routes the packets of clients and servers through this node. */
-    private static void lead(Host node) {
+    private static void routeThrough(Host node) {
         String mac = node.run("ip -o link show dev eth0 | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
                 .strip();
         client.run("ip neigh replace " + VIP + " lladdr " + mac + " dev eth0");
@@ -149,11 +149,11 @@ class ClusterLabTest {
     }
 
     private static JsonNode get(int node, String path) {
-        return console(node).get(path);
+        return api(node).get(path);
     }
 
-    private static Console console(int node) {
-        return new Console(node(node));
+    private static LabAdminClient api(int node) {
+        return new LabAdminClient(node(node));
     }
 
     @Test
@@ -169,16 +169,16 @@ class ClusterLabTest {
                             .run("curl -s http://127.0.0.1:8081/ready")
                             .contains("\"ready\":true"));
         }
-        assertThat(console(1).post("cluster/sync", "").path("message").asText())
+        assertThat(api(1).post("cluster/sync", "").path("message").asText())
                 .isEqualTo("facts and connections compared: in sync with lb-2");
     }
 
     private static void awaitPeer(int number) {
         // Poll, because a peer that starts slowly may miss a ping and briefly be in the "suspect" state.
         Await.until("lb-" + number + " sees its peer alive and in sync", () -> {
-            JsonNode seen = get(number, "cluster/nodes").at("/lb-" + (3 - number));
-            return seen.path("in-sync").asBoolean()
-                    && seen.path("state").asText().equals("alive");
+            JsonNode peer = get(number, "cluster/nodes").at("/lb-" + (3 - number));
+            return peer.path("in-sync").asBoolean()
+                    && peer.path("state").asText().equals("alive");
         });
     }
 
@@ -187,16 +187,16 @@ class ClusterLabTest {
     void starting_or_cancelling_a_drain_on_one_node_affects_both_nodes() {
         String target = SERVER + ":8080";
         drain(1, target);
-        Await.until("lb-2 drains the target too", () -> drained(2, target));
-        console(1).delete("drains/" + target);
-        Await.until("the drain is cancelled on lb-2", () -> !drained(2, target));
+        Await.until("lb-2 drains the target too", () -> isDrained(2, target));
+        api(1).delete("drains/" + target);
+        Await.until("the drain is cancelled on lb-2", () -> !isDrained(2, target));
     }
 
     private static void drain(int node, String target) {
-        console(node).post("drains", "{\"target\": \"" + target + "\"}");
+        api(node).post("drains", "{\"target\": \"" + target + "\"}");
     }
 
-    private static boolean drained(int node, String target) {
+    private static boolean isDrained(int node, String target) {
         return get(node, "health").findValuesAsText("reason").stream().anyMatch("drained"::equals)
                 || get(node, "drains")
                         .valueStream()
@@ -208,7 +208,7 @@ class ClusterLabTest {
     @Order(3)
     void partitioned_nodes_keep_serving_and_converge_after_they_reconnect() throws Exception {
         String target = SERVER + ":8080";
-        node(1).run("nft '" + SILENCE + "'");
+        node(1).run("nft '" + PARTITION_RULES + "'");
         for (int number : List.of(1, 2)) {
             Await.until(
                     "lb-" + number + " considers its peer dead",
@@ -217,28 +217,28 @@ class ClusterLabTest {
                             .asText()
                             .equals("dead"));
         }
-        try (Conversation first = Conversation.tcp(client, VIP, 80)) {
-            assertThat(first.ask()).isEqualTo("web1");
-            lead(node(2));
-            try (Conversation second = Conversation.tcp(client, VIP, 80)) {
-                assertThat(second.ask()).isEqualTo("web1");
+        try (EchoClient first = EchoClient.tcp(client, VIP, 80)) {
+            assertThat(first.request()).isEqualTo("web1");
+            routeThrough(node(2));
+            try (EchoClient second = EchoClient.tcp(client, VIP, 80)) {
+                assertThat(second.request()).isEqualTo("web1");
                 drain(1, target);
-                assertThat(drained(2, target)).isFalse();
+                assertThat(isDrained(2, target)).isFalse();
 
-                long begun = System.nanoTime();
+                long start = System.nanoTime();
                 node(1).run("nft delete table inet silence");
                 Await.until("both connections are replicated", ClusterLabTest::haveBothConnections);
-                Await.until("the drain has reached lb-2", () -> drained(2, target));
-                Duration took = Duration.ofNanos(System.nanoTime() - begun);
-                Proof.say("the nodes converged %d ms after the partition ended", took.toMillis());
-                assertThat(took).isLessThanOrEqualTo(PUSH_PULL.multipliedBy(2));
-                assertThat(second.ask()).isEqualTo("web1");
+                Await.until("the drain has reached lb-2", () -> isDrained(2, target));
+                Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
+                Measurements.report("the nodes converged %d ms after the partition ended", elapsed.toMillis());
+                assertThat(elapsed).isLessThanOrEqualTo(PUSH_PULL_INTERVAL.multipliedBy(2));
+                assertThat(second.request()).isEqualTo("web1");
             }
-            lead(node(1));
-            assertThat(first.ask()).isEqualTo("web1");
+            routeThrough(node(1));
+            assertThat(first.request()).isEqualTo("web1");
         }
-        console(2).delete("drains/" + target);
-        Await.until("the drain is cancelled on both nodes", () -> !drained(1, target) && !drained(2, target));
+        api(2).delete("drains/" + target);
+        Await.until("the drain is cancelled on both nodes", () -> !isDrained(1, target) && !isDrained(2, target));
     }
 
     /**
@@ -262,50 +262,50 @@ class ClusterLabTest {
     @Order(4)
     @Tag("slow")
     void replicated_flows_are_discarded_if_their_owner_restarts_with_connection_sync_off() throws Exception {
-        String keeping = config(1).replace(":on-stop :detach", ":on-stop :keep");
-        assertThat(new Weir(node(1), "lb-1").reload(keeping).status()).isZero();
-        try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
-            assertThat(conversation.ask()).isEqualTo("web1");
-            Await.until("lb-2 has the replica", () -> shadows(2) >= 1);
+        String keepOnStopConfig = config(1).replace(":on-stop :detach", ":on-stop :keep");
+        assertThat(new Weir(node(1), "lb-1").reload(keepOnStopConfig).status()).isZero();
+        try (EchoClient connection = EchoClient.tcp(client, VIP, 80)) {
+            assertThat(connection.request()).isEqualTo("web1");
+            Await.until("lb-2 has the replica", () -> replicaCount(2) >= 1);
 
-            running.getFirst().stop();
-            startAgain(1, keeping.replace(":keyring-file", ":sync-conntrack false :keyring-file"));
-            Await.until("lb-2 drops the replica", () -> shadows(2) == 0);
+            daemons.getFirst().stop();
+            restart(1, keepOnStopConfig.replace(":keyring-file", ":sync-conntrack false :keyring-file"));
+            Await.until("lb-2 drops the replica", () -> replicaCount(2) == 0);
             assertThat(get(1, "cluster/status").at("/sync/unprotected").asInt()).isEqualTo(1);
             Await.until(
                     "lb-2 is in sync with lb-1",
                     () -> get(2, "cluster/nodes").at("/lb-1/in-sync").asBoolean());
             assertThat(get(2, "connections/count").path("count").asInt()).isZero();
-            assertThat(conversation.ask()).isEqualTo("web1");
+            assertThat(connection.request()).isEqualTo("web1");
 
-            running.getFirst().stop();
-            startAgain(1, config(1));
-            Await.until("lb-2 has the replica again", () -> shadows(2) >= 1);
-            assertThat(conversation.ask()).isEqualTo("web1");
+            daemons.getFirst().stop();
+            restart(1, config(1));
+            Await.until("lb-2 has the replica again", () -> replicaCount(2) >= 1);
+            assertThat(connection.request()).isEqualTo("web1");
         }
     }
 
     @Test
     @Order(5)
     void a_node_takes_over_a_replicated_connection_when_the_owning_host_dies() throws Exception {
-        try (Conversation conversation = Conversation.tcp(client, VIP, 80)) {
-            assertThat(conversation.ask()).isEqualTo("web1");
-            Await.until("lb-2 has the replica", () -> shadows(2) == 1);
+        try (EchoClient connection = EchoClient.tcp(client, VIP, 80)) {
+            assertThat(connection.request()).isEqualTo("web1");
+            Await.until("lb-2 has the replica", () -> replicaCount(2) == 1);
             Await.until(
                     "lb-1 reports one own flow",
                     () -> get(1, "cluster/status").at("/sync/own").asInt() == 1);
-            JsonNode explained =
-                    get(2, "explain?client=192.0.2.10:" + conversation.local().getPort() + "&vip=" + VIP + ":80");
-            assertThat(explained.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
-            assertThat(explained.path("target").asText()).isEqualTo(SERVER + ":8080");
+            JsonNode explanation =
+                    get(2, "explain?client=192.0.2.10:" + connection.local().getPort() + "&vip=" + VIP + ":80");
+            assertThat(explanation.path("steps").toString()).contains("lb-1 carries it, and this node has a replica");
+            assertThat(explanation.path("target").asText()).isEqualTo(SERVER + ":8080");
 
             int promoted = get(2, "cluster/status").at("/sync/promoted").asInt();
             // Simulate a host failure by taking the link down. Keep the Weir process running for a later test.
             node(1).run("ip link set eth0 down");
-            take(node(2));
+            assignVip(node(2));
 
-            assertThat(conversation.ask()).isEqualTo("web1");
-            assertThat(conversation.ask()).isEqualTo("web1");
+            assertThat(connection.request()).isEqualTo("web1");
+            assertThat(connection.request()).isEqualTo("web1");
             Await.until(
                     "the takeover is counted",
                     () -> get(2, "cluster/status").at("/sync/promoted").asInt() == promoted + 1);
@@ -313,7 +313,7 @@ class ClusterLabTest {
                     "lb-2 considers lb-1 dead",
                     () -> get(2, "cluster/nodes").at("/lb-1/state").asText().equals("dead"));
             assertThat(get(2, "events/recent").findValuesAsText("type")).contains("node-suspect", "node-dead");
-            assertThat(conversation.ask()).isEqualTo("web1");
+            assertThat(connection.request()).isEqualTo("web1");
         }
     }
 
@@ -322,27 +322,27 @@ class ClusterLabTest {
     @Order(6)
     @Tag("slow")
     void a_restarted_node_takes_over_the_connections_of_a_peer_that_died_during_the_restart() throws Exception {
-        running.getFirst().kill();
+        daemons.getFirst().kill();
         node(1).run("ip link set eth0 up");
-        startAgain(1);
-        try (Conversation talking = Conversation.tcp(client, VIP, 80);
-                Conversation idle = Conversation.tcp(client, VIP, 80)) {
-            assertThat(talking.ask()).isEqualTo("web1");
-            assertThat(idle.ask()).isEqualTo("web1");
-            Await.until("the peer has the replicas", () -> shadows(1) >= 2);
+        restart(1);
+        try (EchoClient active = EchoClient.tcp(client, VIP, 80);
+                EchoClient idle = EchoClient.tcp(client, VIP, 80)) {
+            assertThat(active.request()).isEqualTo("web1");
+            assertThat(idle.request()).isEqualTo("web1");
+            Await.until("the peer has the replicas", () -> replicaCount(1) >= 2);
 
-            running.getFirst().kill();
-            die(2);
-            startAgain(1);
-            assertThat(shadows(1)).isGreaterThanOrEqualTo(2);
-            lead(node(1));
-            assertThat(talking.ask()).isEqualTo("web1");
+            daemons.getFirst().kill();
+            failHost(2);
+            restart(1);
+            assertThat(replicaCount(1)).isGreaterThanOrEqualTo(2);
+            routeThrough(node(1));
+            assertThat(active.request()).isEqualTo("web1");
             Await.until(
                     "the takeover is counted",
                     () -> get(1, "cluster/status").at("/sync/promoted").asInt() == 1);
 
-            Await.until("lb-1 has taken over the other flows", Duration.ofSeconds(60), () -> shadows(1) == 0);
-            assertThat(idle.ask()).isEqualTo("web1");
+            Await.until("lb-1 has taken over the other flows", Duration.ofSeconds(60), () -> replicaCount(1) == 0);
+            assertThat(idle.request()).isEqualTo("web1");
             assertThat(get(1, "cluster/status").at("/sync/promoted").asInt()).isEqualTo(1);
         }
     }
@@ -352,43 +352,43 @@ class ClusterLabTest {
     void a_thousand_sni_connections_survive_a_process_crash_followed_by_a_host_failure() throws Exception {
         for (int number : List.of(1, 2)) {
             node(number).run("ip link set eth0 up");
-            if (!running.get(number - 1).isAlive()) {
-                startAgain(number);
+            if (!daemons.get(number - 1).isAlive()) {
+                restart(number);
             }
         }
         List.of(1, 2).forEach(ClusterLabTest::awaitPeer);
-        lead(node(1));
-        Tenant.start(server, "tenant", 7001);
-        List<Visit> visits = Crowd.repeat(1000, () -> {
-            Visit visit = Visit.open(client, VIP, 443);
-            assertThat(visit.greet(Visit.hello("a.test", 1700))).isEqualTo("tenant");
-            return visit;
+        routeThrough(node(1));
+        NamedEchoServer.start(server, "tenant", 7001);
+        List<EchoConnection> connections = ParallelClients.repeat(1000, () -> {
+            EchoConnection connection = EchoConnection.open(client, VIP, 443);
+            assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700))).isEqualTo("tenant");
+            return connection;
         });
-        visits.forEach(lab::closes);
+        connections.forEach(lab::autoClose);
         Await.until(
                 "the peer has the replicas",
-                () -> shadows(2) >= visits.size()
-                        && shadows(2)
+                () -> replicaCount(2) >= connections.size()
+                        && replicaCount(2)
                                 == get(1, "cluster/status").at("/sync/own").asLong());
 
-        running.getFirst().kill();
-        for (Visit visit : visits) {
-            visit.exchange();
+        daemons.getFirst().kill();
+        for (EchoConnection connection : connections) {
+            connection.exchange();
         }
-        die(1);
-        lead(node(2));
-        for (Visit visit : visits) {
-            visit.exchange();
+        failHost(1);
+        routeThrough(node(2));
+        for (EchoConnection connection : connections) {
+            connection.exchange();
         }
-        Proof.say("%d SNI-routed connections survived a process crash and a host failure", visits.size());
+        Measurements.report("%d SNI-routed connections survived a process crash and a host failure", connections.size());
     }
 
-    private static void die(int number) {
+    private static void failHost(int number) {
         node(number).run("ip link set eth0 down");
-        running.get(number - 1).kill();
+        daemons.get(number - 1).kill();
     }
 
-    private static long shadows(int node) {
+    private static long replicaCount(int node) {
         return get(node, "cluster/status").at("/sync/shadows").asLong();
     }
 }

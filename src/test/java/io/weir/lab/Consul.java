@@ -30,11 +30,11 @@ record Consul(Host host, Program agent) {
                 program,
                 Integer.toString(dnsPort),
                 "dns_config { " + dnsSettings + " }");
-        agent.await(line -> line.contains("Synced node info"));
+        agent.awaitLine(line -> line.contains("Synced node info"));
         return new Consul(host, agent);
     }
 
-    /** Registers or updates a service instance. Its health check passes until {@link #check} sets another result. */
+    /** Registers or updates a service instance. Its health check passes until {@link #setCheckResult} sets another result. */
     void register(String id, String address, int port, int weight) {
         put("service/register", """
                 {"ID": "%s", "Name": "web", "Address": "%s", "Port": %d, "Weights": {"Passing": %d, "Warning": 1},
@@ -46,19 +46,19 @@ record Consul(Host host, Program agent) {
     }
 
     /** Sets the result of an instance's check: pass, warn or fail. */
-    void check(String id, String result) {
+    void setCheckResult(String id, String result) {
         put("check/" + result + "/service:" + id, "");
     }
 
     /** The number of SRV queries over TCP or UDP that the agent has answered. */
-    long lookups() {
+    long srvQueryCount() {
         return agent.errors().stream()
                 .filter(line -> line.contains("request served") && line.contains("type=SRV"))
                 .count();
     }
 
     private void put(String path, String body) {
-        Run.command(host.words(List.of(
+        Run.command(host.commandLine(List.of(
                         "curl",
                         "-fsS",
                         "--noproxy",

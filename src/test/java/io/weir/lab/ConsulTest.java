@@ -62,46 +62,46 @@ class ConsulTest {
             Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#" + dnsPort);
         }
         // Without EDNS, Consul's UDP answer lists only three instances.
-        add(consul, 0, 5);
+        addInstances(consul, 0, 5);
         assertIncomplete(dnsPort, "+noedns");
         Program node = startNode();
-        assertSteadyShares(consul, "five instances");
+        assertStableDistribution(consul, "five instances");
 
-        add(consul, 5, INSTANCES);
+        addInstances(consul, 5, INSTANCES);
         assertIncomplete(dnsPort, "+bufsize=4096");
-        assertSteadyShares(consul, "all instances");
+        assertStableDistribution(consul, "all instances");
 
         register(consul, 7, 20);
-        assertSteadyShares(consul, "one instance with the weight 20");
-        consul.check(name(7), "warn");
-        weights.put(name(7), 1);
-        assertSteadyShares(consul, "that instance has its warning weight");
+        assertStableDistribution(consul, "one instance with the weight 20");
+        consul.setCheckResult(instanceName(7), "warn");
+        weights.put(instanceName(7), 1);
+        assertStableDistribution(consul, "that instance has its warning weight");
 
-        try (Conversation lasting = connect()) {
-            String failing = lasting.ask();
-            consul.check(failing, "fail");
+        try (EchoClient longLived = connect()) {
+            String failing = longLived.request();
+            consul.setCheckResult(failing, "fail");
             weights.remove(failing);
-            assertSteadyShares(consul, "one instance fails its check");
-            assertThat(lasting.ask()).isEqualTo(failing);
-            consul.check(failing, "pass");
+            assertStableDistribution(consul, "one instance fails its check");
+            assertThat(longLived.request()).isEqualTo(failing);
+            consul.setCheckResult(failing, "pass");
             weights.put(failing, 1);
-            assertSteadyShares(consul, "the instance passes again");
+            assertStableDistribution(consul, "the instance passes again");
         }
 
         for (int number = 2; number < INSTANCES; number++) {
-            consul.deregister(name(number));
-            weights.remove(name(number));
+            consul.deregister(instanceName(number));
+            weights.remove(instanceName(number));
         }
-        assertSteadyShares(consul, "all but two are deregistered");
-        consul.deregister(name(1));
-        weights.remove(name(1));
-        assertSteadyShares(consul, "one instance is left");
+        assertStableDistribution(consul, "all but two are deregistered");
+        consul.deregister(instanceName(1));
+        weights.remove(instanceName(1));
+        assertStableDistribution(consul, "one instance is left");
 
         // Weir must keep using the last instance after it is deregistered. Consul then answers NXDOMAIN, which Weir
         // treats as a failed lookup.
-        consul.deregister(name(0));
-        node.await(line -> line.contains("discovery_failed"));
-        assertSteadyShares(consul, "the last instance stays in use");
+        consul.deregister(instanceName(0));
+        node.awaitLine(line -> line.contains("discovery_failed"));
+        assertStableDistribution(consul, "the last instance stays in use");
     }
 
     /**
@@ -115,19 +115,19 @@ class ConsulTest {
     void weir_finds_all_instances_if_consul_marks_its_udp_answer_as_truncated() {
         Consul consul = Consul.start(balancer, 8600, "enable_truncate = true");
         Dnsmasq.start(balancer, "--server=/consul/127.0.0.1#8600", "--edns-packet-max=512");
-        add(consul, 0, 5);
+        addInstances(consul, 0, 5);
         startNode();
-        assertSteadyShares(consul, "five instances");
+        assertStableDistribution(consul, "five instances");
     }
 
     private Program startNode() {
         Weir weir = new Weir(balancer, "weir");
         // Weir runs no health checks here, so an instance goes out of use only if Consul stops listing it.
-        weir.write("""
+        weir.writeConfig("""
                 {:proxies [{:name "web" :listen {:address "%s" :port %d} :algorithm :round-robin
                             :default-target {:srv "%s" :dns-refresh-seconds 1}}]
                  :settings {:pin-path "%s"}}
-                """.formatted(Site.VIP_V4, Site.PORT, Consul.SERVICE, weir.pins()));
+                """.formatted(Site.VIP_V4, Site.PORT, Consul.SERVICE, weir.pinPath()));
         String mount =
                 "mount --bind " + site.lab().write("resolv.conf", "nameserver 127.0.0.1\n") + " /etc/resolv.conf";
         Program node = weir.start(
@@ -135,23 +135,23 @@ class ConsulTest {
                 "run",
                 "-c",
                 site.lab().file("weir.edn").toString());
-        node.await(line -> line.contains(" ready: "));
+        node.awaitLine(line -> line.contains(" ready: "));
         return node;
     }
 
-    private void add(Consul consul, int from, int to) {
+    private void addInstances(Consul consul, int from, int to) {
         for (int number = from; number < to; number++) {
-            Backend.start(site.serverHost(1), name(number), FIRST_PORT + number);
+            Backend.start(site.serverHost(1), instanceName(number), FIRST_PORT + number);
             register(consul, number, 1);
         }
     }
 
     private void register(Consul consul, int number, int weight) {
-        consul.register(name(number), SERVER, FIRST_PORT + number, weight);
-        weights.put(name(number), weight);
+        consul.register(instanceName(number), SERVER, FIRST_PORT + number, weight);
+        weights.put(instanceName(number), weight);
     }
 
-    private static String name(int number) {
+    private static String instanceName(int number) {
         return "instance" + number;
     }
 
@@ -162,45 +162,45 @@ class ConsulTest {
                 "Consul lists all instances over TCP",
                 () -> balancer.run(dig + "+tcp +short").lines().count() == weights.size());
         long records = balancer.run(dig + option + " +short").lines().count();
-        Proof.say("dig %s gets %d of %d records", option, records, weights.size());
+        Measurements.report("dig %s gets %d of %d records", option, records, weights.size());
         assertThat(records).isBetween(1L, weights.size() - 1L);
         assertThat(balancer.run(dig + option)).contains("flags: qr aa rd;");
     }
 
     /** Waits until connections are distributed by weight, and checks that later DNS lookups do not change that. */
-    private void assertSteadyShares(Consul consul, String stage) {
-        SortedMap<String, Integer> wanted = new TreeMap<>(weights);
-        wanted.replaceAll((_, weight) -> CYCLES * weight);
+    private void assertStableDistribution(Consul consul, String stage) {
+        SortedMap<String, Integer> expected = new TreeMap<>(weights);
+        expected.replaceAll((_, weight) -> CYCLES * weight);
         AtomicReference<Map<String, Integer>> last = new AtomicReference<>();
-        Await.present(() -> stage + ": " + wanted + ", but last " + last.get(), Await.LONG, () -> {
-            last.set(oneRound());
-            return Optional.ofNullable(last.get()).filter(wanted::equals);
+        Await.present(() -> stage + ": " + expected + ", but last " + last.get(), Await.DEFAULT_TIMEOUT, () -> {
+            last.set(measureDistribution());
+            return Optional.ofNullable(last.get()).filter(expected::equals);
         });
         for (int round = 0; round < 3; round++) {
             // Wait for two more queries, because one lookup can take a UDP query and then a TCP query.
-            long later = consul.lookups() + 2;
-            Await.until("Weir has repeated the lookup", () -> consul.lookups() >= later);
-            assertThat(oneRound()).as(stage).isEqualTo(wanted);
+            long minLookups = consul.srvQueryCount() + 2;
+            Await.until("Weir has repeated the lookup", () -> consul.srvQueryCount() >= minLookups);
+            assertThat(measureDistribution()).as(stage).isEqualTo(expected);
         }
-        Proof.say("%s: clients reach %d instances by their weights", stage, wanted.size());
+        Measurements.report("%s: clients reach %d instances by their weights", stage, expected.size());
     }
 
     /** Opens enough connections for {@link #CYCLES} round robin cycles. Returns the count for each instance. */
-    private Map<String, Integer> oneRound() {
-        SortedMap<String, Integer> reached = new TreeMap<>();
+    private Map<String, Integer> measureDistribution() {
+        SortedMap<String, Integer> counts = new TreeMap<>();
         int connections =
                 CYCLES * weights.values().stream().mapToInt(Integer::intValue).sum();
         for (int i = 0; i < connections; i++) {
-            try (Conversation conversation = connect()) {
-                reached.merge(conversation.ask(), 1, Integer::sum);
+            try (EchoClient connection = connect()) {
+                counts.merge(connection.request(), 1, Integer::sum);
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             }
         }
-        return reached;
+        return counts;
     }
 
-    private Conversation connect() throws IOException {
-        return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
+    private EchoClient connect() throws IOException {
+        return EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT);
     }
 }

@@ -21,7 +21,7 @@ final class ControlSite implements AutoCloseable {
     private static final int TIMEOUT_MS = 300;
 
     /** The placeholder for the server name of a connection that got no answer. */
-    static final String NOBODY = "nobody";
+    static final String NO_RESPONSE = "nobody";
 
     private final Site site;
     private final Weir weir;
@@ -30,7 +30,7 @@ final class ControlSite implements AutoCloseable {
     private final int portOffset;
 
     private final List<Backend> servers = new ArrayList<>();
-    private int services;
+    private int serviceCount;
     private Program node;
 
     private ControlSite(Site site, Weir weir, int portOffset) {
@@ -42,14 +42,14 @@ final class ControlSite implements AutoCloseable {
     /**
      * Starts a site and its node.
      *
-     * @param proxy additional keys of the proxy, as EDN
+     * @param proxyOptions additional keys of the proxy, as EDN
      * @param settings additional settings, as EDN
      */
-    static ControlSite start(int servers, String proxy, String settings) {
-        ControlSite control = with(servers);
+    static ControlSite start(int servers, String proxyOptions, String settings) {
+        ControlSite control = withoutNode(servers);
         int[] weights = IntStream.generate(() -> 100 / servers).limit(servers).toArray();
         try {
-            control.run(control.config(control.targets(weights), proxy, settings));
+            control.startNode(control.config(control.targets(weights), proxyOptions, settings));
             return control;
         } catch (AssertionError | RuntimeException failed) {
             control.close();
@@ -58,18 +58,18 @@ final class ControlSite implements AutoCloseable {
     }
 
     /** Starts the node, and waits until it forwards packets. */
-    void run(String config) {
-        node = weir.begin(config);
-        node.await(line -> line.contains(" ready: "));
+    void startNode(String config) {
+        node = weir.launch(config);
+        node.awaitLine(line -> line.contains(" ready: "));
     }
 
-    /** Returns the Weir process that {@link #run} started most recently. */
+    /** Returns the Weir process that {@link #startNode} started most recently. */
     Program node() {
         return node;
     }
 
     /** Prepares the site without starting the node. */
-    static ControlSite with(int servers) {
+    static ControlSite withoutNode(int servers) {
         Site site = Site.twoArm(servers, Frames.OFFLOADED);
         return new ControlSite(site, new Weir(site.balancer(), "weir"), 0);
     }
@@ -80,12 +80,12 @@ final class ControlSite implements AutoCloseable {
      *
      * <p>Closing the returned object shuts down the whole test network.
      */
-    ControlSite withNewService(int servers, String proxy, String settings) {
-        ControlSite next = new ControlSite(site, weir, 100 * ++services);
+    ControlSite withNewService(int servers, String proxyOptions, String settings) {
+        ControlSite next = new ControlSite(site, weir, 100 * ++serviceCount);
         IntStream.rangeClosed(1, servers).forEach(number -> next.servers.add(next.startServer(number)));
         int[] weights = IntStream.generate(() -> 100 / servers).limit(servers).toArray();
-        weir.write(next.config(next.targets(weights), proxy, settings));
-        console().post("reload", "");
+        weir.writeConfig(next.config(next.targets(weights), proxyOptions, settings));
+        api().post("reload", "");
         return next;
     }
 
@@ -96,7 +96,7 @@ final class ControlSite implements AutoCloseable {
 
     Backend startServer(int number) {
         return Backend.start(
-                site.serverHost(number), Site.name(number), target(number).port());
+                site.serverHost(number), Site.serverName(number), target(number).port());
     }
 
     Endpoint target(int number) {
@@ -111,17 +111,17 @@ final class ControlSite implements AutoCloseable {
                 .collect(Collectors.joining(" "));
     }
 
-    String config(String targets, String proxy, String settings) {
+    String config(String targets, String proxyOptions, String settings) {
         return """
                 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "%s" :port %d}
                             :default-target [%s] %s}]
                  :settings {:pin-path "%s" :admin-api {:enabled true} :closing-timeout-sec 1 %s}}
-                """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxy, weir.pins(), settings);
+                """.formatted(Site.VIP_V4, Site.PORT + portOffset, targets, proxyOptions, weir.pinPath(), settings);
     }
 
     /** Formats a configuration for a reload. It keeps the admin API enabled, because a reload cannot disable it. */
     String config(Desired desired) {
-        return weir.text(desired).replace(":admin-api {:enabled false", ":admin-api {:enabled true");
+        return weir.configText(desired).replace(":admin-api {:enabled false", ":admin-api {:enabled true");
     }
 
     Site site() {
@@ -132,45 +132,45 @@ final class ControlSite implements AutoCloseable {
         return weir;
     }
 
-    Console console() {
-        return new Console(site.balancer());
+    LabAdminClient api() {
+        return new LabAdminClient(site.balancer());
     }
 
-    Conversation open() throws IOException {
-        return Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
+    EchoClient open() throws IOException {
+        return EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
     }
 
-    Conversation openUdp() throws IOException {
-        return Conversation.udp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
+    EchoClient openUdp() throws IOException {
+        return EchoClient.udp(site.client(), Site.VIP_V4, Site.PORT + portOffset);
     }
 
     /** Opens a connection and returns the name of the server that answered. */
-    String ask() {
-        return askOnPort(Site.PORT + portOffset);
+    String request() {
+        return requestOnPort(Site.PORT + portOffset);
     }
 
-    String askOnPort(int port) {
-        try (Conversation conversation =
-                Conversation.tcp(site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, port, TIMEOUT_MS)) {
-            return conversation.ask();
-        } catch (IOException unanswered) {
-            return NOBODY;
+    String requestOnPort(int port) {
+        try (EchoClient connection =
+                EchoClient.tcp(site.client(), new InetSocketAddress(0).getAddress(), Site.VIP_V4, port, TIMEOUT_MS)) {
+            return connection.request();
+        } catch (IOException e) {
+            return NO_RESPONSE;
         }
     }
 
     /** Opens this many connections, and returns the number answered by each server, keyed by server name. */
-    TreeMap<String, Integer> ask(int connections) {
-        TreeMap<String, Integer> answers = new TreeMap<>();
-        Crowd.repeat(connections, this::ask).forEach(name -> answers.merge(name, 1, Integer::sum));
-        return answers;
+    TreeMap<String, Integer> request(int connections) {
+        TreeMap<String, Integer> counts = new TreeMap<>();
+        ParallelClients.repeat(connections, this::request).forEach(name -> counts.merge(name, 1, Integer::sum));
+        return counts;
     }
 
     /** Opens connections until the node reports these target weights. Returns how many connections got no answer. */
-    int askUntilWeightsAre(Integer... weights) {
+    int requestUntilWeightsAre(Integer... weights) {
         int[] unanswered = {0};
         Await.until("the weights are " + List.of(weights), () -> {
-            unanswered[0] += ask(8).getOrDefault(NOBODY, 0);
-            return console().weights().equals(List.of(weights));
+            unanswered[0] += request(8).getOrDefault(NO_RESPONSE, 0);
+            return api().weights().equals(List.of(weights));
         });
         return unanswered[0];
     }

@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ValueSource(strings = {"TC", "NATIVE"})
 class CrossFamilyTest {
 
-    private static Office office;
+    private static OfficeNetwork office;
 
     @Parameter
     XdpMode mode;
 
     @BeforeParameterizedClassInvocation
     static void build(XdpMode mode) {
-        office = new Office(mode);
+        office = new OfficeNetwork(mode);
     }
 
     @AfterParameterizedClassInvocation

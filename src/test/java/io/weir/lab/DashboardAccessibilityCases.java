@@ -32,58 +32,58 @@ abstract class DashboardAccessibilityCases {
     @Test
     void every_element_reached_with_the_tab_key_has_a_visible_focus_indicator() {
         page.open();
-        List<String> stops = new ArrayList<>();
+        List<String> tabStops = new ArrayList<>();
         for (int i = 0; i < 18; i++) {
             browser.press(TAB);
-            JsonNode stop = browser.run("""
+            JsonNode focused = browser.run("""
                     const at = document.activeElement, style = getComputedStyle(at), box = at.getBoundingClientRect();
                     return [at.id || at.innerText, parseFloat(style.outlineWidth), box.width > 0 && box.left >= 0];
                     """);
-            stops.add(stop.get(0).asText());
-            assertThat(stop.get(1).asDouble()).as(stop.toString()).isGreaterThanOrEqualTo(2);
-            assertThat(stop.get(2).asBoolean()).as(stop.toString()).isTrue();
+            tabStops.add(focused.get(0).asText());
+            assertThat(focused.get(1).asDouble()).as(focused.toString()).isGreaterThanOrEqualTo(2);
+            assertThat(focused.get(2).asBoolean()).as(focused.toString()).isTrue();
         }
-        assertThat(stops).startsWith("Skip to the targets").contains("find", "order", "Drain", "Weight");
+        assertThat(tabStops).startsWith("Skip to the targets").contains("find", "order", "Drain", "Weight");
     }
 
     @Test
     void text_contrast_meets_wcag_in_light_and_dark_mode() throws IOException {
-        String contrast = new String(
+        String contrastScript = new String(
                         DashboardTest.class.getResourceAsStream("contrast.js").readAllBytes(), StandardCharsets.UTF_8)
                 + "return faintTexts();";
-        page.fails("10.0.0.1:8080", "connection refused");
-        page.rig()
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
+        page.fixture()
                 .engine
                 .submit(new StartDrain(Optional.empty(), Endpoint.parse("10.0.0.2:8080"), Optional.empty()))
                 .join();
-        page.rig()
+        page.fixture()
                 .engine
                 .submit(new ForceCircuit(Optional.empty(), Endpoint.parse("10.0.0.3:8080"), CircuitAction.OPEN))
                 .join();
         for (boolean dark : List.of(false, true)) {
-            browser.look(1280, 900, dark);
+            browser.setViewport(1280, 900, dark);
             page.open();
             browser.await("the events are shown", "document.querySelector('#event-list li')");
-            assertThat(browser.run(contrast)).as("dark: " + dark).isEmpty();
+            assertThat(browser.run(contrastScript)).as("dark: " + dark).isEmpty();
             browser.run(row("10.0.0.1") + ".querySelector('button').click()");
             browser.await("the dialog is open", "document.querySelector('#confirm').open");
-            assertThat(browser.run(contrast)).as("dark: " + dark).isEmpty();
-            browser.keep(dark ? "question-dark" : "question");
+            assertThat(browser.run(contrastScript)).as("dark: " + dark).isEmpty();
+            browser.saveScreenshot(dark ? "question-dark" : "question");
         }
-        assertThat(browser.run("document.querySelector('#confirm-text').style.color = '#555'; " + contrast))
+        assertThat(browser.run("document.querySelector('#confirm-text').style.color = '#555'; " + contrastScript))
                 .as("low contrast is detected")
                 .isNotEmpty();
     }
 
     @Test
     void the_page_has_landmarks_and_labels_and_never_scrolls_horizontally() {
-        page.fails("10.0.0.1:8080", "connection refused");
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
         page.open();
         browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
-        JsonNode parts =
+        JsonNode landmarks =
                 browser.run("return [...document.querySelectorAll('header, main:not([hidden]), h1, [role=table]')]"
                         + ".filter(one => one.checkVisibility()).map(one => one.tagName)");
-        assertThat(parts.valueStream().map(JsonNode::asText))
+        assertThat(landmarks.valueStream().map(JsonNode::asText))
                 .containsExactly("HEADER", "H1", "MAIN", "TABLE", "TABLE", "TABLE");
         assertThat(browser.run("return [...document.querySelectorAll('input, select, button')]"
                                 + ".filter(one => one.checkVisibility())"
@@ -91,8 +91,8 @@ abstract class DashboardAccessibilityCases {
                         .asInt())
                 .isZero();
         for (int width : new int[] {360, 600, 800, 1024, 1280, 1440}) {
-            browser.look(width, 780, false);
-            browser.keep("width-" + width);
+            browser.setViewport(width, 780, false);
+            browser.saveScreenshot("width-" + width);
             assertThat(browser.run("""
                             return [...document.querySelectorAll('.panel')]
                               .filter(one => one.checkVisibility())

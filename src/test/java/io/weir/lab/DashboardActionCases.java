@@ -6,7 +6,7 @@ import static io.weir.lab.DashboardPage.TAB;
 import static io.weir.lab.DashboardPage.row;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
 import io.weir.model.Proxy;
@@ -30,15 +30,15 @@ abstract class DashboardActionCases {
     @Test
     void changing_a_targets_weight_in_one_group_does_not_affect_other_groups() {
         Group shared =
-                page.rig().operations.status().proxies().getFirst().proxy().defaultGroup();
-        page.rig().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
+                page.fixture().operations.status().proxies().getFirst().proxy().defaultGroup();
+        page.fixture().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
         page.open();
 
-        weigh(row("10.0.0.2"), "5");
-        weigh(row("server name") + ".nextSibling", "6");
-        weigh(row("10.0.0.3"), "7");
+        setWeight(row("10.0.0.2"), "5");
+        setWeight(row("server name") + ".nextSibling", "6");
+        setWeight(row("10.0.0.3"), "7");
 
-        Proxy web = page.rig().operations.status().proxies().getFirst().proxy();
+        Proxy web = page.fixture().operations.status().proxies().getFirst().proxy();
         assertThat(web.defaultGroup().targets()).extracting("weight").containsExactly(70, 5);
         assertThat(web.sniRoutes().getFirst().group().targets())
                 .extracting("weight")
@@ -52,11 +52,11 @@ abstract class DashboardActionCases {
     void saving_a_weight_does_not_overwrite_a_concurrent_change_to_another_target() {
         page.open();
         openWeightDialog(row("10.0.0.2"));
-        page.rig().put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
+        page.fixture().put("/api/v1/proxies/web/weights/10.0.0.1:8080?weight=9", "");
 
         submitWeight("5");
 
-        assertThat(page.rig()
+        assertThat(page.fixture()
                         .operations
                         .status()
                         .proxies()
@@ -68,7 +68,7 @@ abstract class DashboardActionCases {
                 .containsExactly(9, 5);
     }
 
-    private void weigh(String row, String weight) {
+    private void setWeight(String row, String weight) {
         openWeightDialog(row);
         submitWeight(weight);
     }
@@ -92,22 +92,22 @@ abstract class DashboardActionCases {
         assertThat(browser.text("#confirm"))
                 .contains("Drain 10.0.0.3:8080 in web?", "No other target of web for clients of 192.168.0.0/16");
         assertThat(browser.run("return document.activeElement.id").asText()).isEqualTo("confirm-no");
-        assertThat(page.rig().operations.status().conditions().drains()).isEmpty();
+        assertThat(page.fixture().operations.status().conditions().drains()).isEmpty();
 
         browser.press(TAB + ENTER);
         browser.await("the target is drained", row("10.0.0.3") + ".innerText.includes('Drained')");
-        assertThat(page.rig().operations.status().conditions().drains()).hasSize(1);
+        assertThat(page.fixture().operations.status().conditions().drains()).hasSize(1);
         assertThat(browser.text("#drains")).contains("10.0.0.3:8080 in web", "0 connections left");
 
         browser.run(row("10.0.0.3") + ".querySelector('button').focus()");
         browser.press(ENTER + TAB + ENTER);
         browser.await("the target is undrained", row("10.0.0.3") + ".innerText.includes('Not checked')");
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @Test
     void a_target_shared_by_two_proxies_can_be_drained_in_both_at_once() {
-        page.restart(new Rig(Rig.OPEN, """
+        page.restart(new AdminFixture(AdminFixture.NO_AUTH, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 8080}}
                            {:name "api" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 81}
@@ -119,7 +119,7 @@ abstract class DashboardActionCases {
         browser.click("#confirm-everywhere");
         browser.click("#confirm-yes");
         browser.await("both are drained", "document.querySelectorAll('#drain-list li').length === 2");
-        assertThat(page.rig().operations.status().conditions().drains()).hasSize(2);
+        assertThat(page.fixture().operations.status().conditions().drains()).hasSize(2);
         assertThat(browser.text("#problems")).contains("web: no target takes new connections");
 
         browser.run("document.querySelector('#drain-list button').focus()");
@@ -128,7 +128,7 @@ abstract class DashboardActionCases {
         assertThat(browser.run("return document.activeElement.tagName").asText())
                 .isNotEqualTo("BODY");
         assertThat(List.of("web", "api"))
-                .filteredOn(proxy -> page.rig()
+                .filteredOn(proxy -> page.fixture()
                         .operations
                         .status()
                         .conditions()

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the dashboard of a node under real traffic. The browser runs on the node's host. */
 abstract class DashboardCases {
 
-    private static final String PAGE = "http://127.0.0.1:8081/";
-    private static final String HEALTH = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
+    private static final String URL = "http://127.0.0.1:8081/";
+    private static final String HEALTH_SETTINGS = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
             + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
 
     private final ControlSite shared;
@@ -27,10 +27,10 @@ abstract class DashboardCases {
         this.shared = shared;
     }
 
-    private record On(Host host) implements Chromedriver.Place {
+    private record BrowserHost(Host host) implements Chromedriver.Namespace {
         @Override
-        public List<String> words(List<String> program) {
-            return host.words(program);
+        public List<String> command(List<String> program) {
+            return host.commandLine(program);
         }
 
         @Override
@@ -41,9 +41,9 @@ abstract class DashboardCases {
 
     @Test
     void the_dashboard_shows_totals_live_rates_a_pending_drain_and_a_failed_server() throws IOException {
-        ControlSite control = shared.withNewService(2, "", HEALTH);
-        try (Browser browser = Browser.open(new On(control.site().balancer()))) {
-            browser.look(1366, 768, false);
+        ControlSite control = shared.withNewService(2, "", HEALTH_SETTINGS);
+        try (Browser browser = Browser.open(new BrowserHost(control.site().balancer()))) {
+            browser.setViewport(1366, 768, false);
             assertTotalsOfKnownTraffic(control, browser);
             assertLiveUpdates(control, browser);
         }
@@ -52,19 +52,19 @@ abstract class DashboardCases {
     private static void assertTotalsOfKnownTraffic(ControlSite control, Browser browser) throws IOException {
         Await.until(
                 "both servers have passed a check",
-                () -> control.console().weights().equals(List.of(50, 50)));
+                () -> control.api().weights().equals(List.of(50, 50)));
         for (int i = 0; i < 5; i++) {
-            try (Conversation conversation = control.open()) {
-                conversation.ask("x".repeat(20_000));
+            try (EchoClient connection = control.open()) {
+                connection.request("x".repeat(20_000));
             }
         }
-        JsonNode proxy = control.console().get("traffic").path("proxies").path(0);
+        JsonNode proxy = control.api().get("traffic").path("proxies").path(0);
         assertThat(proxy.path("opened").asLong()).isEqualTo(5);
         // The clients sent 5 x 20,000 bytes, and the servers echoed them. The counters also include packet headers.
         assertThat(proxy.path("volume").path("bytes-to-target").asLong()).isBetween(100_000L, 199_000L);
         assertThat(proxy.path("volume").path("bytes-to-client").asLong()).isBetween(100_000L, 199_000L);
 
-        browser.go(PAGE);
+        browser.navigate(URL);
         browser.await("the totals are shown", "document.querySelector('#target-table [data-level]')");
         assertThat(DashboardStatisticsCases.cells(browser, "[data-level]", "Target", "Total", "Bytes in", "Bytes out"))
                 .singleElement(STRING)
@@ -72,19 +72,19 @@ abstract class DashboardCases {
     }
 
     private static void assertGraphSurvivesReload(Browser browser) {
-        String times = "return import('/dashboard/history.js').then(history => history.sampleTimes())";
-        JsonNode before = browser.run(times);
+        String sampleTimesScript = "return import('/dashboard/history.js').then(history => history.sampleTimes())";
+        JsonNode before = browser.run(sampleTimesScript);
         browser.run("window.isOldPage = true; location.reload()");
         browser.await("the page is reloaded", "!window.isOldPage && document.querySelector('.tile .line')");
         assertThat(before).hasSizeGreaterThan(1);
-        assertThat(browser.run(times)).containsAll(before);
+        assertThat(browser.run(sampleTimesScript)).containsAll(before);
         assertThat(browser.run("return document.querySelector('.tile .line').getAttribute('d')")
                         .asText())
                 .startsWith("M");
     }
 
     private static void assertDowntimeOfSecondServerOnly(ControlSite control, Browser browser) {
-        JsonNode targets = control.console().get("health/web").path("targets");
+        JsonNode targets = control.api().get("health/web").path("targets");
         assertThat(targets.path(0).path("down").asBoolean()).isFalse();
         assertThat(targets.path(1).path("downtime-ms").asLong())
                 .isPositive()
@@ -97,13 +97,13 @@ abstract class DashboardCases {
     }
 
     private static void assertLiveUpdates(ControlSite control, Browser browser) throws IOException {
-        try (Crowding _ = new Crowding(control)) {
+        try (BackgroundTraffic _ = new BackgroundTraffic(control)) {
             browser.await(
                     "connections come in", "/[1-9].* \\/s/.test(document.querySelector('.tile .value')?.innerText)");
 
             assertGraphSurvivesReload(browser);
 
-            Endpoint drained = drainOneThatHasAConnection(control, browser);
+            Endpoint drained = drainBusyTarget(control, browser);
             browser.await("the drain is complete", "document.querySelector('#drains').innerText.includes('drained')");
             browser.click("#drain-list button");
             browser.click("#confirm-yes");
@@ -122,17 +122,17 @@ abstract class DashboardCases {
                             "target unhealthy " + control.target(2));
             assertThat(browser.text("#path-facts")).contains("front", "Flow table");
             assertDowntimeOfSecondServerOnly(control, browser);
-            browser.keep("lab");
-            assertThat(browser.complaints()).isEmpty();
-            Proof.say(
+            browser.saveScreenshot("lab");
+            assertThat(browser.consoleErrors()).isEmpty();
+            Measurements.report(
                     "the page of a node under traffic: %s",
                     browser.text("#tiles").replace('\n', ' '));
         }
     }
 
-    private static Endpoint drainOneThatHasAConnection(ControlSite control, Browser browser) throws IOException {
-        try (Conversation conversation = control.open()) {
-            Endpoint target = control.target(conversation.ask().equals("web1") ? 1 : 2);
+    private static Endpoint drainBusyTarget(ControlSite control, Browser browser) throws IOException {
+        try (EchoClient connection = control.open()) {
+            Endpoint target = control.target(connection.request().equals("web1") ? 1 : 2);
             browser.run(
                     "[...document.querySelectorAll('#target-table tbody tr')]"
                             + ".find(row => row.innerText.includes(arguments[0])).querySelector('button').click()",
@@ -142,26 +142,26 @@ abstract class DashboardCases {
                     "the drain waits for one connection",
                     "document.querySelector('#drains').innerText.startsWith('Drains')"
                             + " && document.querySelector('#drain-list').innerText.includes('1 connection left')");
-            browser.keep("lab-drain");
-            assertThat(conversation.ask()).startsWith("web");
+            browser.saveScreenshot("lab-drain");
+            assertThat(connection.request()).startsWith("web");
             return target;
         }
     }
 
     /** Clients that keep opening connections until this object is closed. */
-    private static final class Crowding implements AutoCloseable {
+    private static final class BackgroundTraffic implements AutoCloseable {
 
         private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
         private final Thread clients;
-        private volatile boolean ended;
+        private volatile boolean stopped;
 
-        Crowding(ControlSite control) {
+        BackgroundTraffic(ControlSite control) {
             clients = Thread.ofPlatform().start(() -> {
-                while (!ended) {
+                while (!stopped) {
                     // Ignore the answer. The test checks only the dashboard, and connections may fail on a busy
                     // machine.
-                    control.ask();
+                    control.request();
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }
             });
@@ -169,7 +169,7 @@ abstract class DashboardCases {
 
         @Override
         public void close() {
-            ended = true;
+            stopped = true;
             try {
                 clients.join();
             } catch (InterruptedException interrupted) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.engine.facts.Event.HealthChanged;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack.Status;
@@ -18,34 +18,34 @@ final class DashboardPage {
     static final String TAB = "\uE004";
 
     private final Browser browser;
-    private Rig rig = new Rig();
+    private AdminFixture fixture = new AdminFixture();
 
     DashboardPage(Browser browser) {
         this.browser = browser;
     }
 
-    Rig rig() {
-        return rig;
+    AdminFixture fixture() {
+        return fixture;
     }
 
-    void openFirstScreen() {
-        browser.go(rig.admin.url() + "/");
+    void openCollapsed() {
+        browser.navigate(fixture.admin.url() + "/");
         browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
     void open() {
-        openFirstScreen();
+        openCollapsed();
         browser.run("document.querySelectorAll('details').forEach(one => one.open = true)");
     }
 
-    void restart(Rig other) {
-        rig.close();
-        rig = other;
+    void restart(AdminFixture replacement) {
+        fixture.close();
+        fixture = replacement;
     }
 
-    void fails(String target, String error) {
-        rig.engine.report(new HealthChanged(Map.of(
-                new ProxyTarget("web", Endpoint.parse(target)), Optional.of(new Checked(Status.UNHEALTHY, error)))));
+    void markUnhealthy(String target, String error) {
+        fixture.engine.report(new HealthChanged(Map.of(
+                new ProxyTarget("web", Endpoint.parse(target)), Optional.of(new Result(Status.UNHEALTHY, error)))));
     }
 
     static String row(String target) {

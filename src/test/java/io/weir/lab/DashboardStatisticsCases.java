@@ -4,7 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.api.ClusterNode;
 import io.weir.config.ConfigFile;
 import io.weir.engine.Snapshot;
@@ -12,7 +12,7 @@ import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Listing;
 import io.weir.model.Endpoint;
 import io.weir.testing.Browser;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 abstract class DashboardStatisticsCases {
 
     /** A configuration that uses the target 10.0.0.1 three times: twice in the proxy "web" and once in "api". */
-    private static final String SHARED = """
+    private static final String SHARED_TARGET_CONFIG = """
             {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                         :default-target ["10.0.0.1:80" "10.0.0.2:80"]
                         :source-routes [{:source "192.168.0.0/16" :target "10.0.0.1:80"}
@@ -34,7 +34,7 @@ abstract class DashboardStatisticsCases {
             """;
 
     private final Browser browser;
-    private final Rig rig = new Rig(Rig.OPEN, SHARED);
+    private final AdminFixture fixture = new AdminFixture(AdminFixture.NO_AUTH, SHARED_TARGET_CONFIG);
 
     DashboardStatisticsCases(Browser browser) {
         this.browser = browser;
@@ -42,24 +42,24 @@ abstract class DashboardStatisticsCases {
 
     @AfterEach
     void stop() {
-        browser.go("about:blank");
-        rig.close();
+        browser.navigate("about:blank");
+        fixture.close();
     }
 
     /** Returns the texts of the given columns, joined by {@code |}, for each row that the selector finds. */
-    static List<String> cells(Browser browser, String rows, String... columns) {
+    static List<String> cells(Browser browser, String rowSelector, String... columns) {
         return browser.run("""
                         const titles = [...document.querySelectorAll('#target-table th')].map(title => title.textContent);
                         return [...document.querySelectorAll('#target-table tbody ' + arguments[0])].map(row =>
                           arguments[1].map(title => row.cells[titles.indexOf(title)].innerText.replace(/\\s+/g, ' ').trim()).join('|'));
-                        """, rows, List.of(columns))
+                        """, rowSelector, List.of(columns))
                 .valueStream()
                 .map(JsonNode::asText)
                 .toList();
     }
 
     private void openPage() {
-        browser.go(rig.admin.url() + "/");
+        browser.navigate(fixture.admin.url() + "/");
         browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
     }
 
@@ -67,23 +67,23 @@ abstract class DashboardStatisticsCases {
      * Fakes a target's counters: {@code open} open connections, {@code 10 * open} connections in total,
      * {@code 2000 * open} bytes in and {@code 1000 * open} bytes out.
      */
-    private void count(String proxy, String target, int open) {
-        Snapshot.ProxyStatus status = rig.operations.status().proxy(proxy).orElseThrow();
+    private void setCounters(String proxy, String target, int open) {
+        Snapshot.ProxyStatus status = fixture.operations.status().proxy(proxy).orElseThrow();
         int index = status.allTargets()
-                .filter(one -> one.endpoint().equals(Optional.of(Endpoint.parse(target))))
+                .filter(candidate -> candidate.endpoint().equals(Optional.of(Endpoint.parse(target))))
                 .findFirst()
                 .orElseThrow()
                 .index();
-        rig.counted.connect(status.number(), index, 10L * open, open);
-        rig.counted.put(status.number(), index, open, 20L * open);
+        fixture.counts.putConnections(status.number(), index, 10L * open, open);
+        fixture.counts.put(status.number(), index, open, 20L * open);
     }
 
     @Test
     void proxy_totals_count_each_target_once_even_if_a_search_hides_it() {
-        count("web", "10.0.0.1:80", 1);
-        count("web", "10.0.0.2:80", 2);
-        count("web", "10.0.0.3:80", 4);
-        count("api", "10.0.0.1:80", 8);
+        setCounters("web", "10.0.0.1:80", 1);
+        setCounters("web", "10.0.0.2:80", 2);
+        setCounters("web", "10.0.0.3:80", 4);
+        setCounters("api", "10.0.0.1:80", 8);
         openPage();
         String[] columns = {"Target", "State", "Open", "Total", "Bytes in", "Bytes out"};
         String web = "web|● 3 of 3 up|7|70|14 kB|7,000 B";
@@ -96,7 +96,7 @@ abstract class DashboardStatisticsCases {
                         "clients of 192.168.0.0/16|● 1 of 1 up|≤ 1|≤ 10|≤ 2,000 B|≤ 1,000 B",
                         "clients of 172.16.0.0/12|● 1 of 1 up|4|40|8,000 B|4,000 B",
                         "api|● 1 of 1 up|8|80|16 kB|8,000 B");
-        browser.keep("pools");
+        browser.saveScreenshot("pools");
 
         browser.type("#find", "10.0.0.2");
         assertThat(cells(browser, "tr", columns))
@@ -106,9 +106,9 @@ abstract class DashboardStatisticsCases {
     @Test
     void the_dashboard_shows_cluster_and_service_discovery_details() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
-        rig.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
-        rig.operations.replace(ConfigFile.parse(SHARED.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
-        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        fixture.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
+        fixture.operations.replace(ConfigFile.parse(SHARED_TARGET_CONFIG.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
+        fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
         openPage();
 
         assertThat(browser.text("#peer-list")).isEqualToIgnoringWhitespace("lb-3 dead lb-2 backup alive, synchronized");
@@ -117,7 +117,7 @@ abstract class DashboardStatisticsCases {
         assertThat(cells(browser, "tr:has(button:disabled)", "Target"))
                 .as("only a discovered target has no weight of its own")
                 .containsExactly("10.0.0.23:80 srv:a.example");
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     /** This test also checks that a restart of the node clears the graph's history. */

@@ -5,13 +5,13 @@ import static io.weir.lab.DashboardPage.row;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
-import io.weir.admin.StoppingRigs;
+import io.weir.admin.AdminFixture;
+import io.weir.admin.FixtureCloser;
 import io.weir.api.ClusterNode;
 import io.weir.engine.Notice;
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event.HealthChanged;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.model.AdminApi;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -23,7 +23,7 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import io.weir.testing.Chromedriver;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,10 +44,10 @@ import org.junit.jupiter.api.io.TempDir;
 class DashboardTest {
 
     private static final String KEY = "the-operators-key";
-    private static final String READ_ONLY = "only-for-reading";
+    private static final String READ_ONLY_KEY = "only-for-reading";
 
     @AutoClose
-    private static final StoppingRigs STOPPING = new StoppingRigs();
+    private static final FixtureCloser FIXTURE_CLOSER = new FixtureCloser();
 
     @AutoClose
     private static Browser browser;
@@ -58,20 +58,20 @@ class DashboardTest {
     private final DashboardPage page = new DashboardPage(browser);
 
     @BeforeAll
-    static void open() {
-        browser = Browser.open(Chromedriver.Place.HERE);
+    static void openBrowser() {
+        browser = Browser.open(Chromedriver.Namespace.CURRENT);
     }
 
     @BeforeEach
-    void begin() {
-        browser.look(1280, 900, false);
+    void resetViewport() {
+        browser.setViewport(1280, 900, false);
     }
 
     @AfterEach
     void stop() {
-        browser.go("about:blank");
-        browser.complaints(); // clear the browser errors, so that the next test does not see them
-        STOPPING.add(page.rig());
+        browser.navigate("about:blank");
+        browser.consoleErrors(); // clear the browser errors, so that the next test does not see them
+        FIXTURE_CLOSER.add(page.fixture());
     }
 
     @Nested
@@ -89,8 +89,8 @@ class DashboardTest {
     }
 
     @Nested
-    class Crowded extends CrowdedDashboardCases {
-        Crowded() {
+    class ThousandTargets extends LargeDashboardCases {
+        ThousandTargets() {
             super(browser);
         }
     }
@@ -103,16 +103,16 @@ class DashboardTest {
     }
 
     private AdminApi withKeys() throws Exception {
-        Path readOnly = directory.resolve("read-only");
-        Files.writeString(readOnly, READ_ONLY + "\n");
-        Files.setPosixFilePermissions(readOnly, PosixFilePermissions.fromString("rw-------"));
+        Path keyFile = directory.resolve("read-only");
+        Files.writeString(keyFile, READ_ONLY_KEY + "\n");
+        Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
         return new AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 0,
                 Optional.of(KEY),
                 Optional.empty(),
-                Optional.of(readOnly),
+                Optional.of(keyFile),
                 Optional.empty(),
                 Optional.empty());
     }
@@ -123,7 +123,7 @@ class DashboardTest {
         assertThat(browser.text("#problems"))
                 .contains("1 warning, nothing is down", "app.example does not resolve", "timeout");
 
-        page.fails("10.0.0.1:8080", "connection refused");
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
 
         browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         assertThat(browser.text("#problems"))
@@ -134,7 +134,7 @@ class DashboardTest {
                 .contains("Not checked", "100", "from 30", "took over from unhealthy targets");
         assertThat(browser.text("#event-list")).contains("target unhealthy", "10.0.0.1:8080 in web");
         assertThat(browser.text("#verdict-table")).contains("no_target", "dropped");
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @Test
@@ -143,18 +143,18 @@ class DashboardTest {
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("Not checked");
 
-        page.rig()
+        page.fixture()
                 .engine
                 .report(new HealthChanged(Map.of(
                         new ProxyTarget("web", Endpoint.parse("10.0.0.2:8080")),
-                        Optional.of(new Checked(Status.HEALTHY, "")))));
+                        Optional.of(new Result(Status.HEALTHY, "")))));
 
         browser.await("the target is checked", "!" + row("10.0.0.2") + ".innerText.includes('not checked')");
     }
 
     @Test
     void the_dashboard_shows_problems_and_seven_targets_without_scrolling() {
-        page.restart(new Rig(Rig.OPEN, """
+        page.restart(new AdminFixture(AdminFixture.NO_AUTH, """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 443 :protocols [:tcp]}
                             :default-target ["10.0.0.1:8080" "10.0.0.2:8080" "10.0.0.3:8080"]}
                            {:name "db" :listen {:interfaces ["eth0"] :address "192.0.2.81" :port 5432 :protocols [:tcp]}
@@ -162,35 +162,35 @@ class DashboardTest {
                            {:name "dns" :listen {:interfaces ["eth0"] :address "192.0.2.53" :port 53}
                             :default-target ["10.0.2.1:53" "10.0.2.2:53"]}]}
                 """));
-        page.rig().cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
-        page.fails("10.0.0.1:8080", "connection refused");
-        browser.look(1366, 768, false);
-        page.openFirstScreen();
-        Snapshot now = page.rig().operations.status();
-        int index = now.targets().entrySet().stream()
-                .filter(one -> one.getValue().toString().equals("10.0.0.2:8080"))
+        page.fixture().cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
+        browser.setViewport(1366, 768, false);
+        page.openCollapsed();
+        Snapshot snapshot = page.fixture().operations.status();
+        int index = snapshot.targets().entrySet().stream()
+                .filter(entry -> entry.getValue().toString().equals("10.0.0.2:8080"))
                 .findFirst()
                 .orElseThrow()
                 .getKey();
-        page.rig()
-                .counted
+        page.fixture()
+                .counts
                 .failures
                 .add(new DataPathCounts.Failures(
-                        new DataPathCounts.Place(now.proxy("web").orElseThrow().number(), index),
+                        new DataPathCounts.Place(snapshot.proxy("web").orElseThrow().number(), index),
                         Failure.UNANSWERED,
                         12));
-        page.rig().failures.add(Failure.UNANSWERED, 40_000, Instant.now());
+        page.fixture().failures.add(Failure.UNANSWERED, 40_000, Instant.now());
 
         browser.await(
                 "the failures are listed as a problem", "document.querySelector('#problems').innerText.includes('unanswered')");
-        browser.keep("first-screen");
+        browser.saveScreenshot("first-screen");
         assertThat(browser.text("header"))
                 .contains(
-                        Rig.json(page.rig().get("/api/v1/status")).path("host").asText(), "master", "A failover");
+                        AdminFixture.json(page.fixture().get("/api/v1/status")).path("host").asText(), "master", "A failover");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("12\u00a0unanswered", "Drain", "Weight");
         assertThat(browser.text("#target-table")).contains("192.0.2.81:5432 tcp", "primary");
-        assertThat(browser.number("#target-table tbody tr:not([data-level])")).isEqualTo(7);
+        assertThat(browser.count("#target-table tbody tr:not([data-level])")).isEqualTo(7);
         assertThat(browser.run("return document.documentElement.scrollHeight").asInt())
                 .isLessThanOrEqualTo(900);
         JsonNode table = browser.run("return document.querySelector('#target-table table').getBoundingClientRect()");
@@ -200,15 +200,15 @@ class DashboardTest {
         browser.click("#failed summary");
         browser.await(
                 "recent failures are listed", "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @Test
     void a_failing_target_counts_as_one_problem_even_if_two_routes_use_it() {
         Group shared =
-                page.rig().operations.status().proxies().getFirst().proxy().defaultGroup();
-        page.rig().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
-        page.fails("10.0.0.1:8080", "connection refused");
+                page.fixture().operations.status().proxies().getFirst().proxy().defaultGroup();
+        page.fixture().operations.sniRoutes("web").add(new SniRoute("api.example.com", shared, false));
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
         page.open();
         browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         assertThat(browser.text("#target-table")).contains("server name api.example.com");
@@ -217,7 +217,7 @@ class DashboardTest {
 
     @Test
     void the_cluster_panel_lists_each_node_and_its_replicated_connections() {
-        page.rig().cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        page.fixture().cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
         page.open();
         browser.await("the cluster is shown", "document.querySelectorAll('#node-list li').length === 3");
         assertThat(browser.text("#cluster"))
@@ -228,27 +228,27 @@ class DashboardTest {
                         "57 of 60 connections replicated to a peer");
         assertThat(browser.text("#problems")).contains("lb-3 is dead", "was at 10.0.0.3:7946");
         assertThat(browser.text("#failover")).isEqualTo("A failover now would lose 3 of 60 connections");
-        assertThat(browser.complaints()).isEmpty();
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @Test
     void the_api_key_is_kept_only_in_session_storage() throws Exception {
         // This test also checks that the dashboard hides its action buttons if the API key is read-only.
-        page.restart(new Rig(withKeys()));
-        browser.go(page.rig().admin.url() + "/");
+        page.restart(new AdminFixture(withKeys()));
+        browser.navigate(page.fixture().admin.url() + "/");
         browser.await("the sign-in form is shown", "document.querySelector('#sign-in').checkVisibility()");
         assertThat(browser.text("#board")).isEmpty();
         browser.type("#key", "not-the-key" + ENTER);
         browser.await("the key is refused", "document.querySelector('#key-error').innerText.includes('not valid')");
 
-        browser.type("#key", READ_ONLY + ENTER);
+        browser.type("#key", READ_ONLY_KEY + ENTER);
         browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
         assertThat(browser.text("#rights")).isEqualTo("Read-only");
-        assertThat(browser.number("#target-table tbody button")).isZero();
+        assertThat(browser.count("#target-table tbody button")).isZero();
         assertThat(browser.run(
                                 "return [sessionStorage['weir-key'], localStorage.length, document.cookie, location.href]")
                         .toString())
-                .isEqualTo("[\"" + READ_ONLY + "\",0,\"\",\"" + page.rig().admin.url() + "/\"]");
+                .isEqualTo("[\"" + READ_ONLY_KEY + "\",0,\"\",\"" + page.fixture().admin.url() + "/\"]");
 
         browser.click("#forget");
         browser.await("the sign-in form is shown", "document.querySelector('#sign-in').checkVisibility()");
@@ -256,14 +256,14 @@ class DashboardTest {
                 .isTrue();
         browser.type("#key", KEY + ENTER);
         browser.await("the targets are shown", "document.querySelector('#target-table tbody tr:not(.empty)')");
-        assertThat(browser.number("#target-table tbody button")).isEqualTo(6);
+        assertThat(browser.count("#target-table tbody button")).isEqualTo(6);
     }
 
     @Test
     void an_unreachable_node_is_marked_as_lost_and_shows_no_live_numbers() {
         page.open();
         browser.await("the node is shown as live", "document.querySelector('#pulse').innerText.includes('Live')");
-        page.rig().admin.close();
+        page.fixture().admin.close();
         browser.await("the node is shown as lost", "document.querySelector('#pulse').innerText.includes('last seen')");
         assertThat(browser.text("#lost")).contains("is not responding");
         assertThat(browser.text("header")).doesNotContain("master");
@@ -272,25 +272,25 @@ class DashboardTest {
                                 "return [...document.querySelectorAll('.tile .value')].map(one => one.innerText).join('')")
                         .asText())
                 .isEqualTo("––––");
-        assertThat(browser.number("#target-table tbody button:not(:disabled)")).isZero();
-        browser.keep("lost");
-        browser.complaints(); // clears the browser errors that the failed requests caused
+        assertThat(browser.count("#target-table tbody button:not(:disabled)")).isZero();
+        browser.saveScreenshot("lost");
+        browser.consoleErrors(); // clears the browser errors that the failed requests caused
     }
 
     @Test
     void text_from_the_node_is_never_interpreted_as_html() {
         String hostile = "<img src=x onerror=\"document.title='taken'\"><b>bold</b>";
         page.open();
-        page.fails("10.0.0.1:8080", hostile);
+        page.markUnhealthy("10.0.0.1:8080", hostile);
         browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('onerror')");
         assertThat(browser.text("#target-table")).contains(hostile);
-        assertThat(browser.number("main img, main b")).isZero();
+        assertThat(browser.count("main img, main b")).isZero();
         assertThat(browser.run("return document.title").asText()).doesNotContain("taken");
         assertThat(browser.run(
                                 "try { document.body.innerHTML = '<i>'; return 'set' } catch (refused) { return refused.name }")
                         .asText())
                 .isEqualTo("TypeError");
-        assertThat(browser.complaints()).as("the blocked assignment is logged").isNotEmpty();
+        assertThat(browser.consoleErrors()).as("the blocked assignment is logged").isNotEmpty();
     }
 
     @Test
@@ -300,24 +300,24 @@ class DashboardTest {
                         .asBoolean())
                 .isTrue();
 
-        page.rig().routeByName();
-        page.fails("10.0.0.9:443", "connection refused");
+        page.fixture().addSniRoute();
+        page.markUnhealthy("10.0.0.9:443", "connection refused");
         browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
         browser.await("the hellos are shown", "!document.querySelector('#hellos').hidden");
 
         assertThat(browser.text("#problems")).contains("web, server name api.example.com: all targets are failing");
         assertThat(browser.text("#target-table")).contains("server name api.example.com", "clients of 192.168.0.0/16");
         assertThat(browser.text("#hello-table")).contains("routed", "41", "The server name matches no route.");
-        browser.keep("sni-routes");
-        assertThat(browser.complaints()).isEmpty();
+        browser.saveScreenshot("sni-routes");
+        assertThat(browser.consoleErrors()).isEmpty();
     }
 
     @Test
     void the_dashboard_lists_a_cluster_event_with_its_node_name_and_description() {
         page.open();
-        page.rig()
+        page.fixture()
                 .engine
-                .announce(new Notice.MemberNotice(new NodeId("lb-2"), Notice.MemberChange.JOIN, "at 10.0.0.2:7946"));
+                .publish(new Notice.MemberNotice(new NodeId("lb-2"), Notice.MemberChange.JOIN, "at 10.0.0.2:7946"));
 
         browser.await("the event is listed", "document.querySelector('#event-list li')");
         assertThat(browser.text("#event-list")).contains("node alive", "lb-2, at 10.0.0.2:7946");
@@ -326,9 +326,9 @@ class DashboardTest {
     @Test
     void many_sni_route_events_do_not_push_other_events_out_of_the_event_list() {
         page.open();
-        page.fails("10.0.0.1:8080", "connection refused");
+        page.markUnhealthy("10.0.0.1:8080", "connection refused");
         browser.await("the failure is listed", "document.querySelector('#event-list li')");
-        page.rig().setSniRoutes(101);
+        page.fixture().setSniRoutes(101);
 
         browser.await(
                 "the last route is listed", "document.querySelector('#event-list').innerText.includes('n100.example')");

@@ -19,10 +19,10 @@ final class DetachCheck {
     private final Host host;
     private final Weir weir;
     private final String device;
-    private final List<String> before;
+    private final List<String> initialHostState;
 
-    private String end;
-    private List<Conversation> open;
+    private String scenario;
+    private List<EchoClient> connections;
     private KernelIds ids;
     private long changedLines;
 
@@ -37,7 +37,7 @@ final class DetachCheck {
         this.weir = weir;
         this.device = device;
         host.sysctl("net.ipv4.ip_forward=0", "net.ipv6.conf.all.forwarding=0");
-        this.before = Traces.of(host);
+        this.initialHostState = KernelNetworkState.of(host);
     }
 
     /**
@@ -53,54 +53,54 @@ final class DetachCheck {
     /** Opens connections from the client, and ends the node with SIGTERM. The data path must keep forwarding. */
     void stop(Program node, Host client, String mode) throws IOException {
         recordRunningNode(client, mode);
-        end = mode + ", after SIGTERM";
+        scenario = mode + ", after SIGTERM";
         node.stop();
-        open.getFirst().ask();
+        connections.getFirst().request();
     }
 
     /** Like {@link #stop}, but with SIGKILL, which leaves the node's runtime files behind. */
     void kill(Program node, Host client, String mode) throws IOException {
         recordRunningNode(client, mode);
-        end = mode + ", after kill -9";
+        scenario = mode + ", after kill -9";
         node.kill();
-        assertThat(ReloadRecord.configuration(ReloadRecord.of(weir.pins()))).isRegularFile();
-        open.getFirst().ask();
+        assertThat(ReloadRecord.configuration(ReloadRecord.of(weir.pinPath()))).isRegularFile();
+        connections.getFirst().request();
     }
 
     private void recordRunningNode(Host client, String mode) throws IOException {
-        open = Crowd.open(40, () -> Conversation.tcp(client, Site.VIP_V4, Site.PORT));
-        for (Conversation conversation : open) {
-            conversation.ask();
+        connections = ParallelClients.open(40, () -> EchoClient.tcp(client, Site.VIP_V4, Site.PORT));
+        for (EchoClient connection : connections) {
+            connection.request();
         }
-        assertThat(weir.attachedAs(device)).isEqualTo(mode);
+        assertThat(weir.attachMode(device)).isEqualTo(mode);
         List<String> changed =
-                Traces.of(host).stream().filter(line -> !before.contains(line)).toList();
+                KernelNetworkState.of(host).stream().filter(line -> !initialHostState.contains(line)).toList();
         assertThat(changed)
                 .anyMatch(line -> line.matches("net\\.ipv4\\..*\\.forwarding = 1"))
                 .anyMatch(line -> line.matches("net\\.ipv6\\..*forwarding = 1"))
                 .anyMatch(line -> line.endsWith(".route_localnet = 1"));
         changedLines = changed.size();
-        ids = KernelIds.under(weir.pins());
+        ids = KernelIds.pinnedUnder(weir.pinPath());
         assertThat(ids.maps()).hasSizeGreaterThan(10);
         assertThat(ids.programs()).isNotEmpty();
     }
 
     /** Runs {@code weir detach}, and asserts that it leaves nothing on the host except the given files. */
-    void assertDetachLeavesNothing(RuntimeFile... kept) {
+    void assertDetachLeavesNothing(RuntimeFile... expectedFiles) {
         assertThat(weir.detach()).isNotEmpty();
 
-        assertThat(weir.pins()).doesNotExist();
-        for (RuntimeFile file : kept) {
-            file.of(weir.pins()).remove();
+        assertThat(weir.pinPath()).doesNotExist();
+        for (RuntimeFile file : expectedFiles) {
+            file.of(weir.pinPath()).remove();
         }
-        String labName = weir.pins().getParent().getFileName().toString();
-        assertThat(host.run("ls -AR /run/weir")).doesNotContain(labName, String.valueOf(PinLock.position(weir.pins())));
-        assertThat(Traces.of(host)).containsExactlyElementsOf(before);
+        String labName = weir.pinPath().getParent().getFileName().toString();
+        assertThat(host.run("ls -AR /run/weir")).doesNotContain(labName, String.valueOf(PinLock.pathHash(weir.pinPath())));
+        assertThat(KernelNetworkState.of(host)).containsExactlyElementsOf(initialHostState);
         Await.until("the kernel has freed " + ids, ids::areFreed);
-        Proof.say(
+        Measurements.report(
                 "%s: detach removed %d maps, %d programs and %d links, and restored %d lines of settings",
-                end, ids.maps().size(), ids.programs().size(), ids.links().size(), changedLines);
-        assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pins());
-        open.forEach(Conversation::close);
+                scenario, ids.maps().size(), ids.programs().size(), ids.links().size(), changedLines);
+        assertThat(weir.detach()).containsExactly("nothing is attached under " + weir.pinPath());
+        connections.forEach(EchoClient::close);
     }
 }

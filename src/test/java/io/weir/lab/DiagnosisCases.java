@@ -64,24 +64,24 @@ abstract class DiagnosisCases extends ExplainCases {
     private final ControlSite shared;
     private final Site site;
     private final Weir weir;
-    private final Console console;
-    private final Lab.Checkpoint before;
+    private final LabAdminClient api;
+    private final Lab.Checkpoint checkpoint;
 
     DiagnosisCases(ControlSite shared) {
-        super(shared.site(), shared.weir(), shared.console());
+        super(shared.site(), shared.weir(), shared.api());
         this.shared = shared;
         this.site = shared.site();
         this.weir = shared.weir();
-        this.console = shared.console();
-        this.before = site.lab().checkpoint();
+        this.api = shared.api();
+        this.checkpoint = site.lab().checkpoint();
     }
 
     @BeforeAll
     void configure() {
-        site.client().address("eth0", STRANGER + "/24", "192.0.2.12/24", "192.0.2.13/24");
+        site.client().address("eth0", OTHER_CLIENT + "/24", "192.0.2.12/24", "192.0.2.13/24");
         List.of(80, 83, 84).forEach(port -> Backend.start(site.serverHost(1), "web1", port));
         List.of(80, 82, 98).forEach(port -> Backend.start(site.serverHost(2), "web2", port));
-        site.switchTo(XdpMode.NATIVE, () -> weir.reconfigure(configurationFor("native")));
+        site.switchMode(XdpMode.NATIVE, () -> weir.reconfigure(configurationFor("native")));
     }
 
     @Override
@@ -91,18 +91,18 @@ abstract class DiagnosisCases extends ExplainCases {
                  :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
                             :closing-timeout-sec 600 :access-log {:enabled true :path "%s"}}}
                 """.formatted(
-                PROXIES, weir.pins(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
+                PROXIES, weir.pinPath(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
     }
 
     @AfterAll
     void restoreSite() {
         site.client().run("nft 'add table inet deaf; delete table inet deaf'");
         site.serverHost(2).ip("route flush type unreachable");
-        List.of(STRANGER, "192.0.2.12", "192.0.2.13")
+        List.of(OTHER_CLIENT, "192.0.2.12", "192.0.2.13")
                 .forEach(address -> site.client().ip("address delete " + address + "/24 dev eth0"));
-        site.lab().keeps(shared.node());
-        site.lab().rollBack(before);
-        site.switchTo(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));
+        site.lab().keepOnRollback(shared.node());
+        site.lab().rollBack(checkpoint);
+        site.switchMode(XdpMode.AUTO, () -> shared.withNewService(1, "", ""));
     }
 
     /** Also checks that {@code weir connections --failed} lists the failed connections. */
@@ -113,12 +113,12 @@ abstract class DiagnosisCases extends ExplainCases {
         site.client()
                 .run(
                         "nft 'add table inet deaf; add chain inet deaf in { type filter hook input priority 0; }; add rule inet deaf in tcp sport 83 drop'");
-        console.post("drains", "{\"proxy\":\"empty\",\"target\":\"10.80.1.2:85\"}");
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 84)).ask();
+        api.post("drains", "{\"proxy\":\"empty\",\"target\":\"10.80.1.2:85\"}");
+        site.lab().autoClose(EchoClient.tcp(site.client(), Site.VIP_V4, 84)).request();
 
-        fail(STRANGER, 80);
-        fail("192.0.2.12", 82);
-        List.of(81, 83, 84, 85, 90).forEach(port -> fail(Site.CLIENT_V4, port));
+        assertConnectFails(OTHER_CLIENT, 80);
+        assertConnectFails("192.0.2.12", 82);
+        List.of(81, 83, 84, 85, 90).forEach(port -> assertConnectFails(Site.CLIENT_V4, port));
 
         List<String> expected = List.of(
                 "astray 10.99.0.2:80 no_target 1",
@@ -128,25 +128,25 @@ abstract class DiagnosisCases extends ExplainCases {
                 "lost 10.80.2.2:82 unanswered 1",
                 "small - limited 1",
                 "web - denied 1");
-        Await.until("the handshakes have timed out", () -> counts().size() == expected.size());
-        assertThat(counts()).isEqualTo(expected);
-        assertThat(weir.startCommand("status").finish())
+        Await.until("the handshakes have timed out", () -> failureCounts().size() == expected.size());
+        assertThat(failureCounts()).isEqualTo(expected);
+        assertThat(weir.startCommand("status").awaitSuccess())
                 .anyMatch(line -> line.matches("lost +10.80.2.2:82 +unanswered +1"));
         assertThat(weir.startCommand("connections", "--failed", "--client", "192.0.2.12")
-                        .finish())
+                        .awaitSuccess())
                 .hasSize(4)
                 .anyMatch(
                         line -> line.matches(".* tcp +192.0.2.12:\\d+ +192.0.2.80:82 +lost +10.80.2.2:82 +unanswered"))
                 .anyMatch(line -> line.contains("has no route back"));
         assertThat(explain("192.0.2.12", "82").path("steps").toString())
                 .contains("1 connection of this client unanswered at 10.80.2.2:82");
-        assertThat(explain(STRANGER, "80").path("steps").toString()).contains("1 connection of this client denied: ");
+        assertThat(explain(OTHER_CLIENT, "80").path("steps").toString()).contains("1 connection of this client denied: ");
         for (String count : expected) {
-            String[] words = count.split(" ");
+            String[] fields = count.split(" ");
             Await.until(
                     count + " is logged",
-                    () -> log().anyMatch(line -> line.contains("\"proxy\":\"" + words[0] + "\"")
-                            && line.contains("\"ended\":\"" + words[2] + "\"")));
+                    () -> accessLogLines().anyMatch(line -> line.contains("\"proxy\":\"" + fields[0] + "\"")
+                            && line.contains("\"ended\":\"" + fields[2] + "\"")));
         }
     }
 
@@ -154,13 +154,13 @@ abstract class DiagnosisCases extends ExplainCases {
     @Order(1)
     void a_restarted_node_logs_the_connections_that_failed_or_ended_during_its_downtime() throws IOException {
         shared.node().kill();
-        fail(Site.CLIENT_V4, 95);
-        Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 97));
-        datagrams.ask();
-        datagrams.ask();
+        assertConnectFails(Site.CLIENT_V4, 95);
+        EchoClient udp = site.lab().autoClose(EchoClient.udp(site.client(), Site.VIP_V4, 97));
+        udp.request();
+        udp.request();
         Await.until(
                 "the UDP flow has expired",
-                () -> weir.directly(PinnedNode::status).targets().stream()
+                () -> weir.runInProcess(PinnedNode::status).targets().stream()
                         .anyMatch(target -> target.targetId().equals("10.80.2.2:82")
                                 && target.opened() == 1
                                 && target.volume().active() == 0));
@@ -168,28 +168,28 @@ abstract class DiagnosisCases extends ExplainCases {
                 .anyMatch(target -> target.path("target-id").asText().equals("10.80.2.2:82")
                         && target.path("opened").asInt() == 1
                         && target.at("/volume/active").asInt() == 0);
-        shared.run(configurationFor("native"));
+        shared.startNode(configurationFor("native"));
 
-        assertThat(console.get("connections/failed?proxy=unseen").findValuesAsText("failure"))
+        assertThat(api.get("connections/failed?proxy=unseen").findValuesAsText("failure"))
                 .containsExactly("refused");
-        for (String wanted : List.of("\"unseen\".*\"refused\"", "\"short\".*\"timeout\"")) {
+        for (String regex : List.of("\"unseen\".*\"refused\"", "\"short\".*\"timeout\"")) {
             Await.until(
-                    wanted + " is logged",
-                    () -> log().anyMatch(Pattern.compile(wanted).asPredicate()));
+                    regex + " is logged",
+                    () -> accessLogLines().anyMatch(Pattern.compile(regex).asPredicate()));
         }
     }
 
     @Test
     @Order(10)
     void a_closed_connection_is_not_counted_as_open_even_if_it_is_still_in_the_flow_table() throws IOException {
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 98)).ask();
-        try (Conversation brief = Conversation.tcp(site.client(), Site.VIP_V4, 98)) {
-            brief.ask();
+        site.lab().autoClose(EchoClient.tcp(site.client(), Site.VIP_V4, 98)).request();
+        try (EchoClient shortLived = EchoClient.tcp(site.client(), Site.VIP_V4, 98)) {
+            shortLived.request();
         }
 
         Await.until(
                 "one of the two connections counts as open",
-                () -> console.get("traffic")
+                () -> api.get("traffic")
                         .path("targets")
                         .valueStream()
                         .anyMatch(row -> row.path("proxy-name").asText().equals("counted")
@@ -202,20 +202,20 @@ abstract class DiagnosisCases extends ExplainCases {
     @Order(9)
     void during_a_flood_every_failed_connection_is_counted_but_logging_is_rate_limited() {
         int clients = 3000;
-        long began = System.nanoTime();
+        long start = System.nanoTime();
         flood(clients);
-        long seconds = 2 + Duration.ofNanos(System.nanoTime() - began).toSeconds();
+        long seconds = 2 + Duration.ofNanos(System.nanoTime() - start).toSeconds();
 
         Await.until(
-                "all failures are counted", () -> console.failures("flooded").equals(List.of("flooded - denied " + clients)));
-        long omitted = console.get("connections/failed?limit=1").path("omitted").asLong();
+                "all failures are counted", () -> api.failures("flooded").equals(List.of("flooded - denied " + clients)));
+        long omitted = api.get("connections/failed?limit=1").path("omitted").asLong();
         assertThat(clients - omitted)
                 .as("logged failures: 100 a second, plus a few from races between CPUs")
                 .isBetween(90L, 110 * seconds);
         Await.until(
                 "each failure is logged or counted as omitted",
-                () -> log().filter(line -> line.contains("\"flooded\"")).count() == clients - omitted
-                        && log().filter(line -> line.contains("\"omitted\""))
+                () -> accessLogLines().filter(line -> line.contains("\"flooded\"")).count() == clients - omitted
+                        && accessLogLines().filter(line -> line.contains("\"omitted\""))
                                         .mapToLong(line -> Long.parseLong(line.replaceAll(".*:|}", "")))
                                         .sum()
                                 == omitted);
@@ -225,14 +225,14 @@ abstract class DiagnosisCases extends ExplainCases {
     @Order(11)
     void an_unresponsive_target_raises_an_alert_even_with_SNI_or_the_PROXY_protocol() throws IOException {
         Host server = site.serverHost(1);
-        Tenant.start(server, "web1", 101);
+        NamedEchoServer.start(server, "web1", 101);
         server.run("nft 'table inet mute { chain in { type filter hook input priority 0; tcp dport 101 drop; }; }'");
-        byte[] hello = Visit.hello("a.test", 0);
+        byte[] hello = EchoConnection.clientHello("a.test", 0);
         Await.until("both proxies are reported", () -> {
             // Connecting succeeds although the server is mute, because with SNI routes Weir itself answers the SYN.
-            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, 101)) {
-                visit.send(hello);
-                fail(Site.CLIENT_V4, 102);
+            try (EchoConnection connection = EchoConnection.open(site.client(), Site.VIP_V4, 101)) {
+                connection.send(hello);
+                assertConnectFails(Site.CLIENT_V4, 102);
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             }
@@ -241,20 +241,20 @@ abstract class DiagnosisCases extends ExplainCases {
 
         server.run("nft delete table inet mute");
         for (int port : List.of(101, 102)) {
-            try (Visit visit = Visit.open(site.client(), Site.VIP_V4, port)) {
-                visit.send(hello);
-                assertThat(visit.tenant(new byte[0])).isEqualTo("web1");
+            try (EchoConnection connection = EchoConnection.open(site.client(), Site.VIP_V4, port)) {
+                connection.send(hello);
+                assertThat(connection.readServerName(new byte[0])).isEqualTo("web1");
             }
         }
         Await.until("neither is reported", () -> failingProxies().stream().noneMatch(name -> name.startsWith("mute")));
     }
 
     private List<String> failingProxies() {
-        return console.get("status")
+        return api.get("status")
                 .path("outages")
                 .valueStream()
-                .filter(outage -> outage.path("kind").asText().equals("connections_fail"))
-                .map(outage -> outage.path("subject").asText())
+                .filter(problem -> problem.path("kind").asText().equals("connections_fail"))
+                .map(problem -> problem.path("subject").asText())
                 .toList();
     }
 
@@ -264,13 +264,13 @@ abstract class DiagnosisCases extends ExplainCases {
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" BACKUP 100\n", StandardOpenOption.WRITE);
         Await.until(
                 "the node is the backup",
-                () -> console.get("status").findValuesAsText("role").contains("backup"));
+                () -> api.get("status").findValuesAsText("role").contains("backup"));
 
         // Run "weir top" as a separate process. Inside the test's JVM, it would take over that JVM's terminal.
-        for (Program.End end : List.of(
+        for (Program.Exit result : List.of(
                 weir.command("connections"),
-                weir.start(List.of(), "top", "-n", "1").end())) {
-            assertThat(end.output() + " " + end.errors()).contains("the traffic is on the other node");
+                weir.start(List.of(), "top", "-n", "1").awaitExit())) {
+            assertThat(result.output() + " " + result.errors()).contains("the traffic is on the other node");
         }
         Files.writeString(site.lab().file("vrrp"), "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
     }
@@ -287,17 +287,17 @@ abstract class DiagnosisCases extends ExplainCases {
         });
     }
 
-    private void fail(String client, int port) {
-        assertThatThrownBy(() -> Conversation.tcp(site.client(), InetAddress.ofLiteral(client), Site.VIP_V4, port, 200))
+    private void assertConnectFails(String client, int port) {
+        assertThatThrownBy(() -> EchoClient.tcp(site.client(), InetAddress.ofLiteral(client), Site.VIP_V4, port, 200))
                 .isInstanceOf(IOException.class);
     }
 
     /** Returns the failure counts, excluding the proxies "flooded" and "unseen", which other tests use. */
-    private List<String> counts() {
-        return console.failures("(?!flooded|unseen).*");
+    private List<String> failureCounts() {
+        return api.failures("(?!flooded|unseen).*");
     }
 
-    private Stream<String> log() {
+    private Stream<String> accessLogLines() {
         return site.lab().read("access.log").lines();
     }
 }

@@ -9,7 +9,7 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Desired;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
-import io.weir.testing.TunnelEnd;
+import io.weir.testing.TunnelDecapsulator;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
@@ -29,30 +29,30 @@ import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 
 /**
- * Tests direct server return in the {@link Office} network. One server is on the same switch and is reached by its MAC
+ * Tests direct server return in the {@link OfficeNetwork} network. One server is on the same switch and is reached by its MAC
  * address. The other server is behind the router and is reached through a tunnel.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class DirectReturnCases {
 
-    private static final int BY_MAC = Site.SERVER_PORT;
-    private static final int BULK_BY_MAC = 7001;
+    private static final int L2_PORT = Site.SERVER_PORT;
+    private static final int L2_BULK_PORT = 7001;
     private static final String DSR = ":mode :dsr ";
-    /** @param crosses whether the server and the VIP are in different address families */
-    private record Tunnel(String encapsulation, boolean crosses, int port) {
+    /** @param crossFamily whether the server and the VIP are in different address families */
+    private record Tunnel(String encapsulation, boolean crossFamily, int port) {
 
         String proxies(int port) {
-            Office.At target = crosses ? new Office.At(Office.FAR.v6(), Office.FAR.v4()) : Office.FAR;
-            return Office.proxies(port, target, port, DSR + ":encapsulation :" + encapsulation);
+            OfficeNetwork.DualStack target = crossFamily ? new OfficeNetwork.DualStack(OfficeNetwork.FAR.v6(), OfficeNetwork.FAR.v4()) : OfficeNetwork.FAR;
+            return OfficeNetwork.proxies(port, target, port, DSR + ":encapsulation :" + encapsulation);
         }
 
         int bulkPort() {
             return port + 100;
         }
 
-        int overhead(String vip) {
-            return (vip.contains(":") == crosses ? 20 : 40) + (encapsulation.equals("gue") ? 8 : 0);
+        int overheadBytes(String vip) {
+            return (vip.contains(":") == crossFamily ? 20 : 40) + (encapsulation.equals("gue") ? 8 : 0);
         }
     }
 
@@ -68,40 +68,40 @@ abstract class DirectReturnCases {
     @Parameter
     XdpMode mode;
 
-    private final Office office;
+    private final OfficeNetwork office;
 
-    DirectReturnCases(Office office) {
+    DirectReturnCases(OfficeNetwork office) {
         this.office = office;
     }
 
     @BeforeAll
     void build() {
-        office.weir.write(office.configuration(proxies(), ""));
+        office.weir.writeConfig(office.configuration(proxies(), ""));
         for (String proxy : List.of("p8080-4", "p8080-6")) {
             String script = backendScript(proxy);
             List.of(office.near, office.far).forEach(server -> server.run(script));
         }
-        office.far.run(TunnelEnd.command("eth0", office.lab.file("unwrap.o")));
+        office.far.run(TunnelDecapsulator.command("eth0", office.lab.file("unwrap.o")));
         // Bind the servers to the VIP, so that their UDP replies have the VIP as the source address.
-        for (String vip : Office.VIP.both()) {
-            Backend.start(office.near, "near", new InetSocketAddress(vip, BY_MAC));
+        for (String vip : OfficeNetwork.VIP.both()) {
+            Backend.start(office.near, "near", new InetSocketAddress(vip, L2_PORT));
             TUNNELS.forEach(tunnel -> Backend.start(office.far, "far", new InetSocketAddress(vip, tunnel.port())));
         }
-        Tenant.start(office.near, "near", BULK_BY_MAC);
-        TUNNELS.forEach(tunnel -> Tenant.start(office.far, "far", tunnel.bulkPort()));
-        Tenant.start(office.neighbour, "unprepared", 7003);
-        Tenant.start(office.near, "without a tunnel", 7005);
+        NamedEchoServer.start(office.near, "near", L2_BULK_PORT);
+        TUNNELS.forEach(tunnel -> NamedEchoServer.start(office.far, "far", tunnel.bulkPort()));
+        NamedEchoServer.start(office.neighbour, "unprepared", 7003);
+        NamedEchoServer.start(office.near, "without a tunnel", 7005);
     }
 
     @BeforeParameterizedClassInvocation
-    void switchTo(XdpMode next) {
-        office.switchTo(next, SETTINGS);
-        if (next != XdpMode.NATIVE) { // skip this check in the first round (NATIVE): Weir is not running yet
+    void switchTo(XdpMode nextMode) {
+        office.switchMode(nextMode, SETTINGS);
+        if (nextMode != XdpMode.NATIVE) { // skip this check in the first round (NATIVE): Weir is not running yet
             assertThat(health()).isEmpty();
         }
-        office.client.usePorts(25_000 + 10_000 * next.ordinal(), 10_000);
+        office.client.setEphemeralPorts(25_000 + 10_000 * nextMode.ordinal(), 10_000);
         office.weir.runOrReconfigure(office.configuration(proxies(), SETTINGS));
-        assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(next.name());
+        assertThat(office.weir.attachMode("eth0")).isEqualToIgnoringCase(nextMode.name());
     }
 
     /** Removes the VIP from the host "far", because other tests use that host as a client. */
@@ -114,36 +114,36 @@ abstract class DirectReturnCases {
     private String backendScript(String proxy) {
         String file = office.lab.file("weir.edn").toString();
         String script = String.join(
-                "\n", office.weir.startCommand("backend", proxy, "-c", file).finish());
+                "\n", office.weir.startCommand("backend", proxy, "-c", file).awaitSuccess());
         return script.substring(0, script.indexOf("# The same at each boot"));
     }
 
     private static String proxies() {
-        return Office.proxies(BY_MAC, Office.NEAR, BY_MAC, DSR)
-                + Office.proxies(BULK_BY_MAC, Office.NEAR, BULK_BY_MAC, DSR)
+        return OfficeNetwork.proxies(L2_PORT, OfficeNetwork.NEAR, L2_PORT, DSR)
+                + OfficeNetwork.proxies(L2_BULK_PORT, OfficeNetwork.NEAR, L2_BULK_PORT, DSR)
                 + TUNNELS.stream()
                         .map(tunnel -> tunnel.proxies(tunnel.port()) + tunnel.proxies(tunnel.bulkPort()))
                         .collect(Collectors.joining())
-                + Office.proxies(7003, Office.NEIGHBOUR, 7003, DSR)
-                + Office.proxies(7004, Office.NEIGHBOUR, 7004, DSR)
-                + Office.proxies(
-                        7005, new Office.At(Office.NEAR.v6(), Office.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
+                + OfficeNetwork.proxies(7003, OfficeNetwork.NEIGHBOUR, 7003, DSR)
+                + OfficeNetwork.proxies(7004, OfficeNetwork.NEIGHBOUR, 7004, DSR)
+                + OfficeNetwork.proxies(
+                        7005, new OfficeNetwork.DualStack(OfficeNetwork.NEAR.v6(), OfficeNetwork.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
     }
 
     private static List<Integer> ports() {
-        return Stream.concat(Stream.of(BY_MAC), TUNNELS.stream().map(Tunnel::port))
+        return Stream.concat(Stream.of(L2_PORT), TUNNELS.stream().map(Tunnel::port))
                 .toList();
     }
 
     @Test
     @Order(2)
     void servers_see_the_client_address_over_tcp_and_udp() throws IOException {
-        for (String vip : Office.VIP.both()) {
+        for (String vip : OfficeNetwork.VIP.both()) {
             for (int port : ports()) {
-                for (Conversation open : List.of(
-                        Conversation.tcp(office.client, vip, port), Conversation.udp(office.client, vip, port))) {
-                    try (open) {
-                        assertThat(open.ask()).isEqualTo(port == BY_MAC ? "near" : "far");
+                for (EchoClient connection : List.of(
+                        EchoClient.tcp(office.client, vip, port), EchoClient.udp(office.client, vip, port))) {
+                    try (connection) {
+                        assertThat(connection.request()).isEqualTo(port == L2_PORT ? "near" : "far");
                     }
                 }
             }
@@ -155,13 +155,13 @@ abstract class DirectReturnCases {
     void full_size_packets_without_df_are_fragmented_to_fit_the_tunnel() throws Exception {
         Host client = office.client;
         for (Tunnel tunnel : TUNNELS) {
-            try (Datagrams udp = client.withoutDontFragment(() -> Datagrams.open(client, Site.VIP_V4, tunnel.port()));
-                    Visit tcp = client.withoutDontFragment(() -> Visit.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
-                int largestThatFits = 1472 - tunnel.overhead(Site.VIP_V4);
+            try (StrictUdpClient udp = client.withoutDontFragment(() -> StrictUdpClient.open(client, Site.VIP_V4, tunnel.port()));
+                    EchoConnection tcp = client.withoutDontFragment(() -> EchoConnection.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
+                int largestThatFits = 1472 - tunnel.overheadBytes(Site.VIP_V4);
                 for (int bytes : List.of(1472, largestThatFits, largestThatFits + 1, 9000)) {
                     udp.exchange(bytes);
                 }
-                tcp.greet(new byte[0]);
+                tcp.sendAndReadName(new byte[0]);
                 tcp.exchange(1);
             }
             assertThat(client.pathMtu(Site.VIP_V4)).as("%s", tunnel).isEqualTo(1500);
@@ -176,7 +176,7 @@ abstract class DirectReturnCases {
     void restoreMtu() {
         office.router.run("ip link set far mtu 1500");
         office.far.run("ip route change default via 10.80.1.1; ip -6 route change default via fd80:1::1");
-        List.of(office.balancer, office.client).forEach(Host::forgetPathMtus);
+        List.of(office.balancer, office.client).forEach(Host::flushPathMtus);
     }
 
     @Test
@@ -185,25 +185,25 @@ abstract class DirectReturnCases {
         office.router.run("ip link set far mtu 1400");
         office.far.run(
                 "ip route change default via 10.80.1.1 mtu 1400 advmss 1460; ip -6 route change default via fd80:1::1 mtu 1400 advmss 1440");
-        for (String vip : Office.VIP.both()) {
-            exchange(vip, BULK_BY_MAC);
+        for (String vip : OfficeNetwork.VIP.both()) {
+            exchange(vip, L2_BULK_PORT);
             for (Tunnel tunnel : TUNNELS) {
-                office.client.forgetPathMtus();
+                office.client.flushPathMtus();
                 exchange(vip, tunnel.bulkPort());
                 assertThat(office.client.ip("route get " + vip))
                         .as("%s", tunnel)
-                        .contains(" mtu " + (1400 - tunnel.overhead(vip)));
+                        .contains(" mtu " + (1400 - tunnel.overheadBytes(vip)));
             }
         }
-        for (String server : Office.FAR.both()) {
+        for (String server : OfficeNetwork.FAR.both()) {
             assertThat(office.balancer.run("ip route get " + server)).contains(" mtu 1400");
         }
     }
 
     private void exchange(String vip, int port) throws Exception {
-        try (Visit visit = Visit.open(office.client, vip, port)) {
-            visit.greet(new byte[0]);
-            visit.exchange(2);
+        try (EchoConnection connection = EchoConnection.open(office.client, vip, port)) {
+            connection.sendAndReadName(new byte[0]);
+            connection.exchange(2);
         }
     }
 
@@ -225,10 +225,10 @@ abstract class DirectReturnCases {
     @Test
     @Order(1)
     void the_doctor_command_detects_a_server_that_answers_ARP_for_the_VIP() {
-        assertThat(doctor()).noneMatch(line -> line.contains("answers ARP"));
+        assertThat(arpFindings()).noneMatch(line -> line.contains("answers ARP"));
         office.near.sysctl("net.ipv4.conf.all.arp_ignore=0");
         try {
-            assertThat(doctor())
+            assertThat(arpFindings())
                     .anyMatch(line -> line.contains("the backend 192.0.2.21")
                             && line.contains("answers ARP for the VIP 192.0.2.80"));
         } finally {
@@ -244,7 +244,7 @@ abstract class DirectReturnCases {
         Await.until(proxy + " reports: " + hint, () -> health().get(proxy).contains(hint));
     }
 
-    private List<String> doctor() {
+    private List<String> arpFindings() {
         Desired desired = ConfigFile.parse(office.configuration(proxies(), ""), "weir.edn");
         return office.balancer.in(() -> new BackendChecks(desired, new SetupHost()).arpForVips()).stream()
                 .map(Finding::text)
@@ -257,7 +257,7 @@ abstract class DirectReturnCases {
      */
     private Map<String, String> health() {
         Map<String, String> health = new HashMap<>();
-        new Console(office.balancer)
+        new LabAdminClient(office.balancer)
                 .get("health")
                 .forEach(proxy -> health.put(
                         proxy.path("proxy-name").asText(),

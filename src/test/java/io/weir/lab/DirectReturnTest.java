@@ -14,17 +14,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests direct server return on one node. {@link DirectReturnCases} must run first, because it needs a server that does
- * not have the VIP configured. {@link DirectReturnChoiceCases} then configures the VIP on that server.
+ * not have the VIP configured. {@link DirectReturnBalancingCases} then configures the VIP on that server.
  */
 @LabTest
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class DirectReturnTest {
 
-    private static Office office;
+    private static OfficeNetwork office;
 
     @BeforeAll
     static void build() {
-        office = new Office(XdpMode.NATIVE);
+        office = new OfficeNetwork(XdpMode.NATIVE);
     }
 
     @AfterAll
@@ -44,8 +44,8 @@ class DirectReturnTest {
 
     @Nested
     @Order(2)
-    class Choice extends DirectReturnChoiceCases {
-        Choice() {
+    class Balancing extends DirectReturnBalancingCases {
+        Balancing() {
             super(office);
         }
     }

@@ -33,85 +33,85 @@ abstract class DiscoveryCases {
 
     @Test
     void targets_from_srv_records_survive_a_restart_during_a_dns_outage() throws IOException {
-        dns(Stream.of(srv(1, 8080, 10, 7), srv(2, 8080, 20, 5), srv(3, 8080, 30, 5)));
-        node.serve(node.config(SRV));
-        assertThat(control.console().weights()).containsExactly(7, 0, 0);
+        restartDns(Stream.of(srv(1, 8080, 10, 7), srv(2, 8080, 20, 5), srv(3, 8080, 30, 5)));
+        node.startOrReload(node.config(SRV));
+        assertThat(control.api().weights()).containsExactly(7, 0, 0);
         assertThat(targets().map(target -> target.path("backup").asBoolean())).containsExactly(false, true, true);
         assertThat(control.weir()
                         .command("explain", "192.0.2.12", Site.VIP_V4 + ":" + Site.PORT)
                         .output())
                 .anyMatch(line -> line.contains(control.target(1) + " from srv:" + SERVICE));
-        try (Conversation established = control.open()) {
-            assertThat(established.ask()).isEqualTo("web1");
+        try (EchoClient established = control.open()) {
+            assertThat(established.request()).isEqualTo("web1");
 
-            control.console().post("drains", "{\"target\": \"" + control.target(1) + "\"}");
-            assertThat(answer()).as("the next priority takes over").isEqualTo("web2");
-            control.console().delete("drains/" + control.target(1));
+            control.api().post("drains", "{\"target\": \"" + control.target(1) + "\"}");
+            assertThat(respondingServer()).as("the next priority takes over").isEqualTo("web2");
+            control.api().delete("drains/" + control.target(1));
 
-            dns(Stream.of(srv(3, 8080, 10, 0)));
-            Await.until("only the third server is listed", () -> ids().equals(List.of(id(3))));
-            assertThat(answer()).isEqualTo("web3");
-            assertThat(established.ask()).isEqualTo("web1");
+            restartDns(Stream.of(srv(3, 8080, 10, 0)));
+            Await.until("only the third server is listed", () -> targetIds().equals(List.of(targetId(3))));
+            assertThat(respondingServer()).isEqualTo("web3");
+            assertThat(established.request()).isEqualTo("web1");
 
             stopDns();
-            Await.until("the node reports that DNS is down", () -> outage().contains(SERVICE));
+            Await.until("the node reports that DNS is down", () -> discoveryError().contains(SERVICE));
             node.process().stop();
             node.start(node.config(SRV));
-            assertThat(ids()).containsExactly(id(3));
-            assertThat(answer()).isEqualTo("web3");
-            assertThat(established.ask()).isEqualTo("web1");
+            assertThat(targetIds()).containsExactly(targetId(3));
+            assertThat(respondingServer()).isEqualTo("web3");
+            assertThat(established.request()).isEqualTo("web1");
         }
     }
 
     @Test
     void a_truncated_srv_answer_is_discarded_and_the_query_is_repeated_over_tcp() {
         String name = "_many._tcp.site.test";
-        dns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
+        restartDns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
         Host balancer = control.site().balancer();
-        node.serve(node.config(SRV.replace(SERVICE, name)));
-        assertThat(ids()).as("one address with 100 ports").hasSize(100).doesNotHaveDuplicates();
+        node.startOrReload(node.config(SRV.replace(SERVICE, name)));
+        assertThat(targetIds()).as("one address with 100 ports").hasSize(100).doesNotHaveDuplicates();
 
         balancer.run(
                 "nft 'table inet dns { chain out { type filter hook output priority 0; tcp dport 53 reject with tcp reset; }; }'");
         try {
-            Await.until("the node reports that it gets no complete answer", () -> outage().contains(name));
-            assertThat(ids()).hasSize(100);
+            Await.until("the node reports that it gets no complete answer", () -> discoveryError().contains(name));
+            assertThat(targetIds()).hasSize(100);
         } finally {
             balancer.run("nft delete table inet dns");
         }
-        Await.until("the error is cleared", () -> outage().isEmpty());
+        Await.until("the error is cleared", () -> discoveryError().isEmpty());
 
-        dns(Stream.of("--srv-host=" + name));
-        Await.until("the SRV target '.' empties the list", () -> ids().equals(List.of("srv:" + name)));
+        restartDns(Stream.of("--srv-host=" + name));
+        Await.until("the SRV target '.' empties the list", () -> targetIds().equals(List.of("srv:" + name)));
     }
 
     @Test
     void editing_the_targets_file_updates_the_targets_unless_the_file_is_invalid() throws IOException {
         Path file = control.site().lab().file("web.json");
-        replace(file, id(1) + "\n");
-        node.serve(node.config("{:file \"web.json\"}"));
-        try (Conversation established = control.open()) {
-            assertThat(established.ask()).isEqualTo("web1");
+        replace(file, targetId(1) + "\n");
+        node.startOrReload(node.config("{:file \"web.json\"}"));
+        try (EchoClient established = control.open()) {
+            assertThat(established.request()).isEqualTo("web1");
 
-            replace(file, "[{\"targets\": [\"" + id(2) + "\"], \"labels\": {\"weight\": \"50\"}}]");
-            Await.until("the second server is listed", () -> ids().equals(List.of(id(2))));
-            assertThat(answer()).isEqualTo("web2");
-            assertThat(control.console().weights()).containsExactly(50);
+            replace(file, "[{\"targets\": [\"" + targetId(2) + "\"], \"labels\": {\"weight\": \"50\"}}]");
+            Await.until("the second server is listed", () -> targetIds().equals(List.of(targetId(2))));
+            assertThat(respondingServer()).isEqualTo("web2");
+            assertThat(control.api().weights()).containsExactly(50);
             assertThat(control.weir().command("status").output())
-                    .anyMatch(line -> line.contains(id(2) + " from file:web.json"));
+                    .anyMatch(line -> line.contains(targetId(2) + " from file:web.json"));
 
-            replace(file, "[\n{\"targets\": [\"" + id(3));
-            Await.until("the node reports the file", () -> outage().contains(file + ": line 2 is not valid JSON"));
-            assertThat(answer()).isEqualTo("web2");
+            replace(file, "[\n{\"targets\": [\"" + targetId(3));
+            Await.until("the node reports the file", () -> discoveryError().contains(file + ": line 2 is not valid JSON"));
+            assertThat(respondingServer()).isEqualTo("web2");
 
             replace(file, "[]");
-            Await.until("the list is empty", () -> ids().equals(List.of("file:web.json")));
-            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
-            assertThat(established.ask()).isEqualTo("web1");
+            Await.until("the list is empty", () -> targetIds().equals(List.of("file:web.json")));
+            assertThat(control.request()).isEqualTo(ControlSite.NO_RESPONSE);
+            assertThat(established.request()).isEqualTo("web1");
         }
         assertThat(control.weir().reload(node.config("{:file \"typo.json\"}")).errors())
                 .anyMatch(line -> line.contains("no targets can be read from typo.json"));
-        assertThatThrownBy(() -> control.console().put("proxies/web/targets", "{\"file\": \"" + file + "\"}"))
+        assertThatThrownBy(() -> control.api().put("proxies/web/targets", "{\"file\": \"" + file + "\"}"))
                 .hasMessageContaining("only the configuration file may name the file");
         control.weir().reconfigure(node.config(control.targets(100))); // a valid reload clears the alert
     }
@@ -125,7 +125,7 @@ abstract class DiscoveryCases {
     }
 
     /** Stops any running dnsmasq, and starts a new one with these records. */
-    private void dns(Stream<String> records) {
+    private void restartDns(Stream<String> records) {
         stopDns();
         Stream<String> hosts = IntStream.rangeClosed(1, 3)
                 .mapToObj(server -> "--host-record=web" + server + ".site.test,"
@@ -144,31 +144,31 @@ abstract class DiscoveryCases {
                 () -> control.site().balancer().run("ss -Hlntu sport = :53").isBlank());
     }
 
-    private String answer() throws IOException {
-        try (Conversation conversation = control.open()) {
-            return conversation.ask();
+    private String respondingServer() throws IOException {
+        try (EchoClient connection = control.open()) {
+            return connection.request();
         }
     }
 
-    private String id(int server) {
+    private String targetId(int server) {
         return control.target(server).toString();
     }
 
     private Stream<JsonNode> targets() {
-        return control.console().get("health/web").path("targets").valueStream();
+        return control.api().get("health/web").path("targets").valueStream();
     }
 
-    private List<String> ids() {
+    private List<String> targetIds() {
         return targets().map(target -> target.path("target-id").asText()).toList();
     }
 
-    private String outage() {
-        return control.console()
+    private String discoveryError() {
+        return control.api()
                 .get("status")
                 .path("outages")
                 .valueStream()
-                .filter(outage -> outage.path("kind").asText().equals("discovery_failed"))
-                .map(outage -> outage.path("message").asText())
+                .filter(problem -> problem.path("kind").asText().equals("discovery_failed"))
+                .map(problem -> problem.path("message").asText())
                 .findFirst()
                 .orElse("");
     }

@@ -36,20 +36,20 @@ class DiscoveryChurnTest {
 
     private static final int SECONDS = Integer.getInteger("weir.churnSeconds", 300);
     private static final int TARGETS = 1000;
-    private static final int CHANGED = 50;
+    private static final int REPLACED_PER_SECOND = 50;
     private static final int SAMPLE_SECONDS = 15;
 
     /**
      * The warm-up time before the leak check starts. Memory use grows for the first minute, because Weir keeps removed
      * targets that long. The second minute is a safety margin.
      */
-    private static final int LEVEL_SECONDS = 120;
+    private static final int WARM_UP_SECONDS = 120;
 
     /**
      * The test reports a leak if heap usage or the number of metrics grows by more than this factor. A little growth is
      * normal, because Weir frees removed targets with a delay. A real leak would more than double the values.
      */
-    private static final double TOLERANCE = 1.1;
+    private static final double MAX_GROWTH_FACTOR = 1.1;
 
     private final AtomicBoolean isRunning = new AtomicBoolean(true);
     private final AtomicInteger served = new AtomicInteger();
@@ -59,32 +59,32 @@ class DiscoveryChurnTest {
 
     @Test
     void constant_target_changes_break_no_connection_and_leak_no_memory_or_metrics() throws IOException {
-        try (ControlSite control = ControlSite.with(1)) {
+        try (ControlSite control = ControlSite.withoutNode(1)) {
             Site site = control.site();
             site.serverHost(1).ip("route add local 10.128.0.0/9 dev lo");
             site.balancer().ip("route add 10.128.0.0/9 via " + site.serverV4(1).address());
             Path file = site.lab().file("web.txt");
-            write(file, 0);
-            control.run(control.config("{:file \"web.txt\"}", ":health-check {}", ":metrics {:enabled true}"));
-            List<Conversation> lasting = Crowd.open(100, control::open);
+            writeTargets(file, 0);
+            control.startNode(control.config("{:file \"web.txt\"}", ":health-check {}", ":metrics {:enabled true}"));
+            List<EchoClient> longLived = ParallelClients.open(100, control::open);
             CompletableFuture<Void> traffic =
-                    CompletableFuture.runAsync(() -> connect(control, lasting), Thread.ofPlatform()::start);
+                    CompletableFuture.runAsync(() -> generateTraffic(control, longLived), Thread.ofPlatform()::start);
 
             List<CompletableFuture<Sample>> samples = new ArrayList<>();
-            long began = System.nanoTime();
+            long start = System.nanoTime();
             for (int second = 1; second <= SECONDS; second++) {
-                LockSupport.parkNanos(began + Duration.ofSeconds(second).toNanos() - System.nanoTime());
-                write(file, second);
-                int now = second;
+                LockSupport.parkNanos(start + Duration.ofSeconds(second).toNanos() - System.nanoTime());
+                writeTargets(file, second);
+                int sampleSecond = second;
                 if (second % SAMPLE_SECONDS == 0) {
-                    samples.add(CompletableFuture.supplyAsync(() -> sample(control, now), Thread.ofPlatform()::start));
+                    samples.add(CompletableFuture.supplyAsync(() -> sample(control, sampleSecond), Thread.ofPlatform()::start));
                 }
             }
-            List<Sample> taken = samples.stream().map(CompletableFuture::join).toList();
-            String newest = target(TARGETS + CHANGED * SECONDS - 1);
+            List<Sample> results = samples.stream().map(CompletableFuture::join).toList();
+            String newest = target(TARGETS + REPLACED_PER_SECOND * SECONDS - 1);
             Await.until(
                     "the last target has been checked",
-                    () -> control.console()
+                    () -> control.api()
                             .get("health/web")
                             .path("targets")
                             .valueStream()
@@ -92,43 +92,43 @@ class DiscoveryChurnTest {
                                     && row.path("status").asText().equals("healthy")));
             isRunning.set(false);
             traffic.join();
-            lasting.forEach(Conversation::close);
+            longLived.forEach(EchoClient::close);
 
-            Proof.say(
+            Measurements.report(
                     "%d s, %d targets replaced: %d connections served, %d failed",
-                    SECONDS, CHANGED * SECONDS, served.get(), failures.size());
+                    SECONDS, REPLACED_PER_SECOND * SECONDS, served.get(), failures.size());
             assertThat(failures).isEmpty();
             assertThat(served).hasValueGreaterThan(10 * SECONDS);
-            assertThat(control.console().get("health/web").path("targets")).hasSize(TARGETS);
-            assertThat(control.console().get("status").path("outages")).isEmpty();
-            assertLevel(taken);
+            assertThat(control.api().get("health/web").path("targets")).hasSize(TARGETS);
+            assertThat(control.api().get("status").path("outages")).isEmpty();
+            assertNoLeak(results);
         }
     }
 
-    private static void assertLevel(List<Sample> samples) {
+    private static void assertNoLeak(List<Sample> samples) {
         assertThat(samples)
                 .isNotEmpty()
-                .allSatisfy(sample -> assertThat(sample.targets()).isBetween((long) TARGETS, TARGETS + CHANGED * 80L));
-        List<Sample> level = samples.stream()
-                .filter(sample -> sample.second() >= LEVEL_SECONDS)
+                .allSatisfy(sample -> assertThat(sample.targets()).isBetween((long) TARGETS, TARGETS + REPLACED_PER_SECOND * 80L));
+        List<Sample> afterWarmUp = samples.stream()
+                .filter(sample -> sample.second() >= WARM_UP_SECONDS)
                 .toList();
-        if (level.size() > 1) {
-            assertThat(level.getLast().heapKb())
-                    .isLessThan((long) (TOLERANCE * level.getFirst().heapKb()));
-            assertThat(level.getLast().series())
-                    .isLessThan((long) (TOLERANCE * level.getFirst().series()));
+        if (afterWarmUp.size() > 1) {
+            assertThat(afterWarmUp.getLast().heapKb())
+                    .isLessThan((long) (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().heapKb()));
+            assertThat(afterWarmUp.getLast().series())
+                    .isLessThan((long) (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().series()));
         }
     }
 
     /**
-     * Opens about 100 new connections a second. Also keeps using the long-lived connections in {@code lasting}, which
+     * Opens about 100 new connections a second. Also keeps using the long-lived connections in {@code longLived}, which
      * must still work after their targets are removed.
      */
-    private void connect(ControlSite control, List<Conversation> lasting) {
-        for (int turn = 0; isRunning.get(); turn++) {
-            try (Conversation conversation = control.open()) {
-                conversation.ask();
-                lasting.get(turn % lasting.size()).ask();
+    private void generateTraffic(ControlSite control, List<EchoClient> longLived) {
+        for (int i = 0; isRunning.get(); i++) {
+            try (EchoClient connection = control.open()) {
+                connection.request();
+                longLived.get(i % longLived.size()).request();
                 served.incrementAndGet();
             } catch (IOException failed) {
                 failures.add(failed.toString());
@@ -155,7 +155,7 @@ class DiscoveryChurnTest {
                 series.stream()
                         .filter(line -> line.startsWith("lb_connections_active{"))
                         .count());
-        Proof.say(
+        Measurements.report(
                 "after %3d s: %d kB of live heap, %d metric series, %d targets with counters",
                 second, sample.heapKb(), sample.series(), sample.targets());
         return sample;
@@ -165,8 +165,8 @@ class DiscoveryChurnTest {
         return "10.%d.%d.%d:%d".formatted(128 + (number >> 16), number >> 8 & 255, number & 255, Site.SERVER_PORT);
     }
 
-    private static void write(Path file, int second) throws IOException {
-        String text = IntStream.range(CHANGED * second, CHANGED * second + TARGETS)
+    private static void writeTargets(Path file, int second) throws IOException {
+        String text = IntStream.range(REPLACED_PER_SECOND * second, REPLACED_PER_SECOND * second + TARGETS)
                 .mapToObj(number -> target(number) + "\n")
                 .collect(Collectors.joining());
         Files.move(Files.writeString(file.resolveSibling("next"), text), file, StandardCopyOption.ATOMIC_MOVE);

@@ -16,14 +16,14 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
      * Creates a distribution from the number of answers per server. {@code weights} lists the weights of web1, web2 and
      * so on. Fails if an unlisted server has answered.
      */
-    static Distribution of(Map<String, Integer> answers, Integer... weights) {
+    static Distribution of(Map<String, Integer> countsByServer, Integer... weights) {
         List<Integer> counts = java.util.stream.IntStream.rangeClosed(1, weights.length)
-                .mapToObj(number -> answers.getOrDefault(Site.name(number), 0))
+                .mapToObj(number -> countsByServer.getOrDefault(Site.serverName(number), 0))
                 .toList();
         Distribution distribution = new Distribution(counts, List.of(weights));
         if (distribution.total()
-                != answers.values().stream().mapToInt(Integer::intValue).sum()) {
-            throw new AssertionError("unexpected servers responded: " + answers);
+                != countsByServer.values().stream().mapToInt(Integer::intValue).sum()) {
+            throw new AssertionError("unexpected servers responded: " + countsByServer);
         }
         return distribution;
     }
@@ -34,10 +34,10 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
 
     /** Pearson's chi-square of the counts against the weights; infinite if a server with weight 0 was chosen. */
     double chiSquare() {
-        double whole = weights.stream().mapToInt(Integer::intValue).sum();
+        double totalWeight = weights.stream().mapToInt(Integer::intValue).sum();
         double sum = 0;
         for (int i = 0; i < counts.size(); i++) {
-            double expected = total() * weights.get(i) / whole;
+            double expected = total() * weights.get(i) / totalWeight;
             if (expected == 0 && counts.get(i) == 0) {
                 continue;
             }
@@ -50,7 +50,7 @@ record Distribution(List<Integer> counts, List<Integer> weights) {
      * Returns the p-value of the chi-square test, assuming that Weir follows the weights. The formula is exact for
      * three servers: with two degrees of freedom, the upper tail of the distribution is exp(-x/2).
      */
-    double probability() {
+    double pValue() {
         if (weights.size() != 3) {
             throw new IllegalStateException("the p-value formula needs exactly three servers");
         }

@@ -26,7 +26,7 @@ import org.xbill.DNS.Rcode;
 @LabTest
 class DnsTest {
 
-    private static final String MANY = IntStream.rangeClosed(1, 150)
+    private static final String MANY_RECORDS = IntStream.rangeClosed(1, 150)
             .mapToObj(i -> "10.1.0." + i + " many.site.test\n")
             .collect(Collectors.joining());
 
@@ -34,7 +34,7 @@ class DnsTest {
             10.0.0.2 web.site.test
             10.0.0.1 web.site.test
             2001:db8::1 web.site.test
-            """ + MANY;
+            """ + MANY_RECORDS;
 
     /** Covers a search domain, an alias, the hosts file, and an answer so large that it needs TCP. */
     @Test
@@ -42,16 +42,16 @@ class DnsTest {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Dnsmasq.serve(node, RECORDS);
-            Program teller =
-                    teller(node, "web", "alias.site.test", "many.site.test", "localhost", "fixed.test", "no.site.test");
+            Program resolver =
+                    startResolver(node, "web", "alias.site.test", "many.site.test", "localhost", "fixed.test", "no.site.test");
 
-            teller.await(line -> line.equals("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
-            teller.await(line -> line.equals("resolved alias.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
-            teller.await(
+            resolver.awaitLine(line -> line.equals("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
+            resolver.awaitLine(line -> line.equals("resolved alias.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
+            resolver.awaitLine(
                     line -> line.startsWith("resolved many.site.test [10.1.0.1, ") && line.split(",").length == 150);
-            teller.await(line -> line.equals("resolved localhost [127.0.0.1, ::1]"));
-            teller.await(line -> line.equals("resolved fixed.test [192.0.2.9]"));
-            teller.await(line -> line.equals("failed no.site.test [] no such name"));
+            resolver.awaitLine(line -> line.equals("resolved localhost [127.0.0.1, ::1]"));
+            resolver.awaitLine(line -> line.equals("resolved fixed.test [192.0.2.9]"));
+            resolver.awaitLine(line -> line.equals("failed no.site.test [] no such name"));
         }
     }
 
@@ -60,39 +60,39 @@ class DnsTest {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Program server = Dnsmasq.serve(node, RECORDS);
-            Program teller = teller(node, "web.site.test");
-            teller.await(line -> line.startsWith("resolved web.site.test [10.0.0.1, "));
+            Program resolver = startResolver(node, "web.site.test");
+            resolver.awaitLine(line -> line.startsWith("resolved web.site.test [10.0.0.1, "));
 
             server.stop();
-            teller.await(line ->
+            resolver.awaitLine(line ->
                     line.equals("failed web.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1] no DNS server listens"));
             server = Dnsmasq.serve(node, "10.0.0.3 web.site.test\n");
-            teller.await(line -> line.equals("resolved web.site.test [10.0.0.3]"));
+            resolver.awaitLine(line -> line.equals("resolved web.site.test [10.0.0.3]"));
             server.stop();
             server = Dnsmasq.serve(node, "10.0.0.3 other.site.test\n");
-            teller.await(line -> line.equals("failed web.site.test [10.0.0.3] no such name"));
+            resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] no such name"));
             server.stop();
-            try (RudeServer _ = RudeServer.start(node, Rcode.SERVFAIL)) {
-                teller.await(line -> line.equals("failed web.site.test [10.0.0.3] the DNS server failed (SERVFAIL)"));
+            try (FailingDnsServer _ = FailingDnsServer.start(node, Rcode.SERVFAIL)) {
+                resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] the DNS server failed (SERVFAIL)"));
             }
-            try (RudeServer _ = RudeServer.start(node, -1)) {
-                teller.await(line -> line.equals("failed web.site.test [10.0.0.3] no DNS server answered in time"));
+            try (FailingDnsServer _ = FailingDnsServer.start(node, -1)) {
+                resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] no DNS server answered in time"));
             }
             server = Dnsmasq.serve(node, "10.0.0.4 web.site.test\n");
-            teller.await(line -> line.equals("resolved web.site.test [10.0.0.4]"));
+            resolver.awaitLine(line -> line.equals("resolved web.site.test [10.0.0.4]"));
 
             String stored = "web.site.test 10.0.0.4\n";
-            Await.until("the addresses are stored", () -> read(names(lab)).equals(stored));
+            Await.until("the addresses are stored", () -> read(cacheFile(lab)).equals(stored));
             server.stop();
-            teller.stop();
-            Program next = teller(node, "web.site.test", "other.site.test");
-            next.await(line -> line.startsWith("failed web.site.test [10.0.0.4] "));
-            next.await(line -> line.startsWith("failed other.site.test [] "));
-            assertThat(read(names(lab))).isEqualTo(stored);
+            resolver.stop();
+            Program restarted = startResolver(node, "web.site.test", "other.site.test");
+            restarted.awaitLine(line -> line.startsWith("failed web.site.test [10.0.0.4] "));
+            restarted.awaitLine(line -> line.startsWith("failed other.site.test [] "));
+            assertThat(read(cacheFile(lab))).isEqualTo(stored);
         }
     }
 
-    private static Path names(Lab lab) {
+    private static Path cacheFile(Lab lab) {
         return lab.file("names");
     }
 
@@ -105,28 +105,28 @@ class DnsTest {
     }
 
     /** A DNS server that answers with errors or not at all. */
-    private record RudeServer(DatagramSocket socket, ExecutorService receiver) implements AutoCloseable {
+    private record FailingDnsServer(DatagramSocket socket, ExecutorService receiver) implements AutoCloseable {
 
-        static RudeServer start(Host host, int code) {
+        static FailingDnsServer start(Host host, int rcode) {
             DatagramSocket socket = host.in(() -> new DatagramSocket(53, InetAddress.ofLiteral("127.0.0.1")));
-            RudeServer server = new RudeServer(
+            FailingDnsServer server = new FailingDnsServer(
                     socket,
                     Executors.newSingleThreadExecutor(
                             Thread.ofPlatform().daemon().factory()));
-            server.receiver.execute(() -> server.answer(code));
+            server.receiver.execute(() -> server.serve(rcode));
             return server;
         }
 
-        private void answer(int code) {
+        private void serve(int rcode) {
             DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
             try {
                 while (true) {
                     packet.setLength(1500);
                     socket.receive(packet);
-                    if (code >= 0) {
+                    if (rcode >= 0) {
                         Message answer = new Message(Arrays.copyOf(packet.getData(), packet.getLength()));
                         answer.getHeader().setFlag(Flags.QR);
-                        answer.getHeader().setRcode(code);
+                        answer.getHeader().setRcode(rcode);
                         packet.setData(answer.toWire());
                         socket.send(packet);
                         packet.setData(new byte[1500]);
@@ -147,16 +147,16 @@ class DnsTest {
         }
     }
 
-    /** Starts a {@link NameTeller} with its own resolv.conf and hosts file, in a private mount namespace. */
-    private static Program teller(Host host, String... names) {
+    /** Starts a {@link ResolverProcess} with its own resolv.conf and hosts file, in a private mount namespace. */
+    private static Program startResolver(Host host, String... names) {
         Lab lab = host.lab();
         Path resolv = lab.write("resolv.conf", "nameserver 127.0.0.1\nsearch site.test\n");
         Path hosts = lab.write("hosts", "127.0.0.1 localhost\n::1 localhost\n192.0.2.9 fixed.test\n");
         String mounts =
                 "mount --bind " + resolv + " /etc/resolv.conf; mount --bind " + hosts + " /etc/hosts; exec \"$@\"";
-        List<String> words = new ArrayList<>(List.of("unshare", "-m", "sh", "-ec", mounts, "sh"));
-        words.addAll(BuiltProgram.wordsOfClass(NameTeller.class, names(lab).toString()));
-        words.addAll(List.of(names));
-        return host.start(words.toArray(String[]::new));
+        List<String> command = new ArrayList<>(List.of("unshare", "-m", "sh", "-ec", mounts, "sh"));
+        command.addAll(BuiltProgram.commandForClass(ResolverProcess.class, cacheFile(lab).toString()));
+        command.addAll(List.of(names));
+        return host.start(command.toArray(String[]::new));
     }
 }

@@ -14,8 +14,8 @@ public final class Dnsmasq {
      * 10.0.0.1 web.site.test}.
      */
     static Program serve(Host host, String records) {
-        String unique = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
-        Path file = host.lab().write("records-" + unique, records);
+        String suffix = Long.toString(ThreadLocalRandom.current().nextLong() >>> 1, 36);
+        Path file = host.lab().write("records-" + suffix, records);
         return start(
                 host,
                 "--addn-hosts=" + file,
@@ -26,7 +26,7 @@ public final class Dnsmasq {
 
     /** Starts dnsmasq with the given extra options. By default, it has no records and listens on all addresses. */
     public static Program start(Host host, String... options) {
-        Stream<String> common = Stream.of(
+        Stream<String> baseCommand = Stream.of(
                 "dnsmasq",
                 "--keep-in-foreground",
                 "--conf-file=/dev/null",
@@ -36,7 +36,7 @@ public final class Dnsmasq {
                 "--no-resolv",
                 "--no-hosts",
                 "--local=/test/");
-        Program server = host.start(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
+        Program server = host.start(Stream.concat(baseCommand, Stream.of(options)).toArray(String[]::new));
         Await.until("dnsmasq listens", () -> host.run("ss -Hlun sport = :53").contains(":53"));
         return server;
     }

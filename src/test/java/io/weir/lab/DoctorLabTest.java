@@ -32,20 +32,20 @@ class DoctorLabTest {
             lb.address("eth0", "10.0.0.251/24");
             web.address("eth0", "10.0.0.1/24");
             web.address("eth0", "10.0.0.80/32"); // the host "web" also plays the VRRP master, so it has the VIP
-            lab.closes(Backend.start(web, "web", 80));
-            Backend unhealthy = lab.closes(Backend.start(web, "unhealthy", 81));
+            lab.autoClose(Backend.start(web, "web", 80));
+            Backend unhealthy = lab.autoClose(Backend.start(web, "unhealthy", 81));
             lb.run("chmod 600 " + lab.write("keyring", KEY));
             Weir weir = new Weir(lb, "lb");
-            weir.begin(configuration(lab, weir, "10.0.0.80", "")).await(line -> line.contains(" ready: "));
+            weir.launch(configuration(lab, weir, "10.0.0.80", "")).awaitLine(line -> line.contains(" ready: "));
             startBackup(lb);
             Await.until(
                     "the node is the backup",
-                    () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pins())).get("clients")
+                    () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pinPath())).get("clients")
                             instanceof VipRole.Backup);
 
             Await.until(
                     "the health check has failed",
-                    () -> new Console(lb)
+                    () -> new LabAdminClient(lb)
                             .get("health/checked")
                             .findValuesAsText("status")
                             .contains("unhealthy"));
@@ -55,7 +55,7 @@ class DoctorLabTest {
             String seeds = "\"10.0.0.251:7946\"";
             String file = lab.write("asked.edn", configuration(lab, weir, "10.0.0.80", seeds))
                     .toString();
-            assertThat(String.join("\n", weir.start(List.of(), "doctor", file).finish()))
+            assertThat(String.join("\n", weir.start(List.of(), "doctor", file).awaitSuccess()))
                     .contains(
                             "answers as lb, and has our key",
                             "has all VIPs",
@@ -90,9 +90,9 @@ class DoctorLabTest {
             lb.defaultRoute("10.0.0.1");
             web.defaultRoute("10.0.0.251");
             unhealthy.close();
-            Program.End end = weir.start(List.of(), "doctor", file).end();
-            assertThat(end.status()).isEqualTo(1);
-            assertThat(String.join("\n", end.output()))
+            Program.Exit result = weir.start(List.of(), "doctor", file).awaitExit();
+            assertThat(result.status()).isEqualTo(1);
+            assertThat(String.join("\n", result.output()))
                     .contains(
                             "the peer 10.0.0.251:7946 has a different keyring",
                             "the peer 10.0.0.1:7946 does not answer",
@@ -116,7 +116,7 @@ class DoctorLabTest {
         Desired desired = ConfigFile.parse(configuration, "asked.edn");
         return host.in(() -> {
             PeerChecks checks = new PeerChecks(desired.settings().control().cluster());
-            return Stream.concat(checks.peers().stream(), checks.ownNode().stream())
+            return Stream.concat(checks.peers().stream(), checks.localNode().stream())
                     .toList();
         });
     }
@@ -131,7 +131,7 @@ class DoctorLabTest {
                  :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
                             :admin-api {:enabled true} :metrics {:enabled true :port 9090}
                             :cluster {:enabled true :node-id "lb" :seeds [%s] :keyring-file "%s"}}}
-                """.formatted(vip, weir.pins(), lab.file("vrrp"), seeds, lab.file("keyring"));
+                """.formatted(vip, weir.pinPath(), lab.file("vrrp"), seeds, lab.file("keyring"));
     }
 
     /**

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestInstance;
 class DoctorSourceAddressTest {
 
     private static final String SOURCE = "10.0.0.254";
-    private static final String BLOCKED = "not from the source address " + SOURCE;
+    private static final String BLOCKED_MESSAGE = "not from the source address " + SOURCE;
 
     private final Lab lab = new Lab();
     private Host lb;
@@ -44,8 +44,8 @@ class DoctorSourceAddressTest {
         }
         web.address("eth0", "10.0.0.1/24");
         web.address("eth0", "2001:db8::1/64");
-        lab.closes(Backend.start(web, "web", 80));
-        lab.closes(Backend.start(web, "health", 8080));
+        lab.autoClose(Backend.start(web, "web", 80));
+        lab.autoClose(Backend.start(web, "health", 8080));
         web.run("nft 'add table inet f; add chain inet f in { type filter hook input priority 0; }'");
         weir = new Weir(lb, "lb");
     }
@@ -62,27 +62,27 @@ class DoctorSourceAddressTest {
 
     @Test
     void doctor_reports_a_problem_if_a_backend_drops_packets_from_the_source_address() {
-        run(proxy("web", ":port 80", SOURCE), "");
+        configure(proxy("web", ":port 80", SOURCE), "");
         assertThat(findings()).containsExactly(Finding.good("the backend 10.0.0.1:80 of web accepts connections"));
         web.run("nft add rule inet f in ip saddr " + SOURCE + " drop");
         assertThat(findings()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Finding.Level.PROBLEM);
-            assertThat(finding.text()).contains(BLOCKED);
+            assertThat(finding.text()).contains(BLOCKED_MESSAGE);
         });
     }
 
     @Test
     void doctor_skips_a_nat_source_address_that_is_not_assigned_to_this_host() {
         reject("ip saddr 10.0.0.253");
-        run(proxy("web", ":port 80", "10.0.0.253"), "");
-        assertThat(alarms()).isEmpty();
+        configure(proxy("web", ":port 80", "10.0.0.253"), "");
+        assertThat(problems()).isEmpty();
     }
 
     @Test
     void doctor_tests_a_shared_backend_from_the_nat_source_address_of_each_proxy() {
         reject("ip saddr " + SOURCE);
-        run(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
-        assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED);
+        configure(proxy("first", ":port 81", "10.0.0.80") + proxy("second", ":port 82", SOURCE), "");
+        assertThat(problems()).singleElement().asString().contains("10.0.0.1:80 of second", BLOCKED_MESSAGE);
     }
 
     @Test
@@ -92,29 +92,29 @@ class DoctorSourceAddressTest {
                  :default-target {:ip "10.0.0.1"} :health-check {:port 8080}}
                 """;
         reject("ip saddr " + SOURCE + " tcp dport 8080");
-        run(proxy.formatted(SOURCE, "[80 443]"), "");
-        assertThat(alarms()).isEmpty();
+        configure(proxy.formatted(SOURCE, "[80 443]"), "");
+        assertThat(problems()).isEmpty();
 
         reject("ip saddr " + SOURCE + " tcp dport 80");
-        assertThat(alarms()).singleElement().asString().contains("10.0.0.1:80 of web", BLOCKED);
+        assertThat(problems()).singleElement().asString().contains("10.0.0.1:80 of web", BLOCKED_MESSAGE);
 
         // The backend does not listen on ports 10000-10100. "weir doctor" must not warn about closed ports in a range,
         // because some servers (such as passive FTP) open ports only on demand.
-        run(proxy.formatted(SOURCE, "[\"10000-10100\"]"), "");
-        assertThat(alarms()).isEmpty();
+        configure(proxy.formatted(SOURCE, "[\"10000-10100\"]"), "");
+        assertThat(problems()).isEmpty();
     }
 
     @Test
     void doctor_raises_no_false_alarm_if_a_listener_occupies_a_large_port_range() {
-        run(proxy("web", ":port \"30000-65535\"", "10.0.0.80"), "");
-        assertThat(alarms()).isEmpty();
+        configure(proxy("web", ":port \"30000-65535\"", "10.0.0.80"), "");
+        assertThat(problems()).isEmpty();
     }
 
     @Test
     void doctor_avoids_the_listener_ports_when_it_picks_its_source_port() {
         reject("ip saddr 10.0.0.80");
-        run(proxy("web", ":port \"32768-46000\"", "10.0.0.80"), "");
-        assertThat(alarms()).singleElement().asString().contains("not from the source address 10.0.0.80");
+        configure(proxy("web", ":port \"32768-46000\"", "10.0.0.80"), "");
+        assertThat(problems()).singleElement().asString().contains("not from the source address 10.0.0.80");
     }
 
     @Test
@@ -124,28 +124,28 @@ class DoctorSourceAddressTest {
                 ip address add 2001:db8::254/128 dev eth0
                 """);
         assertThat(lb.run("ip address show tentative")).contains("2001:db8::254");
-        run("""
+        configure("""
                 {:name "web" :mode :full-nat :source-addresses ["2001:db8::254"]
                  :listen {:address "2001:db8::251" :port 80} :default-target "[2001:db8::1]:80"}
                 """, "");
-        assertThat(alarms()).isEmpty();
+        assertThat(problems()).isEmpty();
 
         lb.run("sysctl -qw net.ipv6.ip_nonlocal_bind=1");
-        assertThat(alarms()).isEmpty();
+        assertThat(problems()).isEmpty();
     }
 
     @Test
     void doctor_tests_a_nat_source_address_only_after_the_cloud_has_routed_it_to_this_host() {
         reject("ip saddr " + SOURCE);
         lab.write("hook", "touch $0.called; test -e $0.moved");
-        run(
+        configure(
                 proxy("web", ":port 80", SOURCE),
                 ":commands {\"cloud\" [\"/bin/sh\" \"%s\"]} :address-hook \"cloud\"".formatted(lab.file("hook")));
         Await.until("the hook is called", () -> Files.exists(lab.file("hook.called")));
-        assertThat(alarms()).isEmpty();
+        assertThat(problems()).isEmpty();
 
         lab.write("hook.moved", "");
-        Await.until("the source address is tested", () -> alarms().toString().contains(BLOCKED));
+        Await.until("the source address is tested", () -> problems().toString().contains(BLOCKED_MESSAGE));
     }
 
     /**
@@ -160,10 +160,10 @@ class DoctorSourceAddressTest {
         // is configured, but a node with a hook would overwrite the file. So configure the hook for the doctor, and run
         // the node without it.
         String proxy = proxy("web", ":port 80", SOURCE);
-        run(proxy, "");
+        configure(proxy, "");
         desired = ConfigFile.parse(
                 configuration(proxy, ":commands {\"cloud\" [\"/bin/true\"]} :address-hook \"cloud\""), "weir.edn");
-        LineFile file = RuntimeFile.ROUTED.of(weir.pins());
+        LineFile file = RuntimeFile.ROUTED.of(weir.pinPath());
         Await.until("the hook of an earlier test has ended", () -> !Files.exists(file.path()));
         Finding accepted = Finding.good("the backend 10.0.0.1:80 of web accepts connections");
         try {
@@ -176,7 +176,7 @@ class DoctorSourceAddressTest {
             assertThat(findings()).as("binary").containsExactly(accepted);
 
             file.write(List.of("version 1", SOURCE));
-            assertThat(alarms()).singleElement().asString().contains(BLOCKED);
+            assertThat(problems()).singleElement().asString().contains(BLOCKED_MESSAGE);
         } finally {
             file.remove();
         }
@@ -191,10 +191,10 @@ class DoctorSourceAddressTest {
 
     private String configuration(String proxies, String settings) {
         return "{:proxies [%s] :settings {:pin-path \"%s\" :max-connections 1000 %s}}"
-                .formatted(proxies, weir.pins(), settings);
+                .formatted(proxies, weir.pinPath(), settings);
     }
 
-    private void run(String proxies, String settings) {
+    private void configure(String proxies, String settings) {
         String configuration = configuration(proxies, settings);
         weir.runOrReconfigure(configuration);
         desired = ConfigFile.parse(configuration, "weir.edn");
@@ -205,10 +205,10 @@ class DoctorSourceAddressTest {
     }
 
     private List<Finding> findings() {
-        return lb.in(() -> new BackendChecks(desired, new SetupHost()).answers());
+        return lb.in(() -> new BackendChecks(desired, new SetupHost()).reachability());
     }
 
-    private List<String> alarms() {
+    private List<String> problems() {
         return findings().stream()
                 .filter(finding -> finding.level() != Finding.Level.GOOD)
                 .map(Finding::text)

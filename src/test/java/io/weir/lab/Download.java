@@ -21,8 +21,8 @@ final class Download {
     private final CRC32C checksum = new CRC32C();
     private final StringBuffer headers = new StringBuffer();
     private final List<Exception> failures = new ArrayList<>();
-    private long allowed;
-    private long received;
+    private long allowedBytes;
+    private long receivedBytes;
 
     private Download(SocketChannel channel) {
         this.channel = channel;
@@ -31,31 +31,31 @@ final class Download {
 
     static Download start(Host client, String url) {
         URI uri = URI.create(url);
-        SocketChannel channel = client.lab().closes(client.in(SocketChannel::open));
+        SocketChannel channel = client.lab().autoClose(client.in(SocketChannel::open));
         try {
-            channel.socket().connect(new InetSocketAddress(uri.getHost(), uri.getPort()), (int) Await.LONG.toMillis());
+            channel.socket().connect(new InetSocketAddress(uri.getHost(), uri.getPort()), (int) Await.DEFAULT_TIMEOUT.toMillis());
             // An HTTP/1.0 response ends when the server closes the connection.
             channel.write(US_ASCII.encode("GET " + uri.getPath() + " HTTP/1.0\r\n\r\n"));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
         Download download = new Download(channel);
-        client.lab().<AutoCloseable>closes(download.reader::interrupt);
+        client.lab().<AutoCloseable>autoClose(download.reader::interrupt);
         return download;
     }
 
     /** Lets the download read this many more bytes. Returns without waiting for them. */
     synchronized void allow(long bytes) {
-        allowed += bytes;
+        allowedBytes += bytes;
         notifyAll();
     }
 
     /** Waits until the download has reached the limit set by {@link #allow}. */
-    void awaitAllowed() {
+    void awaitLimitReached() {
         Await.until("the download continues", () -> {
             synchronized (this) {
                 assertThat(failures).isEmpty();
-                return received >= allowed;
+                return receivedBytes >= allowedBytes;
             }
         });
     }
@@ -77,9 +77,9 @@ final class Download {
     /** Downloads the rest of the file, and checks that its size and checksum match {@code asset}. */
     void finish(Nginx.Asset asset) throws InterruptedException {
         allow(Long.MAX_VALUE / 2);
-        assertThat(reader.join(Await.LONG)).as("the download has ended").isTrue();
+        assertThat(reader.join(Await.DEFAULT_TIMEOUT)).as("the download has ended").isTrue();
         assertThat(failures).isEmpty();
-        assertThat(received).isEqualTo(asset.bytes());
+        assertThat(receivedBytes).isEqualTo(asset.bytes());
         assertThat(checksum.getValue()).as("checksum").isEqualTo(asset.checksum());
     }
 
@@ -90,10 +90,10 @@ final class Download {
                     && channel.read(buffer.clear().limit(1)) > 0) {
                 headers.append((char) buffer.get(0));
             }
-            while (channel.read(buffer.clear().limit(permission(buffer.capacity()))) > 0) {
+            while (channel.read(buffer.clear().limit(awaitQuota(buffer.capacity()))) > 0) {
                 checksum.update(buffer.flip());
                 synchronized (this) {
-                    received += buffer.limit();
+                    receivedBytes += buffer.limit();
                 }
             }
         } catch (IOException | InterruptedException failed) {
@@ -103,10 +103,10 @@ final class Download {
         }
     }
 
-    private synchronized int permission(int most) throws InterruptedException {
-        while (received >= allowed) {
+    private synchronized int awaitQuota(int maxBytes) throws InterruptedException {
+        while (receivedBytes >= allowedBytes) {
             wait();
         }
-        return (int) Math.min(most, allowed - received);
+        return (int) Math.min(maxBytes, allowedBytes - receivedBytes);
     }
 }

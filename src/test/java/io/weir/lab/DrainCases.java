@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 /** Tests draining a target while clients are connected. */
 abstract class DrainCases {
 
-    private static final int MANY = 24;
+    private static final int CONNECTIONS = 24;
 
     private final ControlSite shared;
 
@@ -23,90 +23,90 @@ abstract class DrainCases {
     @Test
     void a_drain_completes_only_when_the_last_connection_ends() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");
-        Console console = control.console();
+        LabAdminClient api = control.api();
         Endpoint target = control.target(2);
-        List<Conversation> drained = openOn("web2", MANY, control);
+        List<EchoClient> connections = openConnectionsTo("web2", CONNECTIONS, control);
 
-        console.post("drains", "{\"proxy\":\"web\",\"target\":\"" + target + "\"}");
+        api.post("drains", "{\"proxy\":\"web\",\"target\":\"" + target + "\"}");
 
-        assertThat(control.ask(100)).isEqualTo(Map.of("web1", 100));
-        Conversation last = drained.removeLast();
-        for (Conversation conversation : drained) {
-            assertThat(conversation.ask()).isEqualTo("web2");
-            conversation.close();
+        assertThat(control.request(100)).isEqualTo(Map.of("web1", 100));
+        EchoClient last = connections.removeLast();
+        for (EchoClient connection : connections) {
+            assertThat(connection.request()).isEqualTo("web2");
+            connection.close();
         }
         Await.until(
                 "one connection is left",
-                () -> console.drain(target).path("current-connections").asInt() == 1);
-        assertThat(console.drain(target).path("status").asText()).isEqualTo("draining");
-        assertThat(last.ask()).isEqualTo("web2");
+                () -> api.drainStatus(target).path("current-connections").asInt() == 1);
+        assertThat(api.drainStatus(target).path("status").asText()).isEqualTo("draining");
+        assertThat(last.request()).isEqualTo("web2");
         last.close();
         Await.until(
                 "the drain has completed",
-                () -> console.drain(target).path("status").asText().equals("completed"));
-        assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
+                () -> api.drainStatus(target).path("status").asText().equals("completed"));
+        assertThat(control.request(50)).isEqualTo(Map.of("web1", 50));
 
-        console.delete("drains/" + target);
-        assertThat(control.ask(100)).containsKeys("web1", "web2");
-        Proof.say("a drain completed when the last of its %d connections closed", drained.size() + 1);
+        api.delete("drains/" + target);
+        assertThat(control.request(100)).containsKeys("web1", "web2");
+        Measurements.report("a drain completed when the last of its %d connections closed", connections.size() + 1);
     }
 
     @Test
     void a_drain_and_its_connections_survive_a_reload_that_changes_weights() throws Exception {
         String settings = ":drain-check-interval-ms 100";
         ControlSite control = shared.withNewService(2, "", settings);
-        Console console = control.console();
+        LabAdminClient api = control.api();
         Endpoint target = control.target(2);
-        List<Conversation> drained = openOn("web2", MANY, control);
-        console.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":60000}");
+        List<EchoClient> connections = openConnectionsTo("web2", CONNECTIONS, control);
+        api.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":60000}");
 
-        control.weir().write(control.config(control.targets(30, 70), "", settings));
-        assertThat(console.post("reload", "").path("changes")).hasSize(2);
+        control.weir().writeConfig(control.config(control.targets(30, 70), "", settings));
+        assertThat(api.post("reload", "").path("changes")).hasSize(2);
 
-        assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
-        assertThat(console.drain(target).path("status").asText()).isEqualTo("draining");
-        assertThat(console.drain(target).path("current-connections").asInt()).isEqualTo(drained.size());
-        for (Conversation conversation : drained) {
-            assertThat(conversation.ask()).isEqualTo("web2");
-            conversation.close();
+        assertThat(control.request(50)).isEqualTo(Map.of("web1", 50));
+        assertThat(api.drainStatus(target).path("status").asText()).isEqualTo("draining");
+        assertThat(api.drainStatus(target).path("current-connections").asInt()).isEqualTo(connections.size());
+        for (EchoClient connection : connections) {
+            assertThat(connection.request()).isEqualTo("web2");
+            connection.close();
         }
         Await.until(
                 "the drain has completed",
-                () -> console.drain(target).path("status").asText().equals("completed"));
-        console.delete("drains/" + target);
-        assertThat(console.weights()).isEqualTo(List.of(30, 70));
+                () -> api.drainStatus(target).path("status").asText().equals("completed"));
+        api.delete("drains/" + target);
+        assertThat(api.weights()).isEqualTo(List.of(30, 70));
     }
 
     @Test
     void with_per_datagram_balancing_a_drain_does_not_wait_for_the_udp_timeout() throws Exception {
         ControlSite control = shared.withNewService(
                 2, ":per-datagram true :algorithm :round-robin :udp-timeout-sec 600", ":drain-check-interval-ms 100");
-        Console console = control.console();
+        LabAdminClient api = control.api();
         Endpoint target = control.target(2);
-        try (Conversation udp = control.openUdp()) {
-            assertThat(List.of(udp.ask(), udp.ask(), udp.ask(), udp.ask())).contains("web1", "web2");
+        try (EchoClient udp = control.openUdp()) {
+            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request())).contains("web1", "web2");
 
-            console.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":600000}");
+            api.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":600000}");
 
-            assertThat(List.of(udp.ask(), udp.ask(), udp.ask(), udp.ask())).containsOnly("web1");
+            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request())).containsOnly("web1");
             Await.until(
                     "the drain has completed",
-                    () -> console.drain(target).path("status").asText().equals("completed"));
+                    () -> api.drainStatus(target).path("status").asText().equals("completed"));
         }
-        console.delete("drains/" + target);
+        api.delete("drains/" + target);
     }
 
     /** Opens connections, returns those that reached the given server, and closes the others. */
-    private static List<Conversation> openOn(String server, int opened, ControlSite control) throws IOException {
-        List<Conversation> own = new ArrayList<>();
-        for (Conversation conversation : Crowd.open(opened, control::open)) {
-            if (conversation.ask().equals(server)) {
-                own.add(conversation);
+    private static List<EchoClient> openConnectionsTo(String server, int attempts, ControlSite control) throws IOException {
+        List<EchoClient> matching = new ArrayList<>();
+        for (EchoClient connection : ParallelClients.open(attempts, control::open)) {
+            if (connection.request().equals(server)) {
+                matching.add(connection);
             } else {
-                conversation.close();
+                connection.close();
             }
         }
-        return own;
+        return matching;
     }
 
     /** If the timeout expires first, {@code weir drain --wait} must exit with status 1. */
@@ -114,48 +114,48 @@ abstract class DrainCases {
     void the_wait_option_makes_the_drain_command_block_until_the_last_connection_ends() throws Exception {
         ControlSite control = shared.withNewService(2, "", ":drain-check-interval-ms 100");
         String target = control.target(2).toString();
-        Conversation kept = control.open();
-        while (!kept.ask().equals("web2")) {
-            kept.close();
-            kept = control.open();
+        EchoClient connection = control.open();
+        while (!connection.request().equals("web2")) {
+            connection.close();
+            connection = control.open();
         }
 
-        Program.End late =
-                command(control, "drain", target, "--wait", "--timeout", "1").end();
-        assertThat(late.status()).as(late.toString()).isEqualTo(1);
-        assertThat(late.output().getLast()).containsPattern(target + " +web +timeout +1 +1 ");
-        assertThat(kept.ask()).isEqualTo("web2");
-        command(control, "undrain", target).finish();
+        Program.Exit timedOut =
+                command(control, "drain", target, "--wait", "--timeout", "1").awaitExit();
+        assertThat(timedOut.status()).as(timedOut.toString()).isEqualTo(1);
+        assertThat(timedOut.output().getLast()).containsPattern(target + " +web +timeout +1 +1 ");
+        assertThat(connection.request()).isEqualTo("web2");
+        command(control, "undrain", target).awaitSuccess();
 
-        try (Program waiting = command(control, "drain", target, "--wait", "--proxy", "web")) {
-            waiting.await(line -> line.contains("gets no new connections; 1 left"));
-            assertThat(control.ask(50)).isEqualTo(Map.of("web1", 50));
-            assertThat(command(control, "status").finish())
+        try (Program drainCommand = command(control, "drain", target, "--wait", "--proxy", "web")) {
+            drainCommand.awaitLine(line -> line.contains("gets no new connections; 1 left"));
+            assertThat(control.request(50)).isEqualTo(Map.of("web1", 50));
+            assertThat(command(control, "status").awaitSuccess())
                     .anyMatch(line -> line.contains(target + "      50          0"));
-            assertThat(waiting.isAlive()).isTrue();
-            assertThat(kept.ask()).isEqualTo("web2");
-            kept.close();
-            assertThat(waiting.finish().getLast()).containsPattern(target + " +web +completed +0 +1 ");
+            assertThat(drainCommand.isAlive()).isTrue();
+            assertThat(connection.request()).isEqualTo("web2");
+            connection.close();
+            assertThat(drainCommand.awaitSuccess().getLast()).containsPattern(target + " +web +completed +0 +1 ");
         }
     }
 
-    private static Program command(ControlSite control, String... words) {
-        return control.weir().startCommand(words);
+    private static Program command(ControlSite control, String... arguments) {
+        return control.weir().startCommand(arguments);
     }
 
     @Test
     void draining_the_only_target_stops_new_connections_and_reports_the_reason() throws Exception {
         ControlSite control = shared.withNewService(1, "", "");
-        Console console = control.console();
-        long before = control.weir().verdict("no_target");
-        try (Conversation established = control.open()) {
-            established.ask();
-            console.post("drains", "{\"target\":\"" + control.target(1) + "\"}");
+        LabAdminClient api = control.api();
+        long before = control.weir().packetCount("no_target");
+        try (EchoClient established = control.open()) {
+            established.request();
+            api.post("drains", "{\"target\":\"" + control.target(1) + "\"}");
 
-            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
-            assertThat(established.ask()).isEqualTo("web1");
-            assertThat(console.reason(1)).isEqualTo("drained; no target is left");
-            assertThat(control.weir().verdict("no_target")).isGreaterThan(before);
+            assertThat(control.request()).isEqualTo(ControlSite.NO_RESPONSE);
+            assertThat(established.request()).isEqualTo("web1");
+            assertThat(api.reason(1)).isEqualTo("drained; no target is left");
+            assertThat(control.weir().packetCount("no_target")).isGreaterThan(before);
         }
     }
 }

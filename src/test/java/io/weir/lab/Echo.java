@@ -21,7 +21,7 @@ final class Echo {
     /** Starts the echo server on {@link Site#ECHO_PORT}, for IPv4 and IPv6. */
     static Echo serve(Host host, int megabytes) {
         ServerSocketChannel listener = host.lab()
-                .closes(host.in(() -> ServerSocketChannel.open().bind(new InetSocketAddress(Site.ECHO_PORT))));
+                .autoClose(host.in(() -> ServerSocketChannel.open().bind(new InetSocketAddress(Site.ECHO_PORT))));
         Thread.ofPlatform().daemon().start(() -> {
             try {
                 while (true) {
@@ -50,17 +50,17 @@ final class Echo {
      * Sends the test data to the echo server at this address, and closes the sending side. Checks that the same bytes
      * come back, followed by the end of the stream.
      */
-    void returnsTo(Host client, String address) throws Exception {
-        try (Visit visit = Visit.open(client, address, Site.ECHO_PORT)) {
-            FutureTask<Void> sending = new FutureTask<>(() -> {
-                visit.sendBulk(megabytes);
-                visit.socket().shutdownOutput();
+    void assertRoundTrip(Host client, String address) throws Exception {
+        try (EchoConnection connection = EchoConnection.open(client, address, Site.ECHO_PORT)) {
+            FutureTask<Void> sender = new FutureTask<>(() -> {
+                connection.sendBulk(megabytes);
+                connection.socket().shutdownOutput();
                 return null;
             });
-            Thread.ofPlatform().daemon().start(sending);
-            visit.expectBulk(megabytes);
-            sending.get();
-            assertThat(visit.socket().getInputStream().read()).isNegative();
+            Thread.ofPlatform().daemon().start(sender);
+            connection.expectBulk(megabytes);
+            sender.get();
+            assertThat(connection.socket().getInputStream().read()).isNegative();
         }
     }
 

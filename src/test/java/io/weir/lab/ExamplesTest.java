@@ -79,7 +79,7 @@ class ExamplesTest {
                 """.formatted(
                         Site.VIP_V4,
                         Site.PORT,
-                        first().address(),
+                        firstTarget().address(),
                         site.serverV4(2).address(),
                         site.lab().pins("examples"));
         Path namespace = Path.of("/run/netns", site.balancer().namespace());
@@ -95,7 +95,7 @@ class ExamplesTest {
         }
     }
 
-    private static Endpoint first() {
+    private static Endpoint firstTarget() {
         return site.serverV4(1);
     }
 
@@ -103,11 +103,11 @@ class ExamplesTest {
      * Opens a connection through a dedicated proxy, so that the connection does not affect the counters that other
      * tests check.
      */
-    private static Conversation open() {
+    private static EchoClient open() {
         try {
-            Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, 82);
-            conversation.ask();
-            return conversation;
+            EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, 82);
+            connection.request();
+            return connection;
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -129,11 +129,11 @@ class ExamplesTest {
     }
 
     /** The names of the servers that answer new connections. */
-    private static List<String> answers(int connections) {
+    private static List<String> respondingServers(int connections) {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < connections; i++) {
-            try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-                names.add(conversation.ask());
+            try (EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+                names.add(connection.request());
             } catch (IOException failed) {
                 throw new UncheckedIOException(failed);
             }
@@ -146,20 +146,20 @@ class ExamplesTest {
     void a_started_load_balancer_reports_its_status() {
         StartExample.print(lb);
         assertThat(lb.status().synchronised()).isTrue();
-        Await.until("both servers have answered", () -> answers(20).containsAll(List.of("web1", "web2")));
+        Await.until("both servers have answered", () -> respondingServers(20).containsAll(List.of("web1", "web2")));
     }
 
     /** Runs {@link ProxiesExample}, which changes proxies, routes, weights and interfaces. */
     @Test
     @Order(1)
     void the_configuration_can_be_changed_at_run_time() throws Exception {
-        try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-            String server = established.ask();
-            ProxiesExample.change(lb, "front", IpAddress.parse("192.0.2.81"), first(), site.serverV4(2));
-            assertThat(established.ask()).isEqualTo(server);
+        try (EchoClient established = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            String server = established.request();
+            ProxiesExample.change(lb, "front", IpAddress.parse("192.0.2.81"), firstTarget(), site.serverV4(2));
+            assertThat(established.request()).isEqualTo(server);
         }
         assertThat(lb.proxies().find("api")).isEmpty();
-        assertThat(answers(1)).hasSize(1);
+        assertThat(respondingServers(1)).hasSize(1);
     }
 
     /** Also checks that a proxy's ClientHello counts disappear when the proxy is removed. */
@@ -168,10 +168,10 @@ class ExamplesTest {
     void metrics_and_status_show_the_number_of_client_hellos() throws Exception {
         Listen listen =
                 new Listen(List.of("front"), 443, Optional.of(IpAddress.parse(Site.VIP_V4)), Set.of(Protocol.TCP));
-        Group group = new Group(List.of(Target.of(first())));
+        Group group = new Group(List.of(Target.of(firstTarget())));
         lb.proxies().add(new Proxy("https", listen, group, List.of(), List.of(), false, Optional.empty()));
         try {
-            SniExample.route(lb, "https", first(), site.serverV4(2));
+            SniExample.route(lb, "https", firstTarget(), site.serverV4(2));
             for (String name : List.of("a.example.com", "API.example.com", "example.com")) {
                 sendHello(name);
             }
@@ -182,7 +182,7 @@ class ExamplesTest {
             assertThat(lb.stats().hellos().get("https"))
                     .containsEntry(HelloOutcome.ROUTED, 2L)
                     .containsEntry(HelloOutcome.UNKNOWN_NAME, 1L);
-            assertThat(String.join("\n", new Weir(site.balancer(), "examples").ask("status")))
+            assertThat(String.join("\n", new Weir(site.balancer(), "examples").commandOutput("status")))
                     .containsPattern(":443 +\\*\\.example\\.com +\\S+ 70\\.0%,\\s+\\S+ 30\\.0%")
                     .containsPattern(":443 +routed +2\n.*:443 +unknown_name +1");
         } finally {
@@ -198,29 +198,29 @@ class ExamplesTest {
     @Order(6)
     void an_established_connection_keeps_its_server_when_source_routes_change() throws Exception {
         SourceRoute.Source clients = new SourceRoute.Source.Prefix(Cidr.parse("192.0.2.0/24"));
-        try (Conversation established = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-            String own = established.ask();
-            Endpoint other = own.equals("web1") ? site.serverV4(2) : first();
-            lb.routes("web").add(new SourceRoute(clients, new Group(List.of(Target.of(other))), false));
-            assertThat(answers(20)).doesNotContain(own);
-            assertThat(established.ask()).isEqualTo(own);
+        try (EchoClient established = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            String originalServer = established.request();
+            Endpoint otherTarget = originalServer.equals("web1") ? site.serverV4(2) : firstTarget();
+            lb.routes("web").add(new SourceRoute(clients, new Group(List.of(Target.of(otherTarget))), false));
+            assertThat(respondingServers(20)).doesNotContain(originalServer);
+            assertThat(established.request()).isEqualTo(originalServer);
             lb.routes("web").remove(clients);
-            Await.until("the original server answers again", () -> answers(20).contains(own));
-            assertThat(established.ask()).isEqualTo(own);
+            Await.until("the original server answers again", () -> respondingServers(20).contains(originalServer));
+            assertThat(established.request()).isEqualTo(originalServer);
         }
     }
 
     @Test
     @Order(5)
     void connections_can_be_observed_listed_and_ended() throws Exception {
-        List<Conversation> opened = new ArrayList<>();
+        List<EchoClient> opened = new ArrayList<>();
         FlowEvent event = StatisticsExample.hear(lb, () -> opened.add(open())).orElseThrow();
         assertThat(event).isInstanceOf(FlowEvent.Opened.class);
         assertThat(event.connection().proxy()).contains("heard");
         StatisticsExample.print(lb);
         assertThat(StatisticsExample.end(lb, event.connection().target().orElseThrow()))
                 .isPositive();
-        opened.forEach(Conversation::close);
+        opened.forEach(EchoClient::close);
     }
 
     @Test
@@ -249,13 +249,13 @@ class ExamplesTest {
                             :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 500}}}
                 """.formatted(site.lab().pins("health")));
         Backend server = Backend.start(host, "local", 8081);
-        List<String> words = BuiltProgram.wordsOfClass(HealthExample.class, file.toString(), "web", target.toString());
-        try (Program example = host.start(words.toArray(String[]::new))) {
-            example.await(line -> line.startsWith("Passed"));
-            example.await(line -> line.equals("listening"));
+        List<String> command = BuiltProgram.commandForClass(HealthExample.class, file.toString(), "web", target.toString());
+        try (Program example = host.start(command.toArray(String[]::new))) {
+            example.awaitLine(line -> line.startsWith("Passed"));
+            example.awaitLine(line -> line.equals("listening"));
             server.close();
-            example.await(line -> line.startsWith("HealthNotice") && line.contains("UNHEALTHY"));
-            assertThat(example.finish())
+            example.awaitLine(line -> line.startsWith("HealthNotice") && line.contains("UNHEALTHY"));
+            assertThat(example.awaitSuccess())
                     .contains("web 127.0.0.1:8081 is UNHEALTHY: connection refused", "all healthy: false");
         }
     }
@@ -264,18 +264,18 @@ class ExamplesTest {
     @Order(8)
     void a_target_is_drained_before_it_is_replaced() {
         List<DrainReport> drains = DrainExample.replace(
-                lb, "web", first(), () -> assertThat(answers(10)).containsOnly("web2"));
+                lb, "web", firstTarget(), () -> assertThat(respondingServers(10)).containsOnly("web2"));
         assertThat(drains).extracting(DrainReport::state).containsExactly(DrainStatus.State.COMPLETED);
-        assertThat(lb.drains().isDraining(first())).isFalse();
+        assertThat(lb.drains().isDraining(firstTarget())).isFalse();
     }
 
     @Test
     @Order(9)
     void a_circuit_breaker_can_be_opened_manually() {
         assertThat(CircuitsExample.cut(
-                        lb, first(), () -> assertThat(answers(10)).containsOnly("web2")))
+                        lb, firstTarget(), () -> assertThat(respondingServers(10)).containsOnly("web2")))
                 .hasSize(1);
-        lb.circuits().reset(Optional.empty(), first());
+        lb.circuits().reset(Optional.empty(), firstTarget());
     }
 
     @Test
@@ -291,10 +291,10 @@ class ExamplesTest {
         ClusterExample.print(lb);
         assertThat(lb.cluster().present()).containsExactly(new NodeId("lb-1"));
         assertThat(ClusterExample.synchronise(lb).isComplete()).isTrue();
-        ClusterExample.declare(lb, "web", first(), false);
-        Await.until("the target is down", () -> !lb.health().isHealthy("web", first()));
-        ClusterExample.declare(lb, "web", first(), true);
-        Await.until("the target is up", () -> lb.health().isHealthy("web", first()));
+        ClusterExample.declare(lb, "web", firstTarget(), false);
+        Await.until("the target is down", () -> !lb.health().isHealthy("web", firstTarget()));
+        ClusterExample.declare(lb, "web", firstTarget(), true);
+        Await.until("the target is up", () -> lb.health().isHealthy("web", firstTarget()));
     }
 
     @Test

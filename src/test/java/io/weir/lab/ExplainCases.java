@@ -20,13 +20,13 @@ abstract class ExplainCases extends TraceCases {
 
     private final Site site;
     private final Weir weir;
-    private final Console console;
+    private final LabAdminClient api;
 
-    ExplainCases(Site site, Weir weir, Console console) {
+    ExplainCases(Site site, Weir weir, LabAdminClient api) {
         super(site, weir);
         this.site = site;
         this.weir = weir;
-        this.console = console;
+        this.api = api;
     }
 
     @Test
@@ -34,22 +34,22 @@ abstract class ExplainCases extends TraceCases {
     void explain_does_not_advance_round_robin_or_create_a_flow() throws IOException {
         for (int round = 0; round < 3; round++) {
             long before =
-                    console.get("connections/count?proxy=turns").path("count").asLong();
-            JsonNode answer = explain(Site.CLIENT_V4 + ":30000", "86");
-            assertThat(explain(Site.CLIENT_V4 + ":30000", "86").path("target")).isEqualTo(answer.path("target"));
-            assertThat(console.get("connections/count?proxy=turns")
+                    api.get("connections/count?proxy=turns").path("count").asLong();
+            JsonNode explanation = explain(Site.CLIENT_V4 + ":30000", "86");
+            assertThat(explain(Site.CLIENT_V4 + ":30000", "86").path("target")).isEqualTo(explanation.path("target"));
+            assertThat(api.get("connections/count?proxy=turns")
                             .path("count")
                             .asLong())
                     .isEqualTo(before);
 
-            Conversation.Seen seen = site.lab()
-                    .closes(Conversation.tcp(site.client(), Site.VIP_V4, 86))
-                    .seen();
-            String number = seen.server().substring("web".length());
-            assertThat(answer.path("target").asText()).isEqualTo("10.80." + number + ".2:80");
-            assertThat(answer.path("source").asText()).isEqualTo("10.80." + number + ".1");
-            assertThat(answer.path("next-hop").asText()).isEqualTo("10.80." + number + ".2");
-            assertThat(answer.path("interface-name").asText()).isEqualTo("back" + number);
+            EchoClient.EchoReply reply = site.lab()
+                    .autoClose(EchoClient.tcp(site.client(), Site.VIP_V4, 86))
+                    .requestDetails();
+            String number = reply.server().substring("web".length());
+            assertThat(explanation.path("target").asText()).isEqualTo("10.80." + number + ".2:80");
+            assertThat(explanation.path("source").asText()).isEqualTo("10.80." + number + ".1");
+            assertThat(explanation.path("next-hop").asText()).isEqualTo("10.80." + number + ".2");
+            assertThat(explanation.path("interface-name").asText()).isEqualTo("back" + number);
         }
     }
 
@@ -60,10 +60,10 @@ abstract class ExplainCases extends TraceCases {
         for (int port = 20_000; port < 20_024; port++) {
             String target =
                     explain(Site.CLIENT_V4 + ":" + port, "80").path("target").asText();
-            try (Conversation made = Conversation.tcp(
+            try (EchoClient connection = EchoClient.tcp(
                     site.client(), new InetSocketAddress(Site.CLIENT_V4, port), Site.VIP_V4, 80, 5000)) {
-                servers.add(made.ask());
-                assertThat(target).isEqualTo(made.ask().equals("web1") ? "10.80.1.2:80" : "10.80.2.2:80");
+                servers.add(connection.request());
+                assertThat(target).isEqualTo(connection.request().equals("web1") ? "10.80.1.2:80" : "10.80.2.2:80");
                 JsonNode existing = explain(Site.CLIENT_V4 + ":" + port, "80");
                 assertThat(List.of(
                                 existing.path("state").asText(),
@@ -82,7 +82,7 @@ abstract class ExplainCases extends TraceCases {
     @Order(4)
     void explain_detects_that_the_client_port_already_has_a_connection_to_the_target() throws IOException {
         for (int port = 26_000; port < 26_008; port++) {
-            site.lab().closes(from(port, 91)).ask();
+            site.lab().autoClose(connectFrom(port, 91)).request();
 
             assertThat(explain(Site.CLIENT_V4 + ":" + port, "92").path("reason").asText())
                     .isEqualTo("reply_taken");
@@ -94,15 +94,15 @@ abstract class ExplainCases extends TraceCases {
     @Test
     @Order(5)
     void explain_accepts_the_udp_and_sni_options() throws IOException {
-        Conversation datagrams = site.lab().closes(Conversation.udp(site.client(), Site.VIP_V4, 91));
-        datagrams.ask();
-        String client = Site.CLIENT_V4 + ":" + datagrams.local().getPort();
+        EchoClient udp = site.lab().autoClose(EchoClient.udp(site.client(), Site.VIP_V4, 91));
+        udp.request();
+        String client = Site.CLIENT_V4 + ":" + udp.local().getPort();
 
         assertThat(weir.startCommand("explain", client, "192.0.2.80:91", "--udp")
-                        .finish())
+                        .awaitSuccess())
                 .anyMatch(line -> line.matches("record .* on this node.*"));
         assertThat(weir.startCommand("explain", client, "192.0.2.80:87", "--sni", "a.shop.test", "--json")
-                        .finish())
+                        .awaitSuccess())
                 .anyMatch(line -> line.matches(".*\"target\" ?: ?\"10.80.2.2:80\".*"));
     }
 
@@ -110,11 +110,11 @@ abstract class ExplainCases extends TraceCases {
     @Order(6)
     void explain_predicts_the_target_when_a_client_reuses_the_port_of_a_closed_connection() throws IOException {
         for (int round = 0; round < 4; round++) {
-            JsonNode answer = explain(Site.CLIENT_V4 + ":25000", "86");
-            assertThat(answer.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");
-            try (Conversation made = from(25_000, 86)) {
-                assertThat(answer.path("target").asText())
-                        .isEqualTo("10.80." + made.seen().server().substring("web".length()) + ".2:80");
+            JsonNode explanation = explain(Site.CLIENT_V4 + ":25000", "86");
+            assertThat(explanation.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");
+            try (EchoClient connection = connectFrom(25_000, 86)) {
+                assertThat(explanation.path("target").asText())
+                        .isEqualTo("10.80." + connection.requestDetails().server().substring("web".length()) + ".2:80");
             }
             Await.until(
                     "the flow is closed",
@@ -131,7 +131,7 @@ abstract class ExplainCases extends TraceCases {
         assertThat(explain(Site.CLIENT_V4, "80").path("shares").toString())
                 .isEqualTo(
                         "[{\"target\":\"10.80.1.2:80\",\"percent\":75.0},{\"target\":\"10.80.2.2:80\",\"percent\":25.0}]");
-        assertThat(console.get("explain?client=%5B2001:db8::10%5D:9&vip=%5B2001:db8::80%5D:80")
+        assertThat(api.get("explain?client=%5B2001:db8::10%5D:9&vip=%5B2001:db8::80%5D:80")
                         .path("target")
                         .asText())
                 .isEqualTo("[fd80:1::2]:80");
@@ -147,18 +147,18 @@ abstract class ExplainCases extends TraceCases {
         assertThat(explain(Site.CLIENT_V4, "94").path("reason").asText()).isEqualTo("hello_rejected");
         assertThat(explain(Site.CLIENT_V4, "94&sni=b.test").path("target").asText())
                 .isEqualTo("10.80.1.2:80");
-        assertThat(explain(STRANGER + ":9", "80").path("target").isNull()).isTrue();
-        assertThat(weir.startCommand("explain", STRANGER, "192.0.2.80:80").finish())
+        assertThat(explain(OTHER_CLIENT + ":9", "80").path("target").isNull()).isTrue();
+        assertThat(weir.startCommand("explain", OTHER_CLIENT, "192.0.2.80:80").awaitSuccess())
                 .anyMatch(line -> line.matches("rule +:deny 192.0.2.11.*"))
                 .anyMatch(line -> line.matches("refused +denied: .*"));
     }
 
-    private Conversation from(int clientPort, int port) throws IOException {
-        return Conversation.tcp(
+    private EchoClient connectFrom(int clientPort, int port) throws IOException {
+        return EchoClient.tcp(
                 site.client(), new InetSocketAddress(Site.CLIENT_V4, clientPort), Site.VIP_V4, port, 5000);
     }
 
     JsonNode explain(String client, String port) {
-        return console.get("explain?client=" + client + "&vip=192.0.2.80:" + port);
+        return api.get("explain?client=" + client + "&vip=192.0.2.80:" + port);
     }
 }

@@ -29,13 +29,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FaultTest {
 
-    private static final int ROOM = 1000;
+    private static final int CAPACITY = 1000;
 
     /**
      * Settings with short timeouts for half-open and closed connections, so that the flow table empties between tests.
      */
     private static final Settings SETTINGS = Settings.DEFAULT
-            .withMaxConnections(ROOM)
+            .withMaxConnections(CAPACITY)
             .withTimeouts(new Settings.Timeouts(
                     Duration.ofSeconds(300), Duration.ofSeconds(60), Duration.ofSeconds(5), Duration.ofSeconds(1)));
 
@@ -45,7 +45,7 @@ class FaultTest {
 
     @BeforeAll
     static void build() {
-        site = Site.twoArm(1, Frames.WHOLE);
+        site = Site.twoArm(1, Frames.NO_OFFLOADS);
         weir = new Weir(site.balancer(), "weir");
         node = weir.run(site.desired(SETTINGS.withXdpMode(XdpMode.NATIVE), 100));
     }
@@ -56,7 +56,7 @@ class FaultTest {
     }
 
     private static void switchTo(XdpMode mode) {
-        site.switchTo(mode, () -> weir.reconfigure(weir.text(site.desired(SETTINGS.withXdpMode(mode), 100))));
+        site.switchMode(mode, () -> weir.reconfigure(weir.configText(site.desired(SETTINGS.withXdpMode(mode), 100))));
     }
 
     /**
@@ -66,18 +66,18 @@ class FaultTest {
     @Test
     @Order(1)
     void forwarding_falls_back_to_tc_when_a_NIC_refuses_redirected_frames() throws Exception {
-        try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-            String server = conversation.ask();
-            assertThat(weir.verdict("redirect_lost")).isZero();
+        try (EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            String server = connection.request();
+            assertThat(weir.packetCount("redirect_lost")).isZero();
             // Turn off GRO on the server's veth, so that XDP redirects to the server fail. Without GRO, the veth has no
             // receive queue for redirected frames.
             site.serverHost(1).run("ethtool -K eth0 gro off");
-            for (int question = 0; question < 100; question++) {
-                assertThat(conversation.ask()).isEqualTo(server);
+            for (int i = 0; i < 100; i++) {
+                assertThat(connection.request()).isEqualTo(server);
             }
-            long lost = weir.verdict("redirect_lost");
+            long lost = weir.packetCount("redirect_lost");
             assertThat(lost).isPositive();
-            Proof.say("a NIC refused %d redirected frames, then TC forwarded all requests", lost);
+            Measurements.report("a NIC refused %d redirected frames, then TC forwarded all requests", lost);
         } finally {
             site.serverHost(1).run("ethtool -K eth0 gro on");
         }
@@ -88,41 +88,41 @@ class FaultTest {
     @Order(2)
     void forwarding_resumes_when_a_deleted_interface_is_recreated(XdpMode mode) throws Exception {
         switchTo(mode);
-        try (Conversation cut = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
-                Conversation busy = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-            cut.ask();
-            AtomicBoolean over = new AtomicBoolean();
-            AtomicLong answered = new AtomicLong();
-            CompletableFuture<Void> talk = CompletableFuture.runAsync(() -> talk(busy, over, answered));
-            Await.until("the busy connection has a response", () -> answered.get() > 0);
+        try (EchoClient idle = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT);
+                EchoClient busy = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            idle.request();
+            AtomicBoolean stopped = new AtomicBoolean();
+            AtomicLong responses = new AtomicLong();
+            CompletableFuture<Void> traffic = CompletableFuture.runAsync(() -> sendRequests(busy, stopped, responses));
+            Await.until("the busy connection has a response", () -> responses.get() > 0);
 
-            site.pullFront();
-            long before = answered.get();
-            site.plugFront();
+            site.deleteFrontLink();
+            long before = responses.get();
+            site.recreateFrontLink();
             // Add the VIP only after the data path is attached. Otherwise the packets of established connections would
             // reach the host's own TCP stack, which would reset these connections.
-            Await.until("the data path is attached", () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
-            site.addressFront();
+            Await.until("the data path is attached", () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
+            site.restoreFrontAddresses();
 
-            Await.until("new connections are answered", () -> answers(Site.VIP_V4) && answers(Site.VIP_V6));
-            assertThat(cut.ask()).as("the idle connection survived").isEqualTo("web1");
-            Await.until("the busy connection resumes", () -> talk.isDone() || answered.get() > before);
-            over.set(true);
-            talk.join();
-            assertThat(answered).hasValueGreaterThan(before);
+            Await.until("new connections are answered", () -> responds(Site.VIP_V4) && responds(Site.VIP_V6));
+            assertThat(idle.request()).as("the idle connection survived").isEqualTo("web1");
+            Await.until("the busy connection resumes", () -> traffic.isDone() || responses.get() > before);
+            stopped.set(true);
+            traffic.join();
+            assertThat(responses).hasValueGreaterThan(before);
             assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
-            Proof.say("%s: forwarding resumed after the interface was recreated under traffic", mode);
+            Measurements.report("%s: forwarding resumed after the interface was recreated under traffic", mode);
         }
     }
 
-    private static void talk(Conversation conversation, AtomicBoolean over, AtomicLong answered) {
+    private static void sendRequests(EchoClient connection, AtomicBoolean stopped, AtomicLong responses) {
         try {
-            while (!over.get()) {
-                assertThat(conversation.ask()).isEqualTo("web1");
-                answered.incrementAndGet();
+            while (!stopped.get()) {
+                assertThat(connection.request()).isEqualTo("web1");
+                responses.incrementAndGet();
             }
-        } catch (IOException broken) {
-            throw new UncheckedIOException(broken);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -130,20 +130,20 @@ class FaultTest {
     @Order(4)
     void closed_connections_expire_while_the_node_process_is_dead() throws Exception {
         startEmptyInTcMode();
-        List<Conversation> open = Crowd.open(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
-        for (Conversation conversation : open) {
-            conversation.ask();
+        List<EchoClient> clients = ParallelClients.open(20, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        for (EchoClient connection : clients) {
+            connection.request();
         }
         node.kill();
-        Conversation kept = open.removeFirst();
-        assertThat(connections()).isEqualTo(20);
+        EchoClient stillOpen = clients.removeFirst();
+        assertThat(listedConnections()).isEqualTo(20);
 
-        open.forEach(Conversation::close);
+        clients.forEach(EchoClient::close);
 
         Await.until("the closed connections have expired", () -> pinnedConnections() == 1);
-        assertThat(connections()).isEqualTo(1);
-        assertThat(kept.ask()).isEqualTo("web1");
-        kept.close();
+        assertThat(listedConnections()).isEqualTo(1);
+        assertThat(stillOpen.request()).isEqualTo("web1");
+        stillOpen.close();
     }
 
     private static void startEmptyInTcMode() {
@@ -152,8 +152,8 @@ class FaultTest {
     }
 
     /** Returns the number of connections that {@code weir connections} lists. */
-    private static int connections() {
-        return (int) weir.ask("connections", "--json").stream()
+    private static int listedConnections() {
+        return (int) weir.commandOutput("connections", "--json").stream()
                 .filter(line -> line.contains("\"client\""))
                 .count();
     }
@@ -161,17 +161,17 @@ class FaultTest {
     /** Counts the connections that {@code weir connections} would list, but without formatting them. */
     private static int pinnedConnections() {
         AtomicInteger count = new AtomicInteger();
-        return weir.directly(pinned -> {
+        return weir.runInProcess(pinned -> {
             pinned.connections((_, _) -> count.incrementAndGet() > 0);
             return count.get();
         });
     }
 
-    private static boolean answers(String vip) {
-        try (Conversation conversation =
-                Conversation.tcp(site.client(), new java.net.InetSocketAddress(0).getAddress(), vip, Site.PORT, 1000)) {
-            return conversation.ask().equals("web1");
-        } catch (IOException notYet) {
+    private static boolean responds(String vip) {
+        try (EchoClient connection =
+                EchoClient.tcp(site.client(), new java.net.InetSocketAddress(0).getAddress(), vip, Site.PORT, 1000)) {
+            return connection.request().equals("web1");
+        } catch (IOException e) {
             return false;
         }
     }
@@ -180,29 +180,29 @@ class FaultTest {
     @Order(3)
     void a_full_flow_table_is_reported_and_established_connections_survive() throws Exception {
         startEmptyInTcMode();
-        long before = weir.verdict("table_full");
-        List<Conversation> inside =
-                new ArrayList<>(Crowd.open(ROOM, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)));
-        for (Conversation conversation : inside) {
-            conversation.ask();
+        long before = weir.packetCount("table_full");
+        List<EchoClient> withinCapacity =
+                new ArrayList<>(ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)));
+        for (EchoClient connection : withinCapacity) {
+            connection.request();
         }
         // Connections beyond :max-connections are still served, but their flow records may be evicted.
-        List<Conversation> beyond = Crowd.open(ROOM, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
-        int answered = 0;
-        for (Conversation conversation : beyond) {
-            answered += conversation.ask().equals("web1") ? 1 : 0;
+        List<EchoClient> overCapacity = ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        int responses = 0;
+        for (EchoClient connection : overCapacity) {
+            responses += connection.request().equals("web1") ? 1 : 0;
         }
 
-        long counted = weir.verdict("table_full") - before;
-        assertThat(counted).isPositive();
-        for (Conversation conversation : inside) {
-            assertThat(conversation.ask()).isEqualTo("web1");
+        long tableFullPackets = weir.packetCount("table_full") - before;
+        assertThat(tableFullPackets).isPositive();
+        for (EchoClient connection : withinCapacity) {
+            assertThat(connection.request()).isEqualTo("web1");
         }
-        Proof.say(
+        Measurements.report(
                 "a table for %d connections: %d more were served, %d packets counted as table_full, and all"
                         + " %d earlier connections survived",
-                ROOM, answered, counted, ROOM);
-        inside.forEach(Conversation::close);
-        beyond.forEach(Conversation::close);
+                CAPACITY, responses, tableFullPackets, CAPACITY);
+        withinCapacity.forEach(EchoClient::close);
+        overCapacity.forEach(EchoClient::close);
     }
 }

@@ -27,13 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class FullNatAndProxyProtocolTest {
 
-    private static Office office;
-    private static Lab.Checkpoint bare;
+    private static OfficeNetwork office;
+    private static Lab.Checkpoint checkpoint;
 
     @BeforeAll
     static void build() {
-        office = new Office(XdpMode.GENERIC);
-        bare = office.lab.checkpoint();
+        office = new OfficeNetwork(XdpMode.GENERIC);
+        checkpoint = office.lab.checkpoint();
     }
 
     @AfterAll
@@ -49,17 +49,17 @@ class FullNatAndProxyProtocolTest {
 
         @BeforeParameterizedClassInvocation
         static void switchTo(XdpMode mode) {
-            office.switchTo(mode, FullNatCases.API_AND_METRICS);
+            office.switchMode(mode, FullNatCases.API_AND_METRICS);
             for (Host client : List.of(office.client, office.neighbour, office.near)) {
-                client.usePorts(25_000 + 10_000 * mode.ordinal(), 10_000);
+                client.setEphemeralPorts(25_000 + 10_000 * mode.ordinal(), 10_000);
             }
         }
 
         @AfterParameterizedClassInvocation
-        static void restoreOffice(XdpMode mode) {
-            office.lab.rollBack(bare);
+        static void restoreNetwork(XdpMode mode) {
+            office.lab.rollBack(checkpoint);
             List.of(office.router, office.neighbour).forEach(host -> host.ip("neigh flush all"));
-            assertThat(office.weir.attachedAs("eth0")).isEqualToIgnoringCase(mode.name());
+            assertThat(office.weir.attachMode("eth0")).isEqualToIgnoringCase(mode.name());
         }
     }
 

@@ -4,8 +4,8 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.lab.Conversation.Seen;
-import io.weir.lab.Office.At;
+import io.weir.lab.EchoClient.EchoReply;
+import io.weir.lab.OfficeNetwork.DualStack;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** Tests full NAT in the {@link Office} network. The servers and their routes need no changes for this mode. */
+/** Tests full NAT in the {@link OfficeNetwork} network. The servers and their routes need no changes for this mode. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FullNatCases {
 
@@ -23,55 +23,55 @@ abstract class FullNatCases {
      */
     static final String API_AND_METRICS = ":metrics {:enabled true} :admin-api {:enabled true}";
 
-    private static final String FULL = ":mode :full-nat ";
-    private static final int SERVED = 8085;
+    private static final String FULL_NAT = ":mode :full-nat ";
+    private static final int TARGET_PORT = 8085;
     private static final int TO_NEAR = 80;
     private static final int TO_FAR = 81;
     private static final int TO_CONTAINER = 82;
     private static final int TO_THIS_HOST = 83;
-    private static final int BY_SPARE = 84;
+    private static final int FROM_SPARE_SOURCE = 84;
 
-    private final Office office;
+    private final OfficeNetwork office;
     private Echo echo;
 
-    FullNatCases(Office office) {
+    FullNatCases(OfficeNetwork office) {
         this.office = office;
     }
 
     @BeforeAll
     void build() {
         List.of(office.near, office.far, office.container, office.balancer)
-                .forEach(host -> Backend.start(host, host.role(), SERVED));
+                .forEach(host -> Backend.start(host, host.role(), TARGET_PORT));
         echo = Echo.serve(office.far, 16);
-        Tenant.start(office.far, "tenant", SniSite.EXACT_PORT);
+        NamedEchoServer.start(office.far, "tenant", SniSite.EXACT_PORT);
         office.weir.runOrReconfigure(office.configuration(
-                Office.proxies(TO_NEAR, Office.NEAR, SERVED, FULL)
-                        + Office.proxies(TO_FAR, Office.FAR, SERVED, FULL)
-                        + Office.proxies(TO_CONTAINER, Office.CONTAINER, SERVED, FULL)
-                        + Office.proxies(TO_THIS_HOST, Office.BALANCER, SERVED, FULL)
-                        + Office.proxies(
-                                BY_SPARE,
-                                Office.FAR,
-                                SERVED,
-                                FULL + ":source-addresses [\"192.0.2.81\" \"2001:db8::81\"]")
-                        + Office.proxies(Site.ECHO_PORT, Office.FAR, Site.ECHO_PORT, FULL)
-                        + Office.proxies(
+                OfficeNetwork.proxies(TO_NEAR, OfficeNetwork.NEAR, TARGET_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(TO_FAR, OfficeNetwork.FAR, TARGET_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(TO_CONTAINER, OfficeNetwork.CONTAINER, TARGET_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(TO_THIS_HOST, OfficeNetwork.BALANCER, TARGET_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(
+                                FROM_SPARE_SOURCE,
+                                OfficeNetwork.FAR,
+                                TARGET_PORT,
+                                FULL_NAT + ":source-addresses [\"192.0.2.81\" \"2001:db8::81\"]")
+                        + OfficeNetwork.proxies(Site.ECHO_PORT, OfficeNetwork.FAR, Site.ECHO_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(
                                 SniSite.PORT,
-                                Office.FAR,
-                                SERVED,
-                                FULL + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
+                                OfficeNetwork.FAR,
+                                TARGET_PORT,
+                                FULL_NAT + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
                 ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} "
                         + API_AND_METRICS));
     }
 
     /** Checks which server answers and which source address it sees. Covers TCP and UDP over IPv4 and IPv6. */
-    private static void assertSeen(Host from, int port, String server, At source) throws IOException {
-        for (String vip : Office.VIP.both()) {
-            for (Conversation open : List.of(Conversation.tcp(from, vip, port), Conversation.udp(from, vip, port))) {
-                try (open) {
-                    assertThat(open.seen())
-                            .extracting(Seen::server, Seen::address)
-                            .containsExactly(server, source.like(vip));
+    private static void assertServerAndSource(Host client, int port, String server, DualStack source) throws IOException {
+        for (String vip : OfficeNetwork.VIP.both()) {
+            for (EchoClient connection : List.of(EchoClient.tcp(client, vip, port), EchoClient.udp(client, vip, port))) {
+                try (connection) {
+                    assertThat(connection.requestDetails())
+                            .extracting(EchoReply::server, EchoReply::address)
+                            .containsExactly(server, source.sameFamilyAs(vip));
                 }
             }
         }
@@ -79,28 +79,28 @@ abstract class FullNatCases {
 
     @Test
     void the_nat_source_defaults_to_the_VIP_if_the_target_is_in_the_local_subnet() throws IOException {
-        for (Host from : List.of(office.client, office.neighbour, office.near)) {
-            assertSeen(from, TO_NEAR, "near", Office.VIP);
+        for (Host client : List.of(office.client, office.neighbour, office.near)) {
+            assertServerAndSource(client, TO_NEAR, "near", OfficeNetwork.VIP);
         }
     }
 
     @Test
     void the_nat_source_defaults_to_the_host_address_if_the_target_is_behind_a_router() throws IOException {
-        assertSeen(office.client, TO_FAR, "far", Office.BALANCER);
-        assertSeen(office.client, BY_SPARE, "far", Office.SPARE);
+        assertServerAndSource(office.client, TO_FAR, "far", OfficeNetwork.BALANCER);
+        assertServerAndSource(office.client, FROM_SPARE_SOURCE, "far", OfficeNetwork.SPARE);
     }
 
     @Test
     void a_container_sees_its_gateway_as_the_source_address() throws IOException {
-        assertSeen(office.client, TO_CONTAINER, "container", Office.CONTAINERS_GATEWAY);
+        assertServerAndSource(office.client, TO_CONTAINER, "container", OfficeNetwork.CONTAINERS_GATEWAY);
         // A server that runs directly on the load balancer's host, outside any container, sees the client's address.
-        assertSeen(office.client, TO_THIS_HOST, "lb", Office.CLIENT);
+        assertServerAndSource(office.client, TO_THIS_HOST, "lb", OfficeNetwork.CLIENT);
     }
 
     @Test
     void the_explain_command_reports_that_a_target_runs_on_the_load_balancer_host() {
-        String steps = new Console(office.balancer)
-                .get("explain?client=%s&vip=%s:%d".formatted(Office.CLIENT.v4(), Site.VIP_V4, TO_THIS_HOST))
+        String steps = new LabAdminClient(office.balancer)
+                .get("explain?client=%s&vip=%s:%d".formatted(OfficeNetwork.CLIENT.v4(), Site.VIP_V4, TO_THIS_HOST))
                 .path("steps")
                 .toString();
         assertThat(steps).contains("the target sees the client, and runs on this host");
@@ -108,49 +108,49 @@ abstract class FullNatCases {
 
     @Test
     void a_full_nat_node_does_not_route_packets_addressed_directly_to_a_target() {
-        for (String target : Office.CONTAINER.both()) {
-            office.neighbour.ip("route replace " + target + " via " + Office.BALANCER.like(target));
+        for (String target : OfficeNetwork.CONTAINER.both()) {
+            office.neighbour.ip("route replace " + target + " via " + OfficeNetwork.BALANCER.sameFamilyAs(target));
         }
         assertThat(office.balancer
                         .run(
                                 "sysctl -n net.ipv4.conf.eth0.forwarding net.ipv4.conf.container.forwarding net.ipv6.conf.all.forwarding")
                         .lines())
                 .containsOnly("0");
-        for (String target : Office.CONTAINER.both()) {
-            assertThatThrownBy(() -> Conversation.tcp(office.neighbour, new InetSocketAddress(0), target, SERVED, 200))
+        for (String target : OfficeNetwork.CONTAINER.both()) {
+            assertThatThrownBy(() -> EchoClient.tcp(office.neighbour, new InetSocketAddress(0), target, TARGET_PORT, 200))
                     .isInstanceOf(IOException.class);
         }
     }
 
     @Test
     void bulk_data_and_sni_connections_arrive_intact() throws Exception {
-        for (String vip : Office.VIP.both()) {
-            echo.returnsTo(office.client, vip);
-            try (Visit visit = Visit.open(office.client, vip, SniSite.PORT)) {
-                assertThat(visit.greet(Visit.hello("a.test", 1700))).isEqualTo("tenant");
-                visit.exchange(2);
+        for (String vip : OfficeNetwork.VIP.both()) {
+            echo.assertRoundTrip(office.client, vip);
+            try (EchoConnection connection = EchoConnection.open(office.client, vip, SniSite.PORT)) {
+                assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700))).isEqualTo("tenant");
+                connection.exchange(2);
             }
         }
     }
 
     @Test
     void fragmented_datagrams_arrive_in_both_directions() throws IOException {
-        for (String vip : Office.VIP.both()) {
-            try (Conversation udp = Conversation.udp(office.client, vip, TO_FAR)) {
-                assertThat(udp.seen("x".repeat(5000)).address()).isEqualTo(Office.BALANCER.like(vip));
+        for (String vip : OfficeNetwork.VIP.both()) {
+            try (EchoClient udp = EchoClient.udp(office.client, vip, TO_FAR)) {
+                assertThat(udp.requestDetails("x".repeat(5000)).address()).isEqualTo(OfficeNetwork.BALANCER.sameFamilyAs(vip));
             }
         }
     }
 
     @Test
     void the_connection_list_shows_both_the_client_address_and_the_nat_source_address() throws IOException {
-        try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, BY_SPARE)) {
-            String source = Office.SPARE.v4() + ":" + open.seen().client().getPort() + " ";
-            assertThat(office.weir.ask("connections", "--limit", "100000"))
+        try (EchoClient connection = EchoClient.tcp(office.client, Site.VIP_V4, FROM_SPARE_SOURCE)) {
+            String source = OfficeNetwork.SPARE.v4() + ":" + connection.requestDetails().client().getPort() + " ";
+            assertThat(office.weir.commandOutput("connections", "--limit", "100000"))
                     .filteredOn(line -> (line + " ").contains(source) && line.contains("tcp"))
                     .singleElement()
                     .asString()
-                    .contains(Office.CLIENT.v4() + ":" + open.local().getPort());
+                    .contains(OfficeNetwork.CLIENT.v4() + ":" + connection.local().getPort());
             Await.until(
                     "the port is counted",
                     () -> office.balancer
@@ -158,15 +158,15 @@ abstract class FullNatCases {
                             .lines()
                             .anyMatch(line -> line.matches("lb_source_ports_used\\{.*p84-4.*} [1-9].*")));
         }
-        assertThat(new Console(office.balancer).get("status").path("sources").toString())
-                .contains(Office.SPARE.v4(), Office.BALANCER.v6(), Office.VIP.v4());
+        assertThat(new LabAdminClient(office.balancer).get("status").path("sources").toString())
+                .contains(OfficeNetwork.SPARE.v4(), OfficeNetwork.BALANCER.v6(), OfficeNetwork.VIP.v4());
     }
 
     @Test
     void no_translated_source_port_is_in_the_ephemeral_range_of_the_host() {
-        List<Integer> ports = Crowd.repeat(300, () -> {
-            try (Conversation open = Conversation.tcp(office.client, Site.VIP_V4, TO_FAR)) {
-                return open.seen().client().getPort();
+        List<Integer> ports = ParallelClients.repeat(300, () -> {
+            try (EchoClient connection = EchoClient.tcp(office.client, Site.VIP_V4, TO_FAR)) {
+                return connection.requestDetails().client().getPort();
             }
         });
         assertThat(office.balancer.run("sysctl -n net.ipv4.ip_local_port_range"))

@@ -3,7 +3,7 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.failover.Blow;
+import io.weir.failover.Fault;
 import io.weir.failover.Drill;
 import io.weir.failover.Drill.Result;
 import io.weir.failover.Rack;
@@ -29,8 +29,8 @@ class FullNatPairTest {
     @Test
     @Tag("slow")
     void plain_tcp_connections_survive_the_failure_of_their_node() {
-        Leftovers.ofTheDead(PREFIX);
-        try (Drill drill = new Drill(PREFIX, 2, WeirBalancer::inFullNat)) {
+        Leftovers.removeOrphans(PREFIX);
+        try (Drill drill = new Drill(PREFIX, 2, WeirBalancer::withFullNat)) {
             assertConnectionsSurviveFailure(drill, Rack.BACKEND_PORT);
         }
     }
@@ -42,27 +42,27 @@ class FullNatPairTest {
     static void assertConnectionsSurviveFailure(Drill drill, int port) {
         drill.rack().in(Rack.BACKEND, "ip -4 route del default; ip -6 route del default");
         drill.client().hold(CONNECTIONS);
-        Set<Integer> first = sourcePorts(drill, port);
+        Set<Integer> firstNodePorts = sourcePorts(drill, port);
         // Wait for the backup, because on a busy host the master may not have replicated the newest connections yet.
         WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
-        Await.until("the backup has all connections", () -> backup.held() >= CONNECTIONS && backup.synchronize());
+        Await.until("the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());
 
-        Result result = drill.strike(Blow.KILL, Duration.ofMillis(500));
+        Result result = drill.failMaster(Fault.KILL, Duration.ofMillis(500));
         assertThat(result.outcome().failures()).isEmpty();
         assertThat(result.outcome().survivors()).isEqualTo(CONNECTIONS);
 
         drill.client().hold(2 * CONNECTIONS);
-        Set<Integer> second = sourcePorts(drill, port);
-        second.removeAll(first);
-        assertThat(first)
+        Set<Integer> secondNodePorts = sourcePorts(drill, port);
+        secondNodePorts.removeAll(firstNodePorts);
+        assertThat(firstNodePorts)
                 .as("source ports of the first node")
                 .hasSizeGreaterThan(CONNECTIONS / 2)
-                .allMatch(one -> one % 2 == 0);
-        assertThat(second)
+                .allMatch(sourcePort -> sourcePort % 2 == 0);
+        assertThat(secondNodePorts)
                 .as("source ports of the second node")
                 .hasSizeGreaterThan(CONNECTIONS / 2)
-                .allMatch(one -> one % 2 == 1);
-        Proof.say(
+                .allMatch(sourcePort -> sourcePort % 2 == 1);
+        Measurements.report(
                 "full NAT: %d connections survived, VIPs on the other node after %.0f ms",
                 CONNECTIONS, result.movedMillis());
     }

@@ -1,7 +1,7 @@
 package io.weir.lab;
 
 import io.weir.linux.NetworkNamespace;
-import io.weir.testing.DirectCommands;
+import io.weir.testing.InProcessCommands;
 import io.weir.testing.Namespaces;
 import io.weir.testing.Run;
 import java.nio.file.Files;
@@ -30,20 +30,20 @@ public final class Host {
     private final String namespace;
     private final String role;
     private final Lab lab;
-    private final ThreadPoolExecutor inside;
+    private final ThreadPoolExecutor executor;
 
-    private Host(String namespace, String role, Lab lab, ThreadPoolExecutor inside) {
+    private Host(String namespace, String role, Lab lab, ThreadPoolExecutor executor) {
         this.namespace = namespace;
         this.role = role;
         this.lab = lab;
-        this.inside = inside;
+        this.executor = executor;
     }
 
-    static Host make(String namespace, String role, Lab lab) {
+    static Host create(String namespace, String role, Lab lab) {
         Run.command("ip", "netns", "add", namespace);
         ShortCommand.run(path(namespace), "", "ip", "link", "set", "lo", "up");
         try {
-            Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::threadHere));
+            Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::newNamespaceExecutor));
             // Disable duplicate address detection. While it runs, the link-local address cannot be used for neighbour
             // discovery, so packets would be lost for a second.
             host.sysctl("net.ipv6.conf.all.accept_dad=0", "net.ipv6.conf.default.accept_dad=0");
@@ -54,16 +54,16 @@ public final class Host {
     }
 
     /** Returns a single-thread executor whose thread stays in the caller's network namespace. */
-    private static ThreadPoolExecutor threadHere() {
-        ThreadPoolExecutor thread = new ThreadPoolExecutor(
+    private static ThreadPoolExecutor newNamespaceExecutor() {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 1,
                 1,
                 0,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(),
                 Thread.ofPlatform().daemon().factory());
-        thread.prestartAllCoreThreads();
-        return thread;
+        pool.prestartAllCoreThreads();
+        return pool;
     }
 
     private static Path path(String namespace) {
@@ -84,19 +84,19 @@ public final class Host {
 
     /** Runs a task on a thread in the namespace. Sockets and threads that the task creates inherit the namespace. */
     public <T> T in(Callable<T> work) {
-        return result(inside.submit(work));
+        return join(executor.submit(work));
     }
 
     /** Like {@link #in}, but on a new thread, so that long work does not block other callers. */
-    <T> T beside(Callable<T> work) {
+    <T> T inNewThread(Callable<T> work) {
         FutureTask<T> task = new FutureTask<>(work);
         in(() -> Thread.ofPlatform().daemon().start(task));
-        return result(task);
+        return join(task);
     }
 
-    private <T> T result(Future<T> work) {
+    private <T> T join(Future<T> future) {
         try {
-            return work.get();
+            return future.get();
         } catch (ExecutionException failed) {
             throw new IllegalStateException(role + ": " + failed.getCause(), failed.getCause());
         } catch (InterruptedException interrupted) {
@@ -109,25 +109,25 @@ public final class Host {
      * Returns the command line that runs a program in the network namespace. The command does not remount /sys, because
      * a new mount would hide the pinned BPF objects.
      */
-    List<String> words(List<String> program) {
-        List<String> words = new ArrayList<>(List.of("nsenter", "--net=" + path(namespace)));
-        words.addAll(program);
-        return words;
+    List<String> commandLine(List<String> program) {
+        List<String> argv = new ArrayList<>(List.of("nsenter", "--net=" + path(namespace)));
+        argv.addAll(program);
+        return argv;
     }
 
     /** Starts a program in the namespace. It is stopped when the lab closes. */
-    public Program start(String... words) {
-        return lab.closes(Program.start(role + ": " + words[0], words(List.of(words))));
+    public Program start(String... argv) {
+        return lab.autoClose(Program.start(role + ": " + argv[0], commandLine(List.of(argv))));
     }
 
     /** Runs a shell command in the namespace and returns its output. The command must succeed. */
-    public String run(String line) {
-        return command("sh", "-ec", line);
+    public String run(String script) {
+        return command("sh", "-ec", script);
     }
 
     /** Like {@link #run}, but without a shell. */
-    String command(String... words) {
-        return ShortCommand.run(path(namespace), "", words);
+    String command(String... argv) {
+        return ShortCommand.run(path(namespace), "", argv);
     }
 
     /** Runs several {@code ip} commands, such as "link set eth0 up", with {@code ip -batch}. Each must succeed. */
@@ -142,11 +142,11 @@ public final class Host {
 
     /**
      * Runs a weir command in this host's network namespace, without starting a new JVM. See {@link
-     * DirectCommands#commandLine}.
+     * InProcessCommands#commandLine}.
      */
-    Program.End weir(String... arguments) {
-        DirectCommands.Result result = DirectCommands.commandLine(path(namespace), arguments);
-        return new Program.End(
+    Program.Exit weir(String... arguments) {
+        InProcessCommands.Result result = InProcessCommands.commandLine(path(namespace), arguments);
+        return new Program.Exit(
                 result.status(),
                 result.output().lines().toList(),
                 result.errors().lines().toList());
@@ -154,19 +154,19 @@ public final class Host {
 
     /** Like {@link #weir}, but returns at once. The command is stopped when the lab closes. */
     Program startWeir(String... arguments) {
-        return lab.closes(
-                Program.of(role + ": weir " + arguments[0], DirectCommands.start(path(namespace), arguments)));
+        return lab.autoClose(
+                Program.of(role + ": weir " + arguments[0], InProcessCommands.start(path(namespace), arguments)));
     }
 
     /**
      * Sets the host's ephemeral port range. Tests use separate ranges, so that new connections do not match flows left
      * by earlier tests.
      */
-    void usePorts(int first, int count) {
+    void setEphemeralPorts(int first, int count) {
         sysctl("net.ipv4.ip_local_port_range=" + first + " " + (first + count - 1));
     }
 
-    int firstPort() {
+    int firstEphemeralPort() {
         return Integer.parseInt(run("sysctl -n net.ipv4.ip_local_port_range").split("\\s")[0]);
     }
 
@@ -189,21 +189,21 @@ public final class Host {
     }
 
     /** The number of established TCP sockets. */
-    long established() {
+    long establishedCount() {
         return tcpSockets(ESTABLISHED).count();
     }
 
     /** Waits until TCP sockets listen on all these ports. */
     void awaitListening(int... ports) {
-        List<Integer> wanted = IntStream.of(ports).boxed().toList();
+        List<Integer> expected = IntStream.of(ports).boxed().toList();
         Await.until(
-                role + " listens on " + wanted,
-                () -> tcpSockets(LISTEN).toList().containsAll(wanted));
+                role + " listens on " + expected,
+                () -> tcpSockets(LISTEN).toList().containsAll(expected));
     }
 
     /** The local port of each TCP socket in this state. */
     private Stream<Integer> tcpSockets(String state) {
-        return netFiles("tcp", "tcp6").stream()
+        return readProcNet("tcp", "tcp6").stream()
                 .map(line -> line.strip().split(" +", 5))
                 .filter(fields -> fields[3].equals(state))
                 .map(fields -> Integer.parseInt(fields[1].split(":")[1], 16));
@@ -211,7 +211,7 @@ public final class Host {
 
     /** Returns one of the kernel's IPv4 or TCP counters, by its name in nstat, such as TcpOutRsts. */
     long counter(String name) {
-        List<String> lines = netFiles("snmp", "netstat");
+        List<String> lines = readProcNet("snmp", "netstat");
         for (int i = 0; i < lines.size(); i += 2) { // a line of names is followed by a line of values
             String[] names = lines.get(i).split(":? ");
             for (int column = 1; column < names.length; column++) {
@@ -224,7 +224,7 @@ public final class Host {
     }
 
     /** Reads the named files from the host's /proc/net, and returns all their lines. */
-    private List<String> netFiles(String... names) {
+    private List<String> readProcNet(String... names) {
         try {
             return NetworkNamespace.run(path(namespace), () -> {
                 List<String> lines = new ArrayList<>();
@@ -239,12 +239,12 @@ public final class Host {
     }
 
     /** The path MTU that the kernel has learned for an address; 1500 if it has learned none. */
-    int pathMtu(String to) {
-        Matcher found = Pattern.compile(" mtu (?:lock )?(\\d+)").matcher(ip("route get " + to));
-        return found.find() ? Integer.parseInt(found.group(1)) : 1500;
+    int pathMtu(String destination) {
+        Matcher matcher = Pattern.compile(" mtu (?:lock )?(\\d+)").matcher(ip("route get " + destination));
+        return matcher.find() ? Integer.parseInt(matcher.group(1)) : 1500;
     }
 
-    void forgetPathMtus() {
+    void flushPathMtus() {
         sysctl("net.ipv4.route.flush=-1");
         command("ip", "-6", "route", "flush", "cache");
     }
@@ -253,20 +253,20 @@ public final class Host {
      * Runs a task with IPv4 path MTU discovery disabled. Sockets that the task creates never set the Don't Fragment
      * flag. Connections accepted on those sockets inherit this setting.
      */
-    <T> T withoutDontFragment(Callable<T> opening) {
+    <T> T withoutDontFragment(Callable<T> task) {
         sysctl("net.ipv4.ip_no_pmtu_disc=1");
         try {
-            return beside(opening);
+            return inNewThread(task);
         } finally {
             sysctl("net.ipv4.ip_no_pmtu_disc=0");
         }
     }
 
-    void forward() {
+    void enableForwarding() {
         sysctl("net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1");
     }
 
     void close() {
-        inside.shutdownNow();
+        executor.shutdownNow();
     }
 }

@@ -2,7 +2,7 @@
 package io.weir.lab;
 
 import io.weir.config.importer.Dialect;
-import io.weir.lab.ImpliedNetwork.Place;
+import io.weir.lab.ImpliedNetwork.AddressPort;
 import io.weir.model.IpAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -35,15 +35,15 @@ final class ImpliedSite implements AutoCloseable {
     static final List<IpAddress> BALANCER = List.of(IpAddress.parse("198.18.0.1"), IpAddress.parse("2001:2::1"));
     static final List<IpAddress> CLIENT = List.of(IpAddress.parse("198.18.0.2"), IpAddress.parse("2001:2::2"));
     /** A set of client addresses that is large enough for source address hashing to reach every server. */
-    static final List<IpAddress> CROWD = IntStream.range(100, 196)
-            .mapToObj(last -> IpAddress.parse("198.18.0." + last))
+    static final List<IpAddress> MANY_CLIENTS = IntStream.range(100, 196)
+            .mapToObj(lastOctet -> IpAddress.parse("198.18.0." + lastOctet))
             .toList();
 
     private static final int GAP_MS = 20;
 
     private final Lab lab = new Lab();
     private final ImpliedNetwork network;
-    private final Map<Place, MockServer> mocks = new LinkedHashMap<>();
+    private final Map<AddressPort, MockServer> mocks = new LinkedHashMap<>();
     private final Host balancer = lab.host("lb");
     private final Host clients = lab.host("clients");
     private final Host servers = lab.host("servers");
@@ -56,7 +56,7 @@ final class ImpliedSite implements AutoCloseable {
         lab.link(balancer, network.device, clients, "eth0");
         lab.link(balancer, "servers", servers, "eth0");
         List<IpAddress> remote = network.sockets.keySet().stream()
-                .map(Place::address)
+                .map(AddressPort::address)
                 .distinct()
                 .filter(address -> !isOnBalancer(address))
                 .toList();
@@ -66,40 +66,40 @@ final class ImpliedSite implements AutoCloseable {
                 "198.18.0",
                 "2001:2::",
                 2,
-                Stream.of(CROWD, network.clients).flatMap(all -> all.stream()));
+                Stream.of(MANY_CLIENTS, network.clients).flatMap(addresses -> addresses.stream()));
         configure(servers, "eth0", "198.18.1", "2001:2:0:1::", 2, remote.stream());
-        configure(balancer, network.device, "198.18.0", "2001:2::", 1, network.ownAddresses.stream());
+        configure(balancer, network.device, "198.18.0", "2001:2::", 1, network.balancerAddresses.stream());
         balancer.address("servers", "198.18.1.1/24", "2001:2:0:1::1/64");
         batch(
                 balancer,
                 remote.stream()
                         .map(address ->
                                 "route add " + address + " via " + (isV4(address) ? "198.18.1.2" : "2001:2:0:1::2")));
-        network.sockets.forEach((place, checks) -> mocks.put(
-                place,
+        network.sockets.forEach((socket, checks) -> mocks.put(
+                socket,
                 new MockServer(
-                        isOnBalancer(place.address()) ? balancer : servers,
-                        new InetSocketAddress(place.address().toInetAddress(), place.port()),
-                        network.name(place),
+                        isOnBalancer(socket.address()) ? balancer : servers,
+                        new InetSocketAddress(socket.address().toInetAddress(), socket.port()),
+                        network.name(socket),
                         new MockServer.Checks(checks, true, tls))));
-        serveNames();
+        setUpDns();
     }
 
     /**
      * Configures a host's end of a link, and makes the other end the host's default gateway.
      *
-     * @param own 1 if the host's addresses end in .1 and the gateway's in .2, or 2 for the reverse
+     * @param hostNumber 1 if the host's addresses end in .1 and the gateway's in .2, or 2 for the reverse
      */
-    private void configure(Host host, String device, String v4, String v6, int own, Stream<IpAddress> further) {
+    private void configure(Host host, String device, String v4, String v6, int hostNumber, Stream<IpAddress> extraAddresses) {
         batch(
                 host,
                 Stream.concat(
                         Stream.of(
-                                "address add %s.%d/24 dev %s".formatted(v4, own, device),
-                                "address add %s%d/64 dev %s nodad".formatted(v6, own, device),
-                                "route add default via %s.%d".formatted(v4, 3 - own),
-                                "route add ::/0 via %s%d".formatted(v6, 3 - own)),
-                        further.map(address ->
+                                "address add %s.%d/24 dev %s".formatted(v4, hostNumber, device),
+                                "address add %s%d/64 dev %s nodad".formatted(v6, hostNumber, device),
+                                "route add default via %s.%d".formatted(v4, 3 - hostNumber),
+                                "route add ::/0 via %s%d".formatted(v6, 3 - hostNumber)),
+                        extraAddresses.map(address ->
                                 "address replace " + address + " dev " + device + (isV4(address) ? "" : " nodad"))));
     }
 
@@ -107,7 +107,7 @@ final class ImpliedSite implements AutoCloseable {
         host.run("ip -batch " + lab.write("batch", commands.collect(Collectors.joining("\n", "", "\n"))));
     }
 
-    private void serveNames() {
+    private void setUpDns() {
         Path hosts = lab.write(
                 "hosts",
                 network.hosts.entrySet().stream()
@@ -115,13 +115,13 @@ final class ImpliedSite implements AutoCloseable {
                         .collect(Collectors.joining("", "127.0.0.1 localhost\n", "")));
         lab.write("resolv.conf", "nameserver 127.0.0.1\n");
         if (!network.nameServers.isEmpty()) {
-            List<String> words =
+            List<String> command =
                     new ArrayList<>(List.of(("dnsmasq --keep-in-foreground --conf-file=/dev/null --user=root"
                                     + " --pid-file= --log-facility=- --no-resolv --no-hosts --local=/#/ --bind-interfaces")
                             .split(" ")));
-            words.add("--addn-hosts=" + hosts);
-            network.nameServers.forEach(address -> words.add("--listen-address=" + address));
-            balancer.start(words.toArray(String[]::new));
+            command.add("--addn-hosts=" + hosts);
+            network.nameServers.forEach(address -> command.add("--listen-address=" + address));
+            balancer.start(command.toArray(String[]::new));
             Await.until(
                     "dnsmasq listens",
                     () -> balancer.run("ss -Hlun sport = :53").contains(":53"));
@@ -133,14 +133,14 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     boolean isOnBalancer(IpAddress address) {
-        return address.isLoopback() || BALANCER.contains(address) || network.ownAddresses.contains(address);
+        return address.isLoopback() || BALANCER.contains(address) || network.balancerAddresses.contains(address);
     }
 
     /** Starts a program on the balancer host, with a private /etc/hosts and /etc/resolv.conf for the test network. */
     private Program start(List<String> program) {
-        String names = "mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; exec \"$@\""
+        String mountScript = "mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; exec \"$@\""
                 .formatted(lab.file("hosts"), lab.file("resolv.conf"));
-        return balancer.start(Stream.concat(Stream.of("unshare", "--mount", "sh", "-ec", names, "-"), program.stream())
+        return balancer.start(Stream.concat(Stream.of("unshare", "--mount", "sh", "-ec", mountScript, "-"), program.stream())
                 .toArray(String[]::new));
     }
 
@@ -150,7 +150,7 @@ final class ImpliedSite implements AutoCloseable {
         balancer.run("""
                 ip rule add iif servers table 100; ip route add local default dev lo table 100
                 ip -6 rule add iif servers table 100; ip -6 route add local default dev lo table 100""");
-        return start(OriginalProgram.words(lab, file, dialect));
+        return start(OriginalProgram.commandLine(lab, file, dialect));
     }
 
     /**
@@ -160,8 +160,8 @@ final class ImpliedSite implements AutoCloseable {
      */
     Program startWeir(Function<Map<String, String>, String> configuration) {
         Weir weir = new Weir(balancer, "weir");
-        weir.write(configuration.apply(Map.of("pin-path", "\"" + weir.pins() + "\"", "xdp-mode", ":tc")));
-        return start(weir.words("run", "-c", lab.file("weir.edn").toString()));
+        weir.writeConfig(configuration.apply(Map.of("pin-path", "\"" + weir.pinPath() + "\"", "xdp-mode", ":tc")));
+        return start(weir.commandLine("run", "-c", lab.file("weir.edn").toString()));
     }
 
     /** Returns the lines of {@code ss} output that show the program's listening sockets. */
@@ -172,15 +172,15 @@ final class ImpliedSite implements AutoCloseable {
                 .toList();
     }
 
-    SortedMap<String, Integer> ask(Question question, int connections) {
-        return question.ask(isOnBalancer(question.clients().getFirst()) ? balancer : clients, connections, GAP_MS);
+    SortedMap<String, Integer> send(ListenerProbe request, int connections) {
+        return request.countReplies(isOnBalancer(request.clients().getFirst()) ? balancer : clients, connections, GAP_MS);
     }
 
     /** The HTTP checks that the servers have received. */
     Set<String> httpChecks() {
         Set<String> checks = new TreeSet<>();
         mocks.forEach(
-                (place, mock) -> mock.httpChecks().forEach(check -> checks.add(network.name(place) + " " + check)));
+                (socket, mock) -> mock.httpChecks().forEach(check -> checks.add(network.name(socket) + " " + check)));
         return checks;
     }
 

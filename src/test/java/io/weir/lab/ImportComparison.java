@@ -42,25 +42,25 @@ final class ImportComparison {
     private static final int ATTEMPTS = 3;
 
     private static final int CONNECTIONS_PER_SERVER = 16;
-    private static final Duration START = Duration.ofMinutes(2);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
     /**
      * A difference in behavior between the original program (HAProxy or nginx) and Weir.
      *
-     * @param namedBy the importer's warnings about this difference; empty if there were none
+     * @param warnings the importer's warnings about this difference; empty if there were none
      */
-    record Finding(String subject, Set<String> original, Set<String> weir, List<Difference> namedBy) {}
+    record Finding(String subject, Set<String> original, Set<String> weir, List<Difference> warnings) {}
 
     /**
      * The result of a comparison.
      *
      * @param served the number of requests that the original program (HAProxy or nginx) passed to a server
      */
-    record Result(int questions, int served, List<Finding> findings) {
+    record Result(int requests, int served, List<Finding> findings) {
 
-        List<Finding> unnamed() {
+        List<Finding> unreported() {
             return findings.stream()
-                    .filter(finding -> finding.namedBy().isEmpty())
+                    .filter(finding -> finding.warnings().isEmpty())
                     .toList();
         }
     }
@@ -70,25 +70,25 @@ final class ImportComparison {
 
         private static final long serialVersionUID = 1;
 
-        NotComparedException(String why) {
-            super(why);
+        NotComparedException(String reason) {
+            super(reason);
         }
     }
 
     private final Path file;
     private final Import imported;
-    private final List<Difference> named;
+    private final List<Difference> reportedDifferences;
     private final Desired desired;
     private final ImpliedNetwork network;
-    private final Set<String> down = new LinkedHashSet<>();
+    private final Set<String> stoppedServers = new LinkedHashSet<>();
     /** The answers that clients got through HAProxy or nginx in the current round of requests, by listener port. */
-    private final Map<Integer, Set<String>> answered = new TreeMap<>();
+    private final Map<Integer, Set<String>> responsesByPort = new TreeMap<>();
 
     /** The ports on which HAProxy or nginx keeps sending some clients to a server that is down. */
     private final Set<Integer> withoutFailover = new TreeSet<>();
 
     private final List<Finding> findings = new ArrayList<>();
-    private int asked;
+    private int requestCount;
     private int served;
 
     ImportComparison(Path file) throws Exception {
@@ -100,20 +100,20 @@ final class ImportComparison {
         if (imported.dialect() == Dialect.KEEPALIVED) {
             throw new NotComparedException("it is a file of keepalived");
         }
-        this.named = Difference.allOf(imported);
+        this.reportedDifferences = Difference.allOf(imported);
         this.desired = ConfigFile.parse(imported.configuration(Map.of()), "the imported file");
         this.network = new ImpliedNetwork(this.file, imported.dialect() == Dialect.NGINX, desired);
     }
 
-    boolean breaks() {
-        return imported.breaks();
+    boolean hasBreakingDifferences() {
+        return imported.hasBreakingRemarks();
     }
 
     /**
      * Runs the comparison. {@code edit} changes Weir's configuration file, so that a test can introduce a difference.
      */
     Result run(UnaryOperator<String> edit) throws Exception {
-        try (Lab files = new Lab();
+        try (Lab scratch = new Lab();
                 ImpliedSite original = new ImpliedSite(network);
                 ImpliedSite weir = new ImpliedSite(network)) {
             boolean needsTls = network.sockets.values().stream()
@@ -121,7 +121,7 @@ final class ImportComparison {
                     .anyMatch(check -> check.type() == HealthCheck.Type.TLS || check.type() == HealthCheck.Type.HTTPS);
             Optional<SSLContext> tls = needsTls
                     ? Optional.of(
-                            Certificates.selfSigned(files.file(""), "dns:mock").server())
+                            Certificates.selfSigned(scratch.file(""), "dns:mock").server())
                     : Optional.empty();
             original.build(tls::orElseThrow);
             Program program = original.startOriginal(file, imported.dialect());
@@ -131,67 +131,67 @@ final class ImportComparison {
                             || !original.listeningSockets(program).isEmpty());
             if (!program.isAlive()) {
                 throw new NotComparedException(imported.dialect().program() + " does not start: "
-                        + String.join("\n    ", program.end().errors()));
+                        + String.join("\n    ", program.awaitExit().errors()));
             }
             weir.build(tls::orElseThrow);
             Program node = weir.startWeir(settings -> edit.apply(imported.configuration(settings)));
             Await.until(
                     "Weir is ready",
-                    START,
+                    START_TIMEOUT,
                     () -> !node.isAlive() || node.errors().stream().anyMatch(line -> line.contains(" ready: ")));
             if (!node.isAlive()) {
                 findings.add(new Finding(
                         "the start",
                         Set.of("runs"),
-                        new LinkedHashSet<>(node.end().errors()),
-                        breaking()));
+                        new LinkedHashSet<>(node.awaitExit().errors()),
+                        breakingDifferences()));
                 return new Result(0, 0, findings);
             }
-            List<Question> questions = Questions.of(original.listeningSockets(program), desired, network);
-            phase(questions, original, weir);
+            List<ListenerProbe> requests = ListenerProbes.of(original.listeningSockets(program), desired, network);
+            compareRequests(requests, original, weir);
             requireServed();
             compareChecks(original.httpChecks(), weir.httpChecks());
-            chooseDown();
-            down.forEach(server -> List.of(original, weir).forEach(site -> site.stop(server)));
-            phase(questions, original, weir);
-            return new Result(asked, served, findings);
+            chooseServersToStop();
+            stoppedServers.forEach(server -> List.of(original, weir).forEach(site -> site.stop(server)));
+            compareRequests(requests, original, weir);
+            return new Result(requestCount, served, findings);
         }
     }
 
-    private void phase(List<Question> questions, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
+    private void compareRequests(List<ListenerProbe> requests, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
         // Give the health checks time to run, so that a wrongly imported check affects the results. Use a fixed sleep,
         // because HAProxy and nginx do not signal when their checks have run.
         Thread.sleep(network.detectionTime());
-        answered.clear();
-        int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPool(), ImpliedSite.CROWD.size());
-        for (Question question : questions) {
+        responsesByPort.clear();
+        int connections = Math.min(CONNECTIONS_PER_SERVER * network.largestPoolSize(), ImpliedSite.MANY_CLIENTS.size());
+        for (ListenerProbe request : requests) {
             Optional<Finding> finding;
             Set<String> expected;
             int attempts = 0;
             do {
                 var actual = CompletableFuture.supplyAsync(
-                        () -> weir.ask(question, connections), Thread::startVirtualThread);
-                expected = original.ask(question, connections).keySet();
-                answered.computeIfAbsent(question.port(), _ -> new TreeSet<>()).addAll(expected);
-                if (question.clients().size() > 1 && expected.size() > 1 && expected.contains(Question.NONE)) {
-                    withoutFailover.add(question.port());
+                        () -> weir.send(request, connections), Thread::startVirtualThread);
+                expected = original.send(request, connections).keySet();
+                responsesByPort.computeIfAbsent(request.port(), _ -> new TreeSet<>()).addAll(expected);
+                if (request.clients().size() > 1 && expected.size() > 1 && expected.contains(ListenerProbe.NO_REPLY)) {
+                    withoutFailover.add(request.port());
                 }
                 finding = compare(
-                        question,
-                        original.isOnBalancer(question.clients().getFirst()),
+                        request,
+                        original.isOnBalancer(request.clients().getFirst()),
                         expected,
                         actual.join().keySet());
-            } while (finding.filter(one -> one.namedBy().isEmpty()).isPresent() && ++attempts < ATTEMPTS);
+            } while (finding.filter(mismatch -> mismatch.warnings().isEmpty()).isPresent() && ++attempts < ATTEMPTS);
             finding.ifPresent(findings::add);
-            asked++;
+            requestCount++;
             served += servers(expected).isEmpty() ? 0 : 1;
         }
     }
 
-    private static List<String> servers(Set<String> answers) {
-        return answers.stream()
-                .filter(answer -> !answer.equals(Question.NONE) && !answer.equals(Question.ITSELF))
-                .map(Question::server)
+    private static List<String> servers(Set<String> responses) {
+        return responses.stream()
+                .filter(response -> !response.equals(ListenerProbe.NO_REPLY) && !response.equals(ListenerProbe.BALANCER_REPLY))
+                .map(ListenerProbe::server)
                 .toList();
     }
 
@@ -201,80 +201,80 @@ final class ImportComparison {
     private void requireServed() throws NotComparedException {
         for (var proxy : desired.proxies()) {
             int port = proxy.listen().ports().getFirst().first();
-            if (findings.stream().allMatch(finding -> !finding.namedBy().isEmpty())
-                    && servers(answered.getOrDefault(port, Set.of())).isEmpty()) {
+            if (findings.stream().allMatch(finding -> !finding.warnings().isEmpty())
+                    && servers(responsesByPort.getOrDefault(port, Set.of())).isEmpty()) {
                 throw new NotComparedException(imported.dialect().program() + " serves no client on port " + port
                         + "; the mock servers may fail its checks");
             }
         }
     }
 
-    private void chooseDown() {
-        for (Set<String> answers : answered.values()) {
-            List<String> servers = servers(answers);
-            if (!servers.isEmpty() && servers.stream().noneMatch(down::contains)) {
-                down.add(servers.getFirst());
+    private void chooseServersToStop() {
+        for (Set<String> responses : responsesByPort.values()) {
+            List<String> servers = servers(responses);
+            if (!servers.isEmpty() && servers.stream().noneMatch(stoppedServers::contains)) {
+                stoppedServers.add(servers.getFirst());
             }
         }
     }
 
     private void compareChecks(Set<String> original, Set<String> weir) {
         if (!original.equals(weir)) {
-            findings.add(new Finding("HTTP checks", original, weir, breaking()));
+            findings.add(new Finding("HTTP checks", original, weir, breakingDifferences()));
         }
     }
 
-    private List<Difference> breaking() {
-        return named.stream()
+    private List<Difference> breakingDifferences() {
+        return reportedDifferences.stream()
                 .filter(difference -> difference.effect() == Effect.ANYTHING)
                 .toList();
     }
 
-    private Optional<Finding> compare(Question question, boolean isLocal, Set<String> original, Set<String> weir) {
-        if (areAlike(question, original, weir)) {
+    private Optional<Finding> compare(ListenerProbe request, boolean isLocal, Set<String> original, Set<String> weir) {
+        if (areEquivalent(request, original, weir)) {
             return Optional.empty();
         }
-        List<Difference> namedBy = new ArrayList<>();
+        List<Difference> warnings = new ArrayList<>();
         Set<String> expected = original;
         Set<String> actual = weir;
         for (Difference difference :
-                named.stream().filter(one -> one.appliesTo(question.port())).toList()) {
+                reportedDifferences.stream().filter(reported -> reported.appliesTo(request.port())).toList()) {
             Set<String> expectedBefore = expected;
             Set<String> actualBefore = actual;
-            boolean coversQuestion = switch (difference.effect()) {
+            boolean coversRequest = switch (difference.effect()) {
                 case OWN_PAGE -> {
-                    expected = replace(expected, answer -> answer.equals(Question.ITSELF) ? Question.NONE : answer);
+                    expected = replace(expected, response -> response.equals(ListenerProbe.BALANCER_REPLY) ? ListenerProbe.NO_REPLY : response);
                     yield false;
                 }
                 case CLIENT_ADDRESS -> {
                     actual = replace(
-                            actual, answer -> isOnBalancer(answer) ? answer.replace(Question.SAW_CLIENT, "") : answer);
+                            actual, response -> isOnBalancer(response) ? response.replace(ListenerProbe.SAW_CLIENT_SUFFIX, "") : response);
                     yield false;
                 }
-                case IPV4_CLIENTS -> ImpliedSite.isV4(question.address());
-                case IPV6_CLIENTS -> !ImpliedSite.isV4(question.address());
+                case IPV4_CLIENTS -> ImpliedSite.isV4(request.address());
+                case IPV6_CLIENTS -> !ImpliedSite.isV4(request.address());
                 case LOCAL_CLIENTS -> isLocal;
                 case LONGER_NAMES ->
-                    question.serverName().filter(this::isLonger).isPresent();
-                case SERVER_DOWN -> !down.isEmpty();
+                    request.serverName().filter(this::isTooDeepForWildcard).isPresent();
+                case SERVER_DOWN -> !stoppedServers.isEmpty();
                 case ANYTHING -> true;
             };
-            if (coversQuestion) {
-                return Optional.of(new Finding(subject(question), original, weir, List.of(difference)));
+            if (coversRequest) {
+                return Optional.of(new Finding(subject(request), original, weir, List.of(difference)));
             }
             if (!expected.equals(expectedBefore) || !actual.equals(actualBefore)) {
-                namedBy.add(difference);
+                warnings.add(difference);
             }
         }
         return Optional.of(new Finding(
-                subject(question), original, weir, areAlike(question, expected, actual) ? namedBy : List.of()));
+                subject(request), original, weir, areEquivalent(request, expected, actual) ? warnings : List.of()));
     }
 
     /**
      * Whether the name has too many labels to match a wildcard route. In Weir, "*.example.com" matches "a.example.com"
      * but not "b.a.example.com". HAProxy and nginx may match both.
      */
-    private boolean isLonger(String name) {
+    private boolean isTooDeepForWildcard(String name) {
         return !network.serverNames.contains(name)
                 && desired.proxies().stream()
                         .flatMap(proxy -> proxy.sniRoutes().stream())
@@ -283,36 +283,36 @@ final class ImportComparison {
                         .anyMatch(wildcard -> name.matches(".+\\..+" + Pattern.quote(wildcard.substring(1))));
     }
 
-    private boolean isOnBalancer(String answer) {
-        return network.socketsOf(Question.server(answer))
-                .anyMatch(place -> place.address().isLoopback() || network.ownAddresses.contains(place.address()));
+    private boolean isOnBalancer(String response) {
+        return network.socketsOf(ListenerProbe.server(response))
+                .anyMatch(socket -> socket.address().isLoopback() || network.balancerAddresses.contains(socket.address()));
     }
 
-    private static Set<String> replace(Set<String> answers, UnaryOperator<String> change) {
-        return answers.stream().map(change).collect(Collectors.toSet());
+    private static Set<String> replace(Set<String> responses, UnaryOperator<String> change) {
+        return responses.stream().map(change).collect(Collectors.toSet());
     }
 
     /**
      * Whether Weir routed the request like HAProxy or nginx did. Weir uses a different hash function, so it may send a
      * client to another server of the same pool.
      */
-    private boolean areAlike(Question question, Set<String> original, Set<String> weir) {
-        if (original.equals(weir) || question.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {
+    private boolean areEquivalent(ListenerProbe request, Set<String> original, Set<String> weir) {
+        if (original.equals(weir) || request.clients().size() > 1 || original.size() > 1 || weir.size() > 1) {
             return original.equals(weir);
         }
-        String one = original.iterator().next();
-        String other = weir.iterator().next();
-        if (one.equals(Question.NONE) || other.equals(Question.NONE)) {
-            String reached = Question.server(one.equals(Question.NONE) ? other : one);
-            return withoutFailover.contains(question.port())
-                    && down.stream().anyMatch(server -> network.areInterchangeable(server, reached));
+        String originalResponse = original.iterator().next();
+        String weirResponse = weir.iterator().next();
+        if (originalResponse.equals(ListenerProbe.NO_REPLY) || weirResponse.equals(ListenerProbe.NO_REPLY)) {
+            String reached = ListenerProbe.server(originalResponse.equals(ListenerProbe.NO_REPLY) ? weirResponse : originalResponse);
+            return withoutFailover.contains(request.port())
+                    && stoppedServers.stream().anyMatch(server -> network.areInterchangeable(server, reached));
         }
-        return one.substring(Question.server(one).length())
-                        .equals(other.substring(Question.server(other).length()))
-                && network.areInterchangeable(Question.server(one), Question.server(other));
+        return originalResponse.substring(ListenerProbe.server(originalResponse).length())
+                        .equals(weirResponse.substring(ListenerProbe.server(weirResponse).length()))
+                && network.areInterchangeable(ListenerProbe.server(originalResponse), ListenerProbe.server(weirResponse));
     }
 
-    private String subject(Question question) {
-        return question + (down.isEmpty() ? "" : ", with " + String.join(" and ", down) + " down");
+    private String subject(ListenerProbe request) {
+        return request + (stoppedServers.isEmpty() ? "" : ", with " + String.join(" and ", stoppedServers) + " down");
     }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @LabTest
 class ImportComparisonTest {
 
-    private static final String FILE = """
+    private static final String HAPROXY_CONFIG = """
             defaults
                 mode tcp
                 retries 0
@@ -44,15 +44,15 @@ class ImportComparisonTest {
     @Test
     void the_comparison_detects_a_server_that_is_missing_from_the_imported_configuration(@TempDir Path directory)
             throws Exception {
-        Result result = new ImportComparison(Files.writeString(directory.resolve("haproxy.cfg"), FILE))
+        Result result = new ImportComparison(Files.writeString(directory.resolve("haproxy.cfg"), HAPROXY_CONFIG))
                 .run(text -> text.replace("{:name \"c\" :ip \"10.0.0.3\" :port 80}", ""));
 
-        assertThat(result.unnamed())
+        assertThat(result.unreported())
                 .extracting(Finding::subject)
                 .allMatch(subject -> subject.contains(":7002"))
                 .anyMatch(subject -> subject.equals("96 clients to 192.0.2.80:7002"))
                 .anyMatch(subject -> subject.startsWith("192.0.2.80 to") && subject.endsWith("down"));
-        assertThat(result.findings().stream().flatMap(finding -> finding.namedBy().stream()))
+        assertThat(result.findings().stream().flatMap(finding -> finding.warnings().stream()))
                 .extracting(Difference::effect)
                 .containsOnly(Effect.OWN_PAGE, Effect.CLIENT_ADDRESS);
     }

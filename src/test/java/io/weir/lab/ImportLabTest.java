@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <ul>
  *   <li>{@code a:8 b:4}: server a answers 8 connections, and server b answers 4.
  *   <li>{@code a b}: both servers answer, in any proportion.
- *   <li>{@code one}: a single server answers all connections.
+ *   <li>{@code ip}: a single server answers all connections.
  *   <li>The suffix {@code @client}: the server sees the client's address.
  *   <li>The suffix {@code +v1}: the server receives a PROXY header.
  * </ul>
@@ -54,7 +54,7 @@ class ImportLabTest {
     private static final String IPVS = ROOT.resolve("src/test/kernels/ipvs.sh").toString();
     private static final int CONNECTIONS = 12;
     private static final int GAP_MS = 250;
-    private static final Duration EMULATED_BOOT = Duration.ofMinutes(3);
+    private static final Duration VM_BOOT_TIMEOUT = Duration.ofMinutes(3);
 
     static List<String> files() throws IOException {
         Run.command("bash", IPVS);
@@ -69,33 +69,33 @@ class ImportLabTest {
         // Test the original load balancer, then Weir. Each is tested with all servers up, and again with one server
         // down.
         Path file = FILES.resolve(name);
-        answers(file, office -> original(office, file));
-        answers(file, office -> {
+        assertExpectedResponses(file, office -> startOriginal(office, file));
+        assertExpectedResponses(file, office -> {
             String text = String.join(
                     "\n",
-                    office.weir.start(List.of(), "import", file.toString()).finish());
-            String pins = ":pin-path \"" + office.weir.pins() + "\" :xdp-mode :tc";
+                    office.weir.start(List.of(), "import", file.toString()).awaitSuccess());
+            String pins = ":pin-path \"" + office.weir.pinPath() + "\" :xdp-mode :tc";
             office.weir
-                    .begin(
+                    .launch(
                             text.contains(":settings")
                                     ? text.replaceFirst("}}$", " " + pins + "}}")
                                     : text.replaceFirst("}$", " :settings {" + pins + "}}"))
-                    .await(line -> line.contains(" ready: "));
+                    .awaitLine(line -> line.contains(" ready: "));
         });
     }
 
-    static Stream<String> filesOfProxies() throws IOException {
+    static Stream<String> haproxyAndNginxFiles() throws IOException {
         return files().stream().filter(name -> !name.startsWith("keepalived"));
     }
 
     @ParameterizedTest
-    @MethodSource("filesOfProxies")
+    @MethodSource("haproxyAndNginxFiles")
     void the_import_warns_about_every_difference_in_behaviour(String name) throws Exception {
-        assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unnamed())
+        assertThat(new ImportComparison(FILES.resolve(name)).run(text -> text).unreported())
                 .isEmpty();
     }
 
-    private static void original(Office office, Path file) {
+    private static void startOriginal(OfficeNetwork office, Path file) {
         String name = file.getFileName().toString();
         if (name.startsWith("keepalived")) {
             office.balancer
@@ -104,43 +104,43 @@ class ImportLabTest {
                             IPVS,
                             file.toString(),
                             office.lab.file("guest").toString())
-                    .await(line -> line.contains("Startup complete"), EMULATED_BOOT);
+                    .awaitLine(line -> line.contains("Startup complete"), VM_BOOT_TIMEOUT);
         } else {
             Dialect dialect = name.startsWith("nginx") ? Dialect.NGINX : Dialect.HAPROXY;
-            List<String> words = new ArrayList<>(List.of("unshare", "--mount"));
-            words.addAll(office.balancer.in(() -> OriginalProgram.words(office.lab, file, dialect)));
-            office.balancer.start(words.toArray(String[]::new));
+            List<String> command = new ArrayList<>(List.of("unshare", "--mount"));
+            command.addAll(office.balancer.in(() -> OriginalProgram.commandLine(office.lab, file, dialect)));
+            office.balancer.start(command.toArray(String[]::new));
         }
     }
 
-    private static void answers(Path file, Consumer<Office> balancer) throws Exception {
-        List<String[]> questions = Files.readAllLines(file).stream()
+    private static void assertExpectedResponses(Path file, Consumer<OfficeNetwork> startBalancer) throws Exception {
+        List<String[]> cases = Files.readAllLines(file).stream()
                 .filter(line -> line.startsWith("# ask "))
                 .map(line -> line.substring(6).split(" => "))
                 .toList();
-        assertThat(questions).isNotEmpty();
-        try (Office office = new Office(XdpMode.TC)) {
+        assertThat(cases).isNotEmpty();
+        try (OfficeNetwork office = new OfficeNetwork(XdpMode.TC)) {
             office.client.address("eth0", "198.51.100.70/24", "198.51.100.71/24", "198.51.100.130/24");
             office.near.address("eth0", "192.0.2.23/24");
-            List<MockServer> ofA = serve(office.neighbour, "a", Office.NEIGHBOUR.v4());
-            serve(office.near, "b", Office.NEAR.v4());
-            mocks(office.near, "c", "192.0.2.23");
-            balancer.accept(office);
+            List<MockServer> serverA = serve(office.neighbour, "a", OfficeNetwork.NEIGHBOUR.v4());
+            serve(office.near, "b", OfficeNetwork.NEAR.v4());
+            startMocks(office.near, "c", "192.0.2.23");
+            startBalancer.accept(office);
             for (int phase : List.of(1, 2)) {
-                for (String[] question : questions) {
-                    AtomicReference<String> last = new AtomicReference<>();
+                for (String[] testCase : cases) {
+                    AtomicReference<String> lastResult = new AtomicReference<>();
                     try {
-                        Await.present("the responses match", Await.LONG, () -> {
-                            last.set(ask(office.client, List.of(question[0].split(" ")), question[phase]));
-                            return Optional.of(last.get()).filter(question[phase]::equals);
+                        Await.present("the responses match", Await.DEFAULT_TIMEOUT, () -> {
+                            lastResult.set(send(office.client, List.of(testCase[0].split(" ")), testCase[phase]));
+                            return Optional.of(lastResult.get()).filter(testCase[phase]::equals);
                         });
-                    } catch (AssertionError never) {
+                    } catch (AssertionError timeout) {
                         throw new AssertionError(
-                                file.getFileName() + ": " + question[0] + " gives " + last + ", not " + question[phase],
-                                never);
+                                file.getFileName() + ": " + testCase[0] + " gives " + lastResult + ", not " + testCase[phase],
+                                timeout);
                     }
                 }
-                ofA.forEach(MockServer::close);
+                serverA.forEach(MockServer::close);
             }
         }
     }
@@ -156,34 +156,34 @@ class ImportLabTest {
                 ip route add 198.51.100.0/24 via 192.0.2.1
                 ip route add default via 192.0.2.254 table 100
                 ip rule add from 192.0.2.81 table 100""");
-        return Stream.of(address, Office.SPARE.v4())
-                .flatMap(one -> mocks(host, name, one).stream())
+        return Stream.of(address, OfficeNetwork.SPARE.v4())
+                .flatMap(ip -> startMocks(host, name, ip).stream())
                 .toList();
     }
 
-    private static List<MockServer> mocks(Host host, String name, String address) {
+    private static List<MockServer> startMocks(Host host, String name, String address) {
         return Stream.of(8000, 8001)
                 .map(port -> new MockServer(
                         host, new InetSocketAddress(address, port), name, MockServer.Checks.plain(!name.equals("c"))))
                 .toList();
     }
 
-    private static String ask(Host client, List<String> words, String wanted) {
-        Question question = new Question(
+    private static String send(Host client, List<String> words, String expected) {
+        ListenerProbe request = new ListenerProbe(
                 List.of(IpAddress.parse(
                         "198.51.100." + (words.contains("from") ? words.get(words.indexOf("from") + 1) : "2"))),
-                IpAddress.parse(words.contains("direct") ? Office.SPARE.v4() : Office.VIP.v4()),
+                IpAddress.parse(words.contains("direct") ? OfficeNetwork.SPARE.v4() : OfficeNetwork.VIP.v4()),
                 Integer.parseInt(words.getFirst()),
                 words.contains("udp") ? Protocol.UDP : Protocol.TCP,
                 Optional.of(words.getLast()).filter(_ -> words.contains("name")));
-        Map<String, Integer> counts = question.ask(client, CONNECTIONS, GAP_MS);
-        if (counts.keySet().equals(Set.of(Question.NONE))) {
-            return Question.NONE;
+        Map<String, Integer> counts = request.countReplies(client, CONNECTIONS, GAP_MS);
+        if (counts.keySet().equals(Set.of(ListenerProbe.NO_REPLY))) {
+            return ListenerProbe.NO_REPLY;
         }
-        return wanted.equals("one") && counts.size() == 1
+        return expected.equals("one") && counts.size() == 1
                 ? "one"
                 : counts.entrySet().stream()
-                        .map(count -> count.getKey() + (wanted.contains(":") ? ":" + count.getValue() : ""))
+                        .map(count -> count.getKey() + (expected.contains(":") ? ":" + count.getValue() : ""))
                         .collect(Collectors.joining(" "));
     }
 }

@@ -1,7 +1,7 @@
 package io.weir.lab;
 
 import static io.weir.lab.ServiceUserTest.AS_USER;
-import static io.weir.lab.ServiceUserTest.USER;
+import static io.weir.lab.ServiceUserTest.UID;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
@@ -36,27 +36,27 @@ class KeepalivedLabTest {
     private static Weir weir;
     private static Program node;
     private static Program keepalived;
-    private static Path run;
+    private static Path runDirectory;
 
     @BeforeAll
     static void start() {
         site = Site.twoArm(1, Frames.OFFLOADED);
         lb = site.balancer();
         weir = new Weir(lb, "weir");
-        run = site.lab().file("run");
-        lb.run("sysctl -qw net.ipv4.ip_forward=0; install -d -o " + USER + " " + run + " " + weir.pins());
-        site.lab().closes(Backend.start(lb, "local", 8088));
+        runDirectory = site.lab().file("run");
+        lb.run("sysctl -qw net.ipv4.ip_forward=0; install -d -o " + UID + " " + runDirectory + " " + weir.pinPath());
+        site.lab().autoClose(Backend.start(lb, "local", 8088));
         startKeepalived();
-        weir.write("""
+        weir.writeConfig("""
                 {:proxies [{:name "web" :listen {:interfaces ["front"] :address "%s" :port 80}
                             :default-target {:ip "10.80.1.2" :port 8080}}
                            {:name "local" :listen {:interfaces ["front"] :address "%<s" :port 88}
                             :default-target {:ip "127.0.0.1" :port 8088}}]
                  :settings {:pin-path "%s" :max-connections 1000 :vrrp-notify-fifo "%s"
                             :admin-api {:enabled true} :metrics {:enabled true}}}
-                """.formatted(VIP, weir.pins(), run.resolve("vrrp")));
-        node = weir.start(ServiceUserTest.with(run, AS_USER), "run", "-c", config());
-        node.await(line -> line.contains(" ready: "));
+                """.formatted(VIP, weir.pinPath(), runDirectory.resolve("vrrp")));
+        node = weir.start(ServiceUserTest.withRunDirectory(runDirectory, AS_USER), "run", "-c", configPath());
+        node.awaitLine(line -> line.contains(" ready: "));
     }
 
     @AfterAll
@@ -76,10 +76,10 @@ class KeepalivedLabTest {
     @Test
     @Order(2)
     void the_node_knows_its_vrrp_role_even_if_it_cannot_read_the_keepalived_FIFO() {
-        node.await(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
+        node.awaitLine(line -> line.contains("outage role_unknown: ") && line.contains("chown"));
         assertThat(get("8081/api/v1/status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
-        lb.run("chown " + USER + " " + run.resolve("vrrp"));
-        node.await(line -> line.contains("outage role_unknown is over"));
+        lb.run("chown " + UID + " " + runDirectory.resolve("vrrp"));
+        node.awaitLine(line -> line.contains("outage role_unknown is over"));
     }
 
     @Test
@@ -87,7 +87,7 @@ class KeepalivedLabTest {
     void the_new_macvlan_interface_forwards_packets_after_keepalived_restarts() throws IOException {
         keepalived.stop();
         Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
-        lb.run("mkfifo -m 666 " + run.resolve("vrrp") + " || true"); // the node may have created the FIFO already
+        lb.run("mkfifo -m 666 " + runDirectory.resolve("vrrp") + " || true"); // the node may have created the FIFO already
         startKeepalived();
         Await.until(
                 "route_localnet is set on the new macvlan",
@@ -105,13 +105,13 @@ class KeepalivedLabTest {
                 () -> get("8081/api/v1/status")
                         .matches("(?s).*\"role\":\"master\",\"since-ms\":([2-9][0-9]{3}|[0-9]{5,}).*"));
         lb.run("ip address del " + VIP + "/32 dev vrrp.90; sysctl -qw net.ipv4.conf.back1.forwarding=0");
-        String good = Files.readString(Path.of(config()));
-        weir.write(good.replace(":max-connections", ":max-conections"));
+        String validConfig = Files.readString(Path.of(configPath()));
+        weir.writeConfig(validConfig.replace(":max-connections", ":max-conections"));
         assertThat(command("reload").status()).isEqualTo(2);
-        node.await(line -> line.contains("outage vip_missing: the VIP " + VIP + " was removed from vrrp.90"));
-        node.await(line -> line.contains("outage forwarding_off: ") && line.contains("back1"));
+        node.awaitLine(line -> line.contains("outage vip_missing: the VIP " + VIP + " was removed from vrrp.90"));
+        node.awaitLine(line -> line.contains("outage forwarding_off: ") && line.contains("back1"));
 
-        weir.write(good);
+        weir.writeConfig(validConfig);
         assertThat(String.join("\n", command("status").output()))
                 .containsPattern("problem for .*: the VIP " + VIP)
                 .containsPattern("problem for .*: .*net/ipv4/conf/back1/forwarding=1")
@@ -129,19 +129,19 @@ class KeepalivedLabTest {
         lb.run("ip address add " + VIP + "/32 dev vrrp.90; sysctl -qw net.ipv4.conf.back1.forwarding=1");
         get("8081/api/v1/reload -X POST");
         List.of("vip_missing", "forwarding_off", "reload_failed")
-                .forEach(kind -> node.await(line -> line.matches(".*outage " + kind + " .*is over .*")));
+                .forEach(kind -> node.awaitLine(line -> line.matches(".*outage " + kind + " .*is over .*")));
         assertThat(get("8081/ready")).contains("\"ready\":true");
     }
 
     @Test
     @Order(5)
     void an_on_link_address_that_does_not_answer_arp_is_reported() {
-        IpAddress nobodys = IpAddress.parse("10.80.1.99");
-        Set<IpAddress> asked = Set.of(nobodys, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
+        IpAddress unassigned = IpAddress.parse("10.80.1.99");
+        Set<IpAddress> probed = Set.of(unassigned, IpAddress.parse("10.80.1.2"), IpAddress.parse("203.0.113.1"));
         Await.until(
                 "only the unassigned address is reported",
-                () -> lb.in(() -> UnansweredAddresses.ask(asked, HostAddresses.read()))
-                        .equals(Set.of(nobodys)));
+                () -> lb.in(() -> UnansweredAddresses.probe(probed, HostAddresses.read()))
+                        .equals(Set.of(unassigned)));
     }
 
     /**
@@ -154,10 +154,10 @@ class KeepalivedLabTest {
         lb.run("ip route replace 10.80.1.2/32 dev back1 mtu 1300");
         weir.awaitFreshNextHops();
         site.client().run("sysctl -qw net.ipv4.ip_no_pmtu_disc=1");
-        try (Conversation large = Conversation.udp(site.client(), VIP, 80);
-                Conversation local = Conversation.tcp(site.client(), VIP, 88)) {
-            assertThat(large.ask("x".repeat(1350))).isEqualTo("web1");
-            assertThat(local.ask()).isEqualTo("local");
+        try (EchoClient large = EchoClient.udp(site.client(), VIP, 80);
+                EchoClient local = EchoClient.tcp(site.client(), VIP, 88)) {
+            assertThat(large.request("x".repeat(1350))).isEqualTo("web1");
+            assertThat(local.request()).isEqualTo("local");
         }
     }
 
@@ -181,7 +181,7 @@ class KeepalivedLabTest {
                         %s/32 no_track
                     }
                 }
-                """.formatted(run.resolve("vrrp"), VIP));
+                """.formatted(runDirectory.resolve("vrrp"), VIP));
         keepalived = lb.start(
                 "keepalived",
                 "--dont-fork",
@@ -193,13 +193,13 @@ class KeepalivedLabTest {
         Await.until("keepalived is the master", () -> lb.run("ip -br address").contains(VIP));
     }
 
-    private static String config() {
+    private static String configPath() {
         return site.lab().file("weir.edn").toString();
     }
 
-    private static Program.End command(String verb) {
-        return weir.start(ServiceUserTest.with(run, List.of()), verb, "-c", config())
-                .end();
+    private static Program.Exit command(String subcommand) {
+        return weir.start(ServiceUserTest.withRunDirectory(runDirectory, List.of()), subcommand, "-c", configPath())
+                .awaitExit();
     }
 
     private static String get(String portAndPath) {

@@ -22,10 +22,10 @@ record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
      * Collects the IDs of the BPF objects that are pinned under a directory. Avoids running bpftool once per object,
      * which would be slow.
      */
-    static KernelIds under(Path pins) throws IOException {
+    static KernelIds pinnedUnder(Path pins) throws IOException {
         KernelIds ids = new KernelIds(new HashSet<>(), new HashSet<>(), new HashSet<>());
-        try (Stream<Path> all = Files.walk(pins)) {
-            all.filter(path -> !Files.isDirectory(path)).forEach(ids::add);
+        try (Stream<Path> paths = Files.walk(pins)) {
+            paths.filter(path -> !Files.isDirectory(path)).forEach(ids::add);
         }
         for (JsonNode program : show("prog")) {
             if (program.path("map_ids").valueStream().anyMatch(map -> ids.maps.contains(map.asInt()))) {
@@ -56,7 +56,7 @@ record KernelIds(Set<Integer> maps, Set<Integer> programs, Set<Integer> links) {
     private static boolean noneExists(String kind, Set<Integer> ids) {
         return show(kind)
                 .valueStream()
-                .noneMatch(each -> ids.contains(each.path("id").asInt()));
+                .noneMatch(object -> ids.contains(object.path("id").asInt()));
     }
 
     private static JsonNode show(String kind) {

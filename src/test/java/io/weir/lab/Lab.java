@@ -22,21 +22,21 @@ public final class Lab implements AutoCloseable {
     static final String KEY = "0123456789abcdef".repeat(4);
 
     private static final String PREFIX = "weirlab";
-    private static final Path BPF = Path.of("/sys/fs/bpf");
+    private static final Path BPFFS = Path.of("/sys/fs/bpf");
 
     private final String name;
-    private final Path files;
+    private final Path directory;
     private final List<Host> hosts = new ArrayList<>();
-    private final List<AutoCloseable> guests = new ArrayList<>();
-    private final List<AutoCloseable> kept = new ArrayList<>();
+    private final List<AutoCloseable> resources = new ArrayList<>();
+    private final List<AutoCloseable> keptOnRollback = new ArrayList<>();
     private final List<Link> links = new ArrayList<>();
 
     public Lab() {
-        Leftovers.ofTheDead(PREFIX);
+        Leftovers.removeOrphans(PREFIX);
         name = Leftovers.ownName(PREFIX) + "-"
                 + Integer.toString(ThreadLocalRandom.current().nextInt(36 * 36 * 36, 36 * 36 * 36 * 36), 36);
         try {
-            files = Files.createDirectory(Path.of(System.getProperty("java.io.tmpdir"), name));
+            directory = Files.createDirectory(Path.of(System.getProperty("java.io.tmpdir"), name));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -49,14 +49,14 @@ public final class Lab implements AutoCloseable {
 
     /** Creates a simulated host, which is a network namespace with its loopback interface up. */
     public Host host(String role) {
-        Host host = Host.make(name + "-" + role, role, this);
+        Host host = Host.create(name + "-" + role, role, this);
         hosts.add(host);
         return host;
     }
 
     /** Connects two hosts with a veth pair, and brings both ends up. */
     public Link link(Host host, String device, Host other, String otherDevice) {
-        Link link = Link.make(host, device, other, otherDevice);
+        Link link = Link.create(host, device, other, otherDevice);
         links.add(link);
         return link;
     }
@@ -66,13 +66,13 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Returns a directory for BPF pins that belongs to this lab. */
-    public Path pins(String of) {
-        return BPF.resolve(name).resolve(of);
+    public Path pins(String node) {
+        return BPFFS.resolve(name).resolve(node);
     }
 
     /** Returns a path in the lab's temporary directory, which is deleted when the lab is closed. */
     public Path file(String fileName) {
-        return files.resolve(fileName);
+        return directory.resolve(fileName);
     }
 
     public Path write(String fileName, String text) {
@@ -101,29 +101,29 @@ public final class Lab implements AutoCloseable {
     }
 
     /** Registers a resource for cleanup. The lab closes the resource before removing the hosts. */
-    public <T extends AutoCloseable> T closes(T guest) {
-        guests.add(guest);
-        return guest;
+    public <T extends AutoCloseable> T autoClose(T resource) {
+        resources.add(resource);
+        return resource;
     }
 
     /** Marks a resource so that {@link #rollBack} does not close it. */
-    <T extends AutoCloseable> T keeps(T guest) {
-        kept.add(guest);
-        return guest;
+    <T extends AutoCloseable> T keepOnRollback(T resource) {
+        keptOnRollback.add(resource);
+        return resource;
     }
 
     /** How many resources, links and hosts existed at one moment. {@link #rollBack} removes those added later. */
-    record Checkpoint(int guests, int links, int hosts) {}
+    record Checkpoint(int resources, int links, int hosts) {}
 
     Checkpoint checkpoint() {
-        return new Checkpoint(guests.size(), links.size(), hosts.size());
+        return new Checkpoint(resources.size(), links.size(), hosts.size());
     }
 
     /** Removes the programs, sockets, links and hosts that were added after the checkpoint. */
     void rollBack(Checkpoint checkpoint) {
-        List<AutoCloseable> newGuests = guests.subList(checkpoint.guests(), guests.size());
-        newGuests.reversed().stream().filter(guest -> !kept.contains(guest)).forEach(Lab::end);
-        newGuests.retainAll(kept);
+        List<AutoCloseable> newResources = resources.subList(checkpoint.resources(), resources.size());
+        newResources.reversed().stream().filter(resource -> !keptOnRollback.contains(resource)).forEach(Lab::closeQuietly);
+        newResources.retainAll(keptOnRollback);
         while (links.size() > checkpoint.links()) {
             Link link = links.removeLast();
             link.host().ip("link delete " + link.device());
@@ -137,14 +137,14 @@ public final class Lab implements AutoCloseable {
 
     @Override
     public void close() {
-        guests.reversed().forEach(Lab::end);
+        resources.reversed().forEach(Lab::closeQuietly);
         hosts.reversed().forEach(Host::close);
         Leftovers.remove(name);
     }
 
-    private static void end(AutoCloseable guest) {
+    private static void closeQuietly(AutoCloseable resource) {
         try {
-            guest.close();
+            resource.close();
         } catch (Exception failed) {
             System.err.println("lab: " + failed); // continue, so that the remaining resources are closed
         }

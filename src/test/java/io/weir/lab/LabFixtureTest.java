@@ -21,10 +21,10 @@ class LabFixtureTest {
             try (site) {
                 for (var server : new io.weir.model.Endpoint[] {site.serverV4(1), site.serverV6(1)}) {
                     String address = server.address().toString();
-                    try (Conversation tcp = Conversation.tcp(site.client(), address, server.port());
-                            Conversation udp = Conversation.udp(site.client(), address, server.port())) {
-                        assertThat(tcp.ask()).isEqualTo("web1");
-                        assertThat(udp.ask("x".repeat(8192))).isEqualTo("web1");
+                    try (EchoClient tcp = EchoClient.tcp(site.client(), address, server.port());
+                            EchoClient udp = EchoClient.udp(site.client(), address, server.port())) {
+                        assertThat(tcp.request()).isEqualTo("web1");
+                        assertThat(udp.request("x".repeat(8192))).isEqualTo("web1");
                     }
                 }
             }

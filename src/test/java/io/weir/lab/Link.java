@@ -7,23 +7,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** A veth pair between two hosts. */
-public record Link(Host host, String device, Host other, String otherDevice) {
+public record Link(Host host, String device, Host peer, String peerDevice) {
 
     /** The XDP program that passes all frames. It is compiled once, at its first use. */
-    private static final class Pass {
-        static final byte[] OBJECT = Clang.object("""
+    private static final class XdpPassProgram {
+        static final byte[] OBJECT = Clang.compileBpf("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>
                 SEC("xdp") int pass(struct xdp_md *context) { return XDP_PASS; }
                 """);
     }
 
-    static Link make(Host host, String device, Host other, String otherDevice) {
+    static Link create(Host host, String device, Host peer, String peerDevice) {
         host.ip(
-                "link add name " + device + " type veth peer name " + otherDevice + " netns " + other.namespace(),
+                "link add name " + device + " type veth peer name " + peerDevice + " netns " + peer.namespace(),
                 "link set dev " + device + " up");
-        other.ip("link set dev " + otherDevice + " up");
-        return new Link(host, device, other, otherDevice);
+        peer.ip("link set dev " + peerDevice + " up");
+        return new Link(host, device, peer, peerDevice);
     }
 
     /**
@@ -31,22 +31,22 @@ public record Link(Host host, String device, Host other, String otherDevice) {
      * frame leaves. GRO stays on at both ends, because a veth needs it to accept redirected frames.
      */
     public Link withoutOffloads() {
-        return offloads("tx off tso off gso off gro on");
+        return setOffloads("tx off tso off gso off gro on");
     }
 
     /** Restores the default offloads of a veth pair. Call this only while neither end has a native XDP program. */
     Link withOffloads() {
-        return offloads("tx on tso on gso on gro off");
+        return setOffloads("tx on tso on gso on gro off");
     }
 
     /**
      * Attaches an XDP_PASS program to {@code device}. A veth can receive XDP_TX frames from its peer only if it has an
      * XDP program of its own. To receive XDP_REDIRECT frames, it needs only GRO.
      */
-    public Link takesFramesOfXdpTx() {
+    public Link withXdpPass() {
         Path program = host.lab().file("pass.o");
         try {
-            Files.write(program, Pass.OBJECT);
+            Files.write(program, XdpPassProgram.OBJECT);
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }
@@ -58,15 +58,15 @@ public record Link(Host host, String device, Host other, String otherDevice) {
         return set("mtu " + bytes);
     }
 
-    Link set(String what) {
-        host.ip("link set " + device + " " + what);
-        other.ip("link set " + otherDevice + " " + what);
+    Link set(String options) {
+        host.ip("link set " + device + " " + options);
+        peer.ip("link set " + peerDevice + " " + options);
         return this;
     }
 
-    private Link offloads(String features) {
+    private Link setOffloads(String features) {
         ethtool(host, device + " " + features);
-        ethtool(other, otherDevice + " " + features);
+        ethtool(peer, peerDevice + " " + features);
         return this;
     }
 

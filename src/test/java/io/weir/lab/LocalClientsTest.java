@@ -4,7 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.lab.Office.At;
+import io.weir.lab.OfficeNetwork.DualStack;
 import io.weir.model.Settings.XdpMode;
 import io.weir.testing.LabTest;
 import java.io.IOException;
@@ -30,14 +30,14 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LocalClientsTest {
 
-    private static final At LOOPBACK = Office.LOOPBACK;
-    private static final String FULL = ":mode :full-nat :local-clients true";
-    private static final String API = ":admin-api {:enabled true}";
-    private static final int SERVED = Site.SERVER_PORT;
+    private static final DualStack LOOPBACK = OfficeNetwork.LOOPBACK;
+    private static final String FULL_NAT_LOCAL = ":mode :full-nat :local-clients true";
+    private static final String API_SETTINGS = ":admin-api {:enabled true}";
+    private static final int TARGET_PORT = Site.SERVER_PORT;
 
-    private static Office office;
+    private static OfficeNetwork office;
     private static Program node;
-    private static DetachCheck detach;
+    private static DetachCheck detachCheck;
 
     /**
      * The source port for the next UDP client. Ports are never reused, because Weir refuses a second flow from the same
@@ -47,29 +47,29 @@ class LocalClientsTest {
 
     @BeforeAll
     static void build() {
-        office = new Office(XdpMode.NATIVE);
-        detach = new DetachCheck(office.balancer, office.weir, "eth0");
-        Backend.start(office.far, "far", SERVED);
+        office = new OfficeNetwork(XdpMode.NATIVE);
+        detachCheck = new DetachCheck(office.balancer, office.weir, "eth0");
+        Backend.start(office.far, "far", TARGET_PORT);
         // Bind a separate server socket to each address. A wildcard UDP socket would reply from the wrong address: for
         // a client on the same host, the kernel picks the client's address as the source.
-        Stream.of(LOOPBACK, Office.BALANCER)
-                .flatMap(at -> at.both().stream())
-                .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, SERVED)));
+        Stream.of(LOOPBACK, OfficeNetwork.BALANCER)
+                .flatMap(addresses -> addresses.both().stream())
+                .forEach(ip -> Backend.start(office.balancer, "lb", new InetSocketAddress(ip, TARGET_PORT)));
         // Start without loopback targets. They make Weir change sysctls, which could mask bugs in the tests that run
         // first.
-        node = office.run(
-                everywhere(80, Office.FAR.both(), FULL)
-                        + everywhere(83, Office.FAR.both(), ":hairpin true :local-clients true")
-                        + everywhere(85, Office.FAR.both(), ":mode :full-nat")
-                        + everywhere(86, List.of(Office.FAR.v4()), FULL)
-                        + Office.proxies(87, Office.FAR, SERVED, FULL)
-                        + Office.proxies(88, Office.FAR, SERVED, ":local-clients true")
-                        + everywhere(90, Office.FAR.both(), ":local-clients true")
-                        + everywhere(89, Office.FAR.both(), FULL + " :allow [\"127.0.0.1\"]"),
+        node = office.startNode(
+                wildcardProxy(80, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL)
+                        + wildcardProxy(83, OfficeNetwork.FAR.both(), ":hairpin true :local-clients true")
+                        + wildcardProxy(85, OfficeNetwork.FAR.both(), ":mode :full-nat")
+                        + wildcardProxy(86, List.of(OfficeNetwork.FAR.v4()), FULL_NAT_LOCAL)
+                        + OfficeNetwork.proxies(87, OfficeNetwork.FAR, TARGET_PORT, FULL_NAT_LOCAL)
+                        + OfficeNetwork.proxies(88, OfficeNetwork.FAR, TARGET_PORT, ":local-clients true")
+                        + wildcardProxy(90, OfficeNetwork.FAR.both(), ":local-clients true")
+                        + wildcardProxy(89, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL + " :allow [\"127.0.0.1\"]"),
                 "");
     }
 
-    private static String everywhere(int port, List<String> targets, String keys) {
+    private static String wildcardProxy(int port, List<String> targets, String options) {
         return """
                 {:name "p%d" :listen {:interfaces ["eth0"] :address :local :port %<d} :default-target [%s] %s}
                 """.formatted(
@@ -77,9 +77,9 @@ class LocalClientsTest {
                         String.join(
                                 " ",
                                 targets.stream()
-                                        .map(ip -> "{:ip \"%s\" :port %d}".formatted(ip, SERVED))
+                                        .map(ip -> "{:ip \"%s\" :port %d}".formatted(ip, TARGET_PORT))
                                         .toList()),
-                        keys);
+                        options);
     }
 
     @AfterAll
@@ -87,13 +87,13 @@ class LocalClientsTest {
         office.close();
     }
 
-    private static void assertServed(At address, int port, String server) throws IOException {
+    private static void assertServed(DualStack address, int port, String server) throws IOException {
         for (String ip : address.both()) {
-            try (Conversation tcp = Conversation.tcp(office.balancer, ip, port);
-                    Conversation udp =
-                            Conversation.udp(office.balancer, new InetSocketAddress(nextUdpPort++), ip, port)) {
-                assertThat(tcp.seen().server()).as("TCP to %s:%d", ip, port).isEqualTo(server);
-                assertThat(udp.seen().server()).as("UDP to %s:%d", ip, port).isEqualTo(server);
+            try (EchoClient tcp = EchoClient.tcp(office.balancer, ip, port);
+                    EchoClient udp =
+                            EchoClient.udp(office.balancer, new InetSocketAddress(nextUdpPort++), ip, port)) {
+                assertThat(tcp.requestDetails().server()).as("TCP to %s:%d", ip, port).isEqualTo(server);
+                assertThat(udp.requestDetails().server()).as("UDP to %s:%d", ip, port).isEqualTo(server);
             }
         }
     }
@@ -101,7 +101,7 @@ class LocalClientsTest {
     @Test
     @Order(5)
     void a_wildcard_listener_serves_local_clients_on_loopback_and_host_addresses() throws IOException {
-        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+        for (DualStack address : List.of(LOOPBACK, OfficeNetwork.BALANCER)) {
             assertServed(address, 80, "far");
             assertServed(address, 83, "far");
         }
@@ -111,12 +111,12 @@ class LocalClientsTest {
     @Order(6)
     void a_reload_can_add_local_targets_and_enable_local_clients() throws IOException {
         office.weir.reload(office.configuration(
-                everywhere(81, LOOPBACK.both(), FULL)
-                        + everywhere(82, Office.BALANCER.both(), FULL)
-                        + everywhere(84, LOOPBACK.both(), ":local-clients true")
-                        + everywhere(85, Office.FAR.both(), FULL),
+                wildcardProxy(81, LOOPBACK.both(), FULL_NAT_LOCAL)
+                        + wildcardProxy(82, OfficeNetwork.BALANCER.both(), FULL_NAT_LOCAL)
+                        + wildcardProxy(84, LOOPBACK.both(), ":local-clients true")
+                        + wildcardProxy(85, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL),
                 ""));
-        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+        for (DualStack address : List.of(LOOPBACK, OfficeNetwork.BALANCER)) {
             assertServed(address, 81, "lb");
             assertServed(address, 82, "lb");
             assertServed(address, 84, "lb");
@@ -127,25 +127,25 @@ class LocalClientsTest {
     @Test
     @Order(7)
     void a_local_target_can_serve_the_other_ip_family_without_a_configured_nat_source_address() throws IOException {
-        office.weir.reload(office.configuration(crossingToThisHost(), ""));
+        office.weir.reload(office.configuration(crossFamilyLocalProxies(), ""));
         assertLocalTargetsServeTheOtherFamily();
     }
 
-    private static String crossingToThisHost() {
-        String crossing = FULL + " :cross-family true";
-        return everywhere(91, List.of(LOOPBACK.v4()), crossing)
-                + everywhere(92, List.of(LOOPBACK.v6()), crossing)
-                + everywhere(93, List.of(Office.BALANCER.v4()), crossing)
-                + everywhere(94, List.of(Office.BALANCER.v6()), crossing);
+    private static String crossFamilyLocalProxies() {
+        String options = FULL_NAT_LOCAL + " :cross-family true";
+        return wildcardProxy(91, List.of(LOOPBACK.v4()), options)
+                + wildcardProxy(92, List.of(LOOPBACK.v6()), options)
+                + wildcardProxy(93, List.of(OfficeNetwork.BALANCER.v4()), options)
+                + wildcardProxy(94, List.of(OfficeNetwork.BALANCER.v6()), options);
     }
 
     private static void assertLocalTargetsServeTheOtherFamily() throws IOException {
         for (int port = 91; port <= 94; port++) {
-            assertServed(Office.BALANCER, port, "lb");
-            String otherFamily = port % 2 == 1 ? Office.BALANCER.v6() : Office.BALANCER.v4();
-            try (Conversation tcp = Conversation.tcp(office.client, otherFamily, port);
-                    Conversation udp = Conversation.udp(office.client, otherFamily, port)) {
-                assertThat(List.of(tcp.seen().server(), udp.seen().server()))
+            assertServed(OfficeNetwork.BALANCER, port, "lb");
+            String otherFamily = port % 2 == 1 ? OfficeNetwork.BALANCER.v6() : OfficeNetwork.BALANCER.v4();
+            try (EchoClient tcp = EchoClient.tcp(office.client, otherFamily, port);
+                    EchoClient udp = EchoClient.udp(office.client, otherFamily, port)) {
+                assertThat(List.of(tcp.requestDetails().server(), udp.requestDetails().server()))
                         .as("a remote client at port %d", port)
                         .containsOnly("lb");
             }
@@ -155,21 +155,21 @@ class LocalClientsTest {
     @Test
     @Order(8)
     void local_clients_reach_remote_targets_of_the_other_address_family() throws Exception {
-        String across = FULL + " :cross-family true";
-        Tenant.start(office.far, "far", SniSite.EXACT_PORT);
+        String options = FULL_NAT_LOCAL + " :cross-family true";
+        NamedEchoServer.start(office.far, "far", SniSite.EXACT_PORT);
         office.weir.reconfigure(office.configuration(
-                everywhere(91, List.of(Office.FAR.v4()), across)
-                        + everywhere(92, List.of(Office.FAR.v6()), across)
-                        + Office.proxies(95, Office.FAR.swapped(), SniSite.EXACT_PORT, FULL),
+                wildcardProxy(91, List.of(OfficeNetwork.FAR.v4()), options)
+                        + wildcardProxy(92, List.of(OfficeNetwork.FAR.v6()), options)
+                        + OfficeNetwork.proxies(95, OfficeNetwork.FAR.swapped(), SniSite.EXACT_PORT, FULL_NAT_LOCAL),
                 ""));
-        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
+        for (DualStack address : List.of(LOOPBACK, OfficeNetwork.BALANCER)) {
             assertServed(address, 91, "far");
             assertServed(address, 92, "far");
         }
-        for (String vip : Office.VIP.both()) {
-            try (Visit visit = Visit.open(office.balancer, vip, 95)) {
-                visit.greet(new byte[0]);
-                visit.exchange(1);
+        for (String vip : OfficeNetwork.VIP.both()) {
+            try (EchoConnection connection = EchoConnection.open(office.balancer, vip, 95)) {
+                connection.sendAndReadName(new byte[0]);
+                connection.exchange(1);
             }
         }
     }
@@ -181,7 +181,7 @@ class LocalClientsTest {
     @Test
     @Order(9)
     void local_clients_can_connect_to_a_host_address_that_was_added_while_weir_was_down() throws IOException {
-        String proxies = everywhere(80, Office.FAR.both(), FULL) + crossingToThisHost();
+        String proxies = wildcardProxy(80, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL) + crossFamilyLocalProxies();
         office.weir.reconfigure(office.configuration(proxies, ""));
         node.kill();
         office.balancer.run(
@@ -192,7 +192,7 @@ class LocalClientsTest {
             ipv6.configureBlocking(false);
             ipv4.connect(new InetSocketAddress("10.77.0.1", 80));
             ipv6.connect(new InetSocketAddress("fd00:77::1", 80));
-            node = office.run(proxies, API);
+            node = office.startNode(proxies, API_SETTINGS);
             for (SocketChannel client : List.of(ipv4, ipv6)) {
                 client.configureBlocking(true);
                 assertThat(client.finishConnect()).isTrue();
@@ -211,12 +211,12 @@ class LocalClientsTest {
     @Order(11)
     void the_explain_command_warns_that_outgoing_connections_of_this_host_bypass_weir() {
         Function<String, String> steps =
-                destination -> office.api("'explain?client=%s&vip=%s:80'".formatted(Office.BALANCER.v4(), destination))
+                destination -> office.apiGet("'explain?client=%s&vip=%s:80'".formatted(OfficeNetwork.BALANCER.v4(), destination))
                         .path("steps")
                         .toString();
         String warning = "only if this host has the destination address";
-        assertThat(steps.apply(Office.FAR.v4())).contains(warning);
-        assertThat(steps.apply(Office.BALANCER.v4())).contains("by lo").doesNotContain(warning);
+        assertThat(steps.apply(OfficeNetwork.FAR.v4())).contains(warning);
+        assertThat(steps.apply(OfficeNetwork.BALANCER.v4())).contains("by lo").doesNotContain(warning);
     }
 
     /**
@@ -228,32 +228,32 @@ class LocalClientsTest {
     void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_an_address() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
-        String proxy = everywhere(80, Office.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
+        String proxy = wildcardProxy(80, OfficeNetwork.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
         // This test needs Weir to listen on lo. In native XDP mode, Weir does so only if some proxy has :local-clients.
         // So add a second proxy with that option, on port 81.
-        office.weir.reconfigure(office.configuration(proxy + everywhere(81, Office.FAR.both(), FULL), API));
-        assertServed(Office.BALANCER, 80, "far");
-        try (Conversation tcp = Conversation.tcp(office.balancer, "10.78.0.2", 80)) {
-            assertThat(tcp.seen().server()).isEqualTo("lb");
+        office.weir.reconfigure(office.configuration(proxy + wildcardProxy(81, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL), API_SETTINGS));
+        assertServed(OfficeNetwork.BALANCER, 80, "far");
+        try (EchoClient tcp = EchoClient.tcp(office.balancer, "10.78.0.2", 80)) {
+            assertThat(tcp.requestDetails().server()).isEqualTo("lb");
         }
     }
 
     @Test
     @Order(13)
     void in_native_xdp_mode_the_detach_command_cleans_up_after_a_killed_node() throws IOException {
-        Backend.start(office.container, "container", SERVED);
+        Backend.start(office.container, "container", TARGET_PORT);
         office.weir.reconfigure(office.configuration(
-                Office.proxies(Site.PORT, Office.CONTAINER, SERVED, "") + detach.loopbackProxy(), API));
+                OfficeNetwork.proxies(Site.PORT, OfficeNetwork.CONTAINER, TARGET_PORT, "") + detachCheck.loopbackProxy(), API_SETTINGS));
 
-        detach.kill(node, office.client, "native");
-        detach.assertDetachLeavesNothing();
+        detachCheck.kill(node, office.client, "native");
+        detachCheck.assertDetachLeavesNothing();
     }
 
     @Test
     @Order(2)
     void clients_on_the_balancer_itself_can_use_a_vip_in_both_nat_modes() throws IOException {
-        assertServed(Office.VIP, 87, "far");
-        assertServed(Office.VIP, 88, "far");
+        assertServed(OfficeNetwork.VIP, 87, "far");
+        assertServed(OfficeNetwork.VIP, 88, "far");
     }
 
     /** The client sends on lo, which has a very large MTU. Its datagrams are too large for the link to the server. */
@@ -261,9 +261,9 @@ class LocalClientsTest {
     @Order(2)
     void large_datagrams_of_a_local_client_reach_the_server_in_fragments() throws IOException {
         // Weir fragments IPv4 datagrams. For IPv6, the client gets an ICMP error and then fragments them itself.
-        for (At address : List.of(LOOPBACK, Office.BALANCER)) {
-            try (Datagrams ipv4 = Datagrams.open(office.balancer, address.v4(), 80);
-                    Datagrams ipv6 = Datagrams.open(office.balancer, address.v6(), 80)) {
+        for (DualStack address : List.of(LOOPBACK, OfficeNetwork.BALANCER)) {
+            try (StrictUdpClient ipv4 = StrictUdpClient.open(office.balancer, address.v4(), 80);
+                    StrictUdpClient ipv6 = StrictUdpClient.open(office.balancer, address.v6(), 80)) {
                 assertThat(ipv4.exchange(3000)).isEqualTo("far");
                 assertThatThrownBy(() -> ipv6.exchange(3000), "the ICMP error that reports the path MTU")
                         .isExactlyInstanceOf(SocketException.class);
@@ -276,9 +276,9 @@ class LocalClientsTest {
     @Order(3)
     void a_nat_proxy_without_the_hairpin_option_refuses_loopback_clients() throws IOException {
         // As a control, check that a local client is served on the host's eth0 address.
-        assertServed(Office.BALANCER, 90, "far");
+        assertServed(OfficeNetwork.BALANCER, 90, "far");
         for (String ip : LOOPBACK.both()) {
-            assertThatThrownBy(() -> Conversation.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
+            assertThatThrownBy(() -> EchoClient.tcp(office.balancer, ip, 90)).isInstanceOf(ConnectException.class);
         }
     }
 
@@ -287,7 +287,7 @@ class LocalClientsTest {
     void only_wildcard_listeners_with_the_local_clients_option_serve_loopback_clients() {
         // Both ports must refuse the client. Port 85 lacks :local-clients, and port 87 listens only on a VIP.
         for (int port : List.of(85, 87)) {
-            assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v4(), port))
+            assertThatThrownBy(() -> EchoClient.tcp(office.balancer, LOOPBACK.v4(), port))
                     .isInstanceOf(ConnectException.class);
         }
     }
@@ -301,7 +301,7 @@ class LocalClientsTest {
     void a_loopback_client_that_cannot_be_served_is_refused_at_once() {
         // Both ports must refuse a client on ::1. Port 86 has no IPv6 target, and port 89 allows only 127.0.0.1.
         for (int port : List.of(86, 89)) {
-            assertThatThrownBy(() -> Conversation.tcp(office.balancer, LOOPBACK.v6(), port))
+            assertThatThrownBy(() -> EchoClient.tcp(office.balancer, LOOPBACK.v6(), port))
                     .isInstanceOf(ConnectException.class);
         }
     }

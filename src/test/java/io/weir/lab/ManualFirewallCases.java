@@ -23,10 +23,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ManualFirewallCases {
 
-    private static final Path PAGE = Path.of("docs/firewall.md");
+    private static final Path MANUAL_PAGE = Path.of("docs/firewall.md");
     private static final Pattern TABLE = Pattern.compile("(?ms)^table inet weir \\{.*?^}$");
     private static final int OTHER_PORT = 7777;
-    private static final String LARGE = "x".repeat(5000);
+    private static final String LARGE_PAYLOAD = "x".repeat(5000);
 
     private final Site site;
     private final Weir weir;
@@ -38,23 +38,23 @@ abstract class ManualFirewallCases {
 
     @BeforeAll
     void build() throws IOException {
-        site.cables().forEach(Link::withoutOffloads);
-        backendCable().mtu(1300);
+        site.links().forEach(Link::withoutOffloads);
+        backendLink().mtu(1300);
         site.balancer().run("nft -f " + site.lab().write("rules.nft", rules()));
         Backend.start(site.serverHost(1), "past", OTHER_PORT);
         Backend.start(site.client(), "outside", OTHER_PORT);
-        site.client().usePorts(22_000, 3000);
+        site.client().setEphemeralPorts(22_000, 3000);
     }
 
     @AfterAll
     void restoreSite() {
         site.balancer().run("nft delete table inet weir");
-        backendCable().mtu(1500);
-        site.client().forgetPathMtus();
+        backendLink().mtu(1500);
+        site.client().flushPathMtus();
     }
 
-    private Link backendCable() {
-        return site.cables().get(1);
+    private Link backendLink() {
+        return site.links().get(1);
     }
 
     /**
@@ -64,31 +64,31 @@ abstract class ManualFirewallCases {
     @ParameterizedTest
     @EnumSource(names = {"NATIVE", "GENERIC", "TC"})
     void the_documented_firewall_rules_let_clients_reach_backends_only_through_weir(XdpMode mode) throws Exception {
-        weir.runOrReconfigure(weir.text(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
-        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
-        site.client().forgetPathMtus(); // deletes the path MTU that an earlier case has learned
+        weir.runOrReconfigure(weir.configText(site.desired(Settings.DEFAULT.withXdpMode(mode), 100)));
+        assertThat(weir.attachMode("front")).isEqualToIgnoringCase(mode.name());
+        site.client().flushPathMtus(); // deletes the path MTU that an earlier case has learned
 
-        try (Conversation tcp = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT);
-                Conversation udp = Conversation.udp(site.client(), Site.VIP_V4, Site.PORT);
-                Conversation opened = Conversation.tcp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT);
-                Conversation asked = Conversation.udp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT)) {
-            assertThat(tcp.ask(LARGE)).isEqualTo("web1");
-            assertThat(udp.ask(LARGE)).isEqualTo("web1");
-            assertThat(opened.ask(LARGE)).isEqualTo("outside");
-            assertThat(asked.ask(LARGE)).isEqualTo("outside");
+        try (EchoClient tcp = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT);
+                EchoClient udp = EchoClient.udp(site.client(), Site.VIP_V4, Site.PORT);
+                EchoClient outboundTcp = EchoClient.tcp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT);
+                EchoClient outboundUdp = EchoClient.udp(site.serverHost(1), Site.CLIENT_V4, OTHER_PORT)) {
+            assertThat(tcp.request(LARGE_PAYLOAD)).isEqualTo("web1");
+            assertThat(udp.request(LARGE_PAYLOAD)).isEqualTo("web1");
+            assertThat(outboundTcp.request(LARGE_PAYLOAD)).isEqualTo("outside");
+            assertThat(outboundUdp.request(LARGE_PAYLOAD)).isEqualTo("outside");
         }
-        assertThatThrownBy(this::past).isInstanceOf(SocketTimeoutException.class);
+        assertThatThrownBy(this::connectBypassingWeir).isInstanceOf(SocketTimeoutException.class);
     }
 
-    private void past() throws IOException {
+    private void connectBypassingWeir() throws IOException {
         InetAddress any = new InetSocketAddress(0).getAddress();
         String target = site.serverV4(1).address().toString();
-        Conversation.tcp(site.client(), any, target, OTHER_PORT, 1500).close();
+        EchoClient.tcp(site.client(), any, target, OTHER_PORT, 1500).close();
     }
 
     /** The manual's rules, adapted to the lab's interfaces and port. */
     private static String rules() throws IOException {
-        Matcher table = TABLE.matcher(Files.readString(PAGE));
+        Matcher table = TABLE.matcher(Files.readString(MANUAL_PAGE));
         assertThat(table.find()).isTrue();
         return table.group()
                 .replace("eth0", "front")

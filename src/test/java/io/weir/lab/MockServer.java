@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
- * A mock server that listens on one port for TCP and UDP. It answers a {@link Question} with its own name and the
+ * A mock server that listens on one port for TCP and UDP. It answers a {@link ListenerProbe} with its own name and the
  * client address that it saw. It also answers health checks.
  */
 final class MockServer implements AutoCloseable {
@@ -35,10 +35,10 @@ final class MockServer implements AutoCloseable {
      * The HTTP header in which the mock server identifies itself. The value is the server's name and the request's
      * source address. If the request had a PROXY header, the PROXY version and client address follow.
      */
-    static final String ANSWER = "X-Server: ";
+    static final String SERVER_HEADER = "X-Server: ";
 
     private static final String PROXY_V2 = "\r\n\r\n\0\r\nQUIT\n";
-    private static final String LDAP_SUCCESS = bytes("300c02010161070a010004000400");
+    private static final String LDAP_SUCCESS = fromHex("300c02010161070a010004000400");
     private static final String MYSQL_GREETING = "\nmock-5.7\0" + "\1".repeat(12) + "\0" + "\2".repeat(31);
 
     /**
@@ -63,14 +63,14 @@ final class MockServer implements AutoCloseable {
     private record Reply(boolean followsRequest, String text) {}
 
     /**
-     * A received request. {@code header} holds the version and the client address from the PROXY header. It is empty if
+     * A received request. {@code proxyHeader} holds the version and the client address from the PROXY header. It is empty if
      * there was no PROXY header.
      */
-    private record Request(String header, String text) {}
+    private record Request(String proxyHeader, String text) {}
 
     private final String name;
     private final Checks checks;
-    private final List<Reply> dialogue;
+    private final List<Reply> checkReplies;
     private final ServerSocket tcp;
     private final DatagramSocket udp;
     private final Set<String> httpChecks = ConcurrentHashMap.newKeySet();
@@ -78,27 +78,27 @@ final class MockServer implements AutoCloseable {
     MockServer(Host host, InetSocketAddress address, String name, Checks checks) {
         this.name = name;
         this.checks = checks;
-        this.dialogue = checks.expected().stream()
-                .map(MockServer::dialogue)
+        this.checkReplies = checks.expected().stream()
+                .map(MockServer::repliesFor)
                 .filter(replies -> !replies.isEmpty())
                 .findFirst()
                 .orElse(List.of());
-        this.tcp = host.lab().closes(host.in(() -> new ServerSocket(address.getPort(), 256, address.getAddress())));
-        this.udp = host.lab().closes(host.in(() -> new DatagramSocket(address)));
-        repeat(() -> {
+        this.tcp = host.lab().autoClose(host.in(() -> new ServerSocket(address.getPort(), 256, address.getAddress())));
+        this.udp = host.lab().autoClose(host.in(() -> new DatagramSocket(address)));
+        loopInBackground(() -> {
             Socket socket = tcp.accept();
             return Thread.ofVirtual().start(() -> serve(socket));
         });
-        repeat(() -> {
+        loopInBackground(() -> {
             DatagramPacket packet = new DatagramPacket(new byte[2048], 2048);
             udp.receive(packet);
-            packet.setData(answer(packet.getAddress(), "").getBytes(ISO_8859_1));
+            packet.setData(response(packet.getAddress(), "").getBytes(ISO_8859_1));
             udp.send(packet);
             return packet;
         });
     }
 
-    private static void repeat(Callable<?> step) {
+    private static void loopInBackground(Callable<?> step) {
         Thread.ofVirtual().start(() -> {
             try {
                 while (true) {
@@ -115,33 +115,33 @@ final class MockServer implements AutoCloseable {
         return Set.copyOf(httpChecks);
     }
 
-    private String answer(InetAddress source, String header) {
-        return "HTTP/1.0 200 OK\r\n" + ANSWER + name + " " + source.getHostAddress() + " " + header
+    private String response(InetAddress source, String proxyHeader) {
+        return "HTTP/1.0 200 OK\r\n" + SERVER_HEADER + name + " " + source.getHostAddress() + " " + proxyHeader
                 + "\r\nContent-Length: 0\r\n\r\n";
     }
 
     private void serve(Socket socket) {
         try (socket) {
             boolean usesTls = checks.expected().stream().anyMatch(check -> check.type() == HealthCheck.Type.TLS);
-            List<Reply> rest = usesTls ? dialogue : greet(socket);
-            Request request = request(socket);
-            if (request.text().contains(Question.MARK)) {
-                write(socket, answer(socket.getInetAddress(), request.header()));
+            List<Reply> remainingReplies = usesTls ? checkReplies : sendBanner(socket);
+            Request request = readRequest(socket);
+            if (request.text().contains(ListenerProbe.MARKER)) {
+                write(socket, response(socket.getInetAddress(), request.proxyHeader()));
                 socket.getInputStream().readAllBytes();
             } else if (request.text().matches("(?s)\26.{8}\3\0.*")) {
                 // Reply with a TLS alert. HAProxy's ssl-hello-chk sends an SSLv3 hello, which real servers also reject
                 // with an alert.
-                write(socket, bytes("15030000020228"));
+                write(socket, fromHex("15030000020228"));
             } else if (request.text().startsWith("\26")) {
                 var hello = new ByteArrayInputStream(request.text().getBytes(ISO_8859_1));
-                try (Socket secured = checks.tls().get().getSocketFactory().createSocket(socket, hello, true)) {
-                    rest = greet(secured);
-                    check(secured, new Request(request.header(), read(secured)), rest);
+                try (Socket tlsSocket = checks.tls().get().getSocketFactory().createSocket(socket, hello, true)) {
+                    remainingReplies = sendBanner(tlsSocket);
+                    answerHealthCheck(tlsSocket, new Request(request.proxyHeader(), read(tlsSocket)), remainingReplies);
                 }
             } else {
-                check(socket, request, rest);
+                answerHealthCheck(socket, request, remainingReplies);
             }
-        } catch (IOException gone) {
+        } catch (IOException e) {
             // Ignore the error. A health checker closes or resets its connection as soon as it has the answer.
         }
     }
@@ -150,15 +150,15 @@ final class MockServer implements AutoCloseable {
      * Sends the messages that precede the client's first request, such as a banner. Returns the messages that are still
      * to be sent.
      */
-    private List<Reply> greet(Socket socket) throws IOException {
+    private List<Reply> sendBanner(Socket socket) throws IOException {
         for (Reply reply :
-                dialogue.stream().takeWhile(first -> !first.followsRequest()).toList()) {
+                checkReplies.stream().takeWhile(message -> !message.followsRequest()).toList()) {
             write(socket, reply.text());
         }
-        return dialogue.stream().dropWhile(first -> !first.followsRequest()).toList();
+        return checkReplies.stream().dropWhile(message -> !message.followsRequest()).toList();
     }
 
-    private void check(Socket socket, Request request, List<Reply> replies) throws IOException {
+    private void answerHealthCheck(Socket socket, Request request, List<Reply> replies) throws IOException {
         boolean isHttpRequest = request.text().matches("(?s)\\w+ \\S+ HTTP/1.*");
         // Two proxies can check the same port, one with HTTP and one with send/expect steps.
         boolean isHttpCheck = isHttpRequest && checks.expected().stream().anyMatch(MockServer::isHttp);
@@ -171,24 +171,24 @@ final class MockServer implements AutoCloseable {
             }
             socket.getInputStream().readAllBytes();
         } else if (isHttpRequest) {
-            String[] words = request.text().split(" ");
+            String[] fields = request.text().split(" ");
             String version =
-                    request.header().isEmpty() ? "" : "+" + request.header().substring(0, 2);
-            httpChecks.add(words[0] + " " + words[1] + version);
-            write(socket, page(words[1]));
+                    request.proxyHeader().isEmpty() ? "" : "+" + request.proxyHeader().substring(0, 2);
+            httpChecks.add(fields[0] + " " + fields[1] + version);
+            write(socket, httpResponse(fields[1]));
         } else if (request.text().contains("PING")) {
             write(socket, checks.passes() ? "+PONG\r\n" : "-ERR\r\n");
             socket.getInputStream().readAllBytes();
         }
     }
 
-    private String page(String path) {
+    private String httpResponse(String path) {
         Optional<HealthCheck> check = checks.expected().stream()
-                .filter(one -> isHttp(one) && one.path().equals(path))
+                .filter(candidate -> isHttp(candidate) && candidate.path().equals(path))
                 .findFirst();
-        int status = check.map(one -> one.expectedCodes().getFirst()).orElse(200);
+        int status = check.map(candidate -> candidate.expectedCodes().getFirst()).orElse(200);
         String body =
-                check.flatMap(one -> steps(one).findFirst()).map(Reply::text).orElse("");
+                check.flatMap(candidate -> stepReplies(candidate).findFirst()).map(Reply::text).orElse("");
         return "HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(checks.passes() ? status : 503, body.length(), body);
     }
@@ -197,19 +197,19 @@ final class MockServer implements AutoCloseable {
         return check.type() == HealthCheck.Type.HTTP || check.type() == HealthCheck.Type.HTTPS;
     }
 
-    private static List<Reply> dialogue(HealthCheck check) {
+    private static List<Reply> repliesFor(HealthCheck check) {
         return switch (check.type()) {
             case SMTP ->
                 List.of(
                         new Reply(false, "220 mock\r\n"),
                         new Reply(true, "250 mock\r\n"),
                         new Reply(true, "221 mock\r\n"));
-            case POSTGRES -> List.of(new Reply(true, bytes("520000000800000003")));
+            case POSTGRES -> List.of(new Reply(true, fromHex("520000000800000003")));
             case MYSQL ->
                 List.of(
                         new Reply(false, (char) MYSQL_GREETING.length() + "\0\0\0" + MYSQL_GREETING),
-                        new Reply(true, bytes("0700000200000002000000")));
-            default -> isHttp(check) ? List.of() : steps(check).toList();
+                        new Reply(true, fromHex("0700000200000002000000")));
+            default -> isHttp(check) ? List.of() : stepReplies(check).toList();
         };
     }
 
@@ -219,44 +219,44 @@ final class MockServer implements AutoCloseable {
      * <p>The server does no separate read for a step that only sends. That step's message can arrive together with the
      * next one. One read would then consume both messages, and a second read would hang.
      */
-    private static Stream<Reply> steps(HealthCheck check) {
+    private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()
                 .filter(step -> step.expect().isPresent())
                 .map(step ->
-                        new Reply(step.send().isPresent(), example(step.expect().orElseThrow())));
+                        new Reply(step.send().isPresent(), matchingReply(step.expect().orElseThrow())));
     }
 
     /**
      * Returns a reply that satisfies a health check. If the check expects a regular expression, the reply is only a
      * guess: the expression's first alternative, without regex operators.
      */
-    private static String example(Payload expected) {
+    private static String matchingReply(Payload expected) {
         String text = new String(expected.bytes(), ISO_8859_1);
         if (expected.form() == Payload.Form.REGEX) {
             return text.replaceAll("\\|[^)]*|(?<!\\\\)[()^$*+?]", "").replace("\\", "");
         }
-        return text.equals(bytes("0a0100")) ? LDAP_SUCCESS : text;
+        return text.equals(fromHex("0a0100")) ? LDAP_SUCCESS : text;
     }
 
-    private static Request request(Socket socket) throws IOException {
+    private static Request readRequest(Socket socket) throws IOException {
         String text = read(socket);
-        String header = "";
+        String proxyHeader = "";
         if (text.startsWith("PROXY ")) {
             int end = text.indexOf("\r\n");
-            String[] words = text.substring(0, end).split(" ");
-            header = "v1 " + (words.length > 2 ? InetAddress.ofLiteral(words[2]).getHostAddress() : "-");
+            String[] fields = text.substring(0, end).split(" ");
+            proxyHeader = "v1 " + (fields.length > 2 ? InetAddress.ofLiteral(fields[2]).getHostAddress() : "-");
             text = text.substring(end + 2);
         } else if (text.startsWith(PROXY_V2)) {
             int length = text.charAt(14) << 8 | text.charAt(15);
             String source = text.substring(16, length == 0 ? 16 : text.charAt(13) >> 4 == 1 ? 20 : 32);
-            header = "v2 "
+            proxyHeader = "v2 "
                     + (source.isEmpty()
                             ? "-"
                             : InetAddress.getByAddress(source.getBytes(ISO_8859_1))
                                     .getHostAddress());
             text = text.substring(16 + length);
         }
-        return new Request(header, text.isEmpty() ? read(socket) : text);
+        return new Request(proxyHeader, text.isEmpty() ? read(socket) : text);
     }
 
     private static String read(Socket socket) throws IOException {
@@ -272,7 +272,7 @@ final class MockServer implements AutoCloseable {
         socket.getOutputStream().write(text.getBytes(ISO_8859_1));
     }
 
-    private static String bytes(String hex) {
+    private static String fromHex(String hex) {
         return new String(HexFormat.of().parseHex(hex), ISO_8859_1);
     }
 

@@ -20,45 +20,45 @@ abstract class NamedTargetCases {
     @Test
     void a_dns_change_redirects_new_connections_and_keeps_established_ones() throws Exception {
         ControlSite control = node.control();
-        Program server = Dnsmasq.serve(control.site().balancer(), record(control, 1));
+        Program dnsServer = Dnsmasq.serve(control.site().balancer(), hostsEntry(control, 1));
         node.start(node.config(TARGET));
-        try (Conversation established = control.open()) {
-            assertThat(established.ask()).isEqualTo("web1");
+        try (EchoClient established = control.open()) {
+            assertThat(established.request()).isEqualTo("web1");
 
-            server.stop();
-            server = Dnsmasq.serve(control.site().balancer(), record(control, 2));
+            dnsServer.stop();
+            dnsServer = Dnsmasq.serve(control.site().balancer(), hostsEntry(control, 2));
             Await.until(
-                    "new connections go to the new address", () -> control.ask().equals("web2"));
-            assertThat(established.ask()).isEqualTo("web1");
+                    "new connections go to the new address", () -> control.request().equals("web2"));
+            assertThat(established.request()).isEqualTo("web1");
 
-            server.stop();
+            dnsServer.stop();
             String address = control.site().serverV4(2).address().toString();
             Await.until("the address is stored", () -> read(node.dnsCache()).contains(address));
             node.process().kill();
             node.start(node.config(TARGET));
-            assertThat(control.ask()).isEqualTo("web2");
-            assertThat(established.ask()).isEqualTo("web1");
+            assertThat(control.request()).isEqualTo("web2");
+            assertThat(established.request()).isEqualTo("web1");
         }
-        Proof.say("a connection survived a DNS change, a DNS outage and a restart of Weir");
+        Measurements.report("a connection survived a DNS change, a DNS outage and a restart of Weir");
     }
 
     @Test
     void startup_fails_cleanly_if_a_target_name_does_not_resolve() {
-        try (ControlSite control = ControlSite.with(1)) {
+        try (ControlSite control = ControlSite.withoutNode(1)) {
             Dnsmasq.serve(control.site().balancer(), "10.0.0.1 other.site.test\n");
-            Program.End end = new RestartableNode(control)
-                    .begin(control.config(TARGET, "", ""))
-                    .end();
-            assertThat(end.status()).as("exit code; systemd would not restart after 2").isEqualTo(1);
-            assertThat(end.errors())
+            Program.Exit result = new RestartableNode(control)
+                    .launch(control.config(TARGET, "", ""))
+                    .awaitExit();
+            assertThat(result.status()).as("exit code; systemd would not restart after 2").isEqualTo(1);
+            assertThat(result.errors())
                     .anyMatch(line ->
                             line.matches(".*weir\\.edn:[0-9]+: proxies\\[0]\\.default-target\\[0]\\.host: no address is"
                                     + " known for the target web\\.site\\.test: no such name; correct the name, .*"));
-            assertThat(control.weir().pins()).doesNotExist();
+            assertThat(control.weir().pinPath()).doesNotExist();
         }
     }
 
-    private static String record(ControlSite control, int number) {
+    private static String hostsEntry(ControlSite control, int number) {
         return control.site().serverV4(number).address() + " web.site.test\n";
     }
 

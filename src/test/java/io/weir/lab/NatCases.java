@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class NatCases {
 
-    private static final int ANY_PORT = 90;
+    private static final int WILDCARD_PORT = 90;
     private static final int ROUTED_PORT = 91;
     private static final int STICKY_PORT = 92;
     private static final int WEIGHTED_PORT = 93;
@@ -67,7 +67,7 @@ abstract class NatCases {
     }
 
     @BeforeAll
-    void run() {
+    void configure() {
         site.client().address("eth0", "198.51.100.1/32", "198.51.100.200/32", "203.0.113.9/32", "2001:db8:9::1/128");
         site.client()
                 .address(
@@ -79,42 +79,42 @@ abstract class NatCases {
         site.balancer().route("203.0.113.0/24", Site.CLIENT_V4);
         site.balancer().route("10.99.0.0/24", Site.CLIENT_V4);
         site.balancer().route("2001:db8:9::/48", Site.CLIENT_V6);
-        IntStream.rangeClosed(1, 3).forEach(i -> Backend.start(site.serverHost(i), Site.name(i), WEIGHTED_PORT));
+        IntStream.rangeClosed(1, 3).forEach(i -> Backend.start(site.serverHost(i), Site.serverName(i), WEIGHTED_PORT));
         site.serverHost(1).start("iperf3", "-s", "-p", String.valueOf(IPERF_PORT));
         Desired desired = new Desired(
                 List.of(
-                        Site.proxy("vip", Site.VIP_V4, only(site.serverV4(1))),
-                        Site.proxy("any", Site.listen(Optional.empty(), ANY_PORT), both(2)),
-                        Site.proxy("same-port", Site.listen(Optional.empty(), Site.PORT), both(3)),
-                        routed(),
+                        Site.proxy("vip", Site.VIP_V4, groupOf(site.serverV4(1))),
+                        Site.proxy("any", Site.listen(Optional.empty(), WILDCARD_PORT), dualStackGroup(2)),
+                        Site.proxy("same-port", Site.listen(Optional.empty(), Site.PORT), dualStackGroup(3)),
+                        routedProxy(),
                         sticky(),
-                        weighted("weighted", Site.VIP_V4, site::serverV4),
-                        weighted("weighted6", Site.VIP_V6, site::serverV6)),
+                        weightedProxy("weighted", Site.VIP_V4, site::serverV4),
+                        weightedProxy("weighted6", Site.VIP_V6, site::serverV6)),
                 Settings.DEFAULT);
         weir.runOrReconfigure(
-                weir.text(site.withPort(site.withPort(site.withPort(desired, SOCAT_PORT), IPERF_PORT), NC_PORT)));
+                weir.configText(site.withPort(site.withPort(site.withPort(desired, SOCAT_PORT), IPERF_PORT), NC_PORT)));
         site.serverHost(1).awaitListening(IPERF_PORT);
     }
 
-    private static Group only(Endpoint endpoint) {
+    private static Group groupOf(Endpoint endpoint) {
         return new Group(List.of(Target.of(endpoint)));
     }
 
     /** Returns a group of two targets: the IPv4 and the IPv6 address of this server. */
-    private Group both(int server) {
+    private Group dualStackGroup(int server) {
         return new Group(List.of(Target.of(site.serverV4(server), 50), Target.of(site.serverV6(server), 50)));
     }
 
-    private Proxy routed() {
+    private Proxy routedProxy() {
         Listen listen = Site.listen(Optional.empty(), ROUTED_PORT);
         return new Proxy(
                 "routed",
                 listen,
-                both(1),
+                dualStackGroup(1),
                 List.of(
-                        route("198.51.100.0/24", only(site.serverV4(2))),
-                        route("198.51.100.128/25", only(site.serverV4(3))),
-                        route("2001:db8:9::/48", only(site.serverV6(2)))),
+                        route("198.51.100.0/24", groupOf(site.serverV4(2))),
+                        route("198.51.100.128/25", groupOf(site.serverV4(3))),
+                        route("2001:db8:9::/48", groupOf(site.serverV6(2)))),
                 List.of(),
                 false,
                 Optional.empty());
@@ -138,7 +138,7 @@ abstract class NatCases {
      * Creates a proxy with three targets, weighted 50, 30 and 20. The targets use a dedicated port, so that this
      * proxy's many flows cannot collide with the flows of other tests.
      */
-    private static Proxy weighted(String name, String vip, Function<Integer, Endpoint> server) {
+    private static Proxy weightedProxy(String name, String vip, Function<Integer, Endpoint> server) {
         Group group = Site.group(
                 number -> new Endpoint(server.apply(number).address(), Optional.empty(), WEIGHTED_PORT), 50, 30, 20);
         return Site.proxy(name, Site.listen(Optional.of(vip), WEIGHTED_PORT), group);
@@ -158,15 +158,15 @@ abstract class NatCases {
             String address, int port, String server) {
         // Give each test case its own client ports. Weir refuses a second UDP flow from the same client port to the
         // same target, even through another listener address.
-        site.client().usePorts(nextClientPort, PORTS_PER_CASE);
+        site.client().setEphemeralPorts(nextClientPort, PORTS_PER_CASE);
         nextClientPort += PORTS_PER_CASE;
         try {
-            assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), address, port)))
+            assertThat(ParallelClients.countByServer(10, () -> EchoClient.tcp(site.client(), address, port)))
                     .containsExactly(Map.entry(server, 10));
-            assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), address, port)))
+            assertThat(ParallelClients.countByServer(10, () -> EchoClient.udp(site.client(), address, port)))
                     .containsExactly(Map.entry(server, 10));
         } finally {
-            site.client().usePorts(32_768, 28_000);
+            site.client().setEphemeralPorts(32_768, 28_000);
         }
     }
 
@@ -181,9 +181,9 @@ abstract class NatCases {
     void a_client_that_matches_several_routes_uses_the_one_with_the_longest_prefix(
             String client, String address, String server) {
         InetAddress local = InetAddress.ofLiteral(client);
-        assertThat(Crowd.ask(10, () -> Conversation.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
+        assertThat(ParallelClients.countByServer(10, () -> EchoClient.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
                 .containsExactly(Map.entry(server, 10));
-        assertThat(Crowd.ask(10, () -> Conversation.udp(site.client(), local, address, ROUTED_PORT)))
+        assertThat(ParallelClients.countByServer(10, () -> EchoClient.udp(site.client(), local, address, ROUTED_PORT)))
                 .containsExactly(Map.entry(server, 10));
     }
 
@@ -192,14 +192,14 @@ abstract class NatCases {
         Set<String> servers = new HashSet<>();
         for (int number = 0; number < CLIENTS; number++) {
             InetAddress local = InetAddress.ofLiteral(sticky(number));
-            Map<String, Integer> answers =
-                    Crowd.ask(8, () -> Conversation.tcp(site.client(), local, Site.VIP_V4, STICKY_PORT, 10_000));
-            assertThat(answers).as("client %s", local).hasSize(1);
-            servers.addAll(answers.keySet());
+            Map<String, Integer> counts =
+                    ParallelClients.countByServer(8, () -> EchoClient.tcp(site.client(), local, Site.VIP_V4, STICKY_PORT, 10_000));
+            assertThat(counts).as("client %s", local).hasSize(1);
+            servers.addAll(counts.keySet());
         }
         // The probability that some server gets none of the 40 clients is one in three million.
         assertThat(servers).containsExactlyInAnyOrder("web1", "web2", "web3");
-        Proof.say(
+        Measurements.report(
                 "session persistence: %d clients, 8 connections each, one server per client; servers used: %s",
                 CLIENTS, servers);
     }
@@ -207,33 +207,33 @@ abstract class NatCases {
     @ParameterizedTest(name = "{0} to {1}")
     @CsvSource({"tcp, " + Site.VIP_V4, "tcp, " + Site.VIP_V6, "udp, " + Site.VIP_V4, "udp, " + Site.VIP_V6})
     void connections_are_distributed_by_weight_and_keep_the_clients_source_address(String protocol, String vip) {
-        SortedMap<String, Integer> answers = Crowd.ask(
+        SortedMap<String, Integer> counts = ParallelClients.countByServer(
                 CONNECTIONS,
                 () -> protocol.equals("tcp")
-                        ? Conversation.tcp(site.client(), vip, WEIGHTED_PORT)
-                        : Conversation.udp(site.client(), vip, WEIGHTED_PORT));
+                        ? EchoClient.tcp(site.client(), vip, WEIGHTED_PORT)
+                        : EchoClient.udp(site.client(), vip, WEIGHTED_PORT));
 
-        Distribution distribution = Distribution.of(answers, 50, 30, 20);
-        Proof.say("%s to %s: %s", protocol, vip, distribution);
+        Distribution distribution = Distribution.of(counts, 50, 30, 20);
+        Measurements.report("%s to %s: %s", protocol, vip, distribution);
         assertThat(distribution.total()).isEqualTo(CONNECTIONS);
-        assertThat(distribution.probability()).as(distribution.toString()).isGreaterThan(SIGNIFICANCE);
+        assertThat(distribution.pValue()).as(distribution.toString()).isGreaterThan(SIGNIFICANCE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void iperf3_works_for_tcp_uploads_tcp_downloads_and_udp(String vip) throws Exception {
-        JsonNode sent = iperf(vip, "-P 2");
-        assertMoved(sent);
-        JsonNode fetched = iperf(vip, "-R");
-        assertMoved(fetched);
+        JsonNode upload = iperf(vip, "-P 2");
+        assertTransferred(upload);
+        JsonNode download = iperf(vip, "-R");
+        assertTransferred(download);
         JsonNode datagrams = iperf(vip, "-u -b 200M -l 1200");
         assertThat(datagrams.at("/end/sum/packets").asLong()).isGreaterThan(BYTES / 1200);
         assertThat(datagrams.at("/end/sum/lost_percent").asDouble()).isLessThan(100);
-        Proof.say(
+        Measurements.report(
                 "iperf3 to %s: %.1f and %.1f Gbit/s, %d datagrams with %.2f %% lost",
                 vip,
-                sent.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
-                fetched.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
+                upload.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
+                download.at("/end/sum_received/bits_per_second").asDouble() / 1e9,
                 datagrams.at("/end/sum/packets").asLong(),
                 datagrams.at("/end/sum/lost_percent").asDouble());
     }
@@ -242,7 +242,7 @@ abstract class NatCases {
      * Checks that iperf3 transferred data. The receiver may count fewer bytes than were sent, because iperf3's
      * end-of-test message can overtake the last data.
      */
-    private static void assertMoved(JsonNode result) {
+    private static void assertTransferred(JsonNode result) {
         assertThat(result.at("/end/sum_sent/bytes").asLong()).isGreaterThanOrEqualTo(BYTES);
         assertThat(result.at("/end/sum_received/bytes").asLong()).isGreaterThan(BYTES / 10);
     }
@@ -255,31 +255,31 @@ abstract class NatCases {
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void netcat_sends_and_receives_text(String vip) throws Exception {
         Lab lab = site.lab();
-        Path question = lab.write("question", "question ".repeat(1000));
-        Path answer = lab.write("answer", "answer ".repeat(1000));
-        Path got = lab.file("got");
+        Path request = lab.write("question", "question ".repeat(1000));
+        Path response = lab.write("answer", "answer ".repeat(1000));
+        Path received = lab.file("got");
         String family = vip.contains(":") ? "-6" : "-4";
         Program server = site.serverHost(1)
-                .start("sh", "-c", "exec nc " + family + " -N -l " + NC_PORT + " <" + answer + " >" + got);
+                .start("sh", "-c", "exec nc " + family + " -N -l " + NC_PORT + " <" + response + " >" + received);
         site.serverHost(1).awaitListening(NC_PORT);
 
-        assertThat(site.client().run("nc -N " + vip + " " + NC_PORT + " <" + question))
-                .isEqualTo(Files.readString(answer));
-        server.finish();
-        assertThat(got).hasSameTextualContentAs(question);
+        assertThat(site.client().run("nc -N " + vip + " " + NC_PORT + " <" + request))
+                .isEqualTo(Files.readString(response));
+        server.awaitSuccess();
+        assertThat(received).hasSameTextualContentAs(request);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void socat_sends_and_receives_a_file_at_the_same_time(String vip) {
-        Path file = site.lab().file(Nginx.asset(site.lab(), "echoed", 4).name());
+        Path file = site.lab().file(Nginx.createAsset(site.lab(), "echoed", 4).name());
         Program server = site.serverHost(1)
                 .start("socat", "-t", "20", "TCP6-LISTEN:" + SOCAT_PORT + ",ipv6only=0,reuseaddr", "EXEC:cat");
         site.serverHost(1).awaitListening(SOCAT_PORT);
 
-        String line =
+        String command =
                 "set -o pipefail; socat -t 20 - TCP:%s <%s | cmp - %<s".formatted(Endpoint.of(vip, SOCAT_PORT), file);
-        assertThat(site.client().start("bash", "-c", line).end()).isEqualTo(new Program.End(0, List.of(), List.of()));
-        server.finish();
+        assertThat(site.client().start("bash", "-c", command).awaitExit()).isEqualTo(new Program.Exit(0, List.of(), List.of()));
+        server.awaitSuccess();
     }
 }

@@ -53,7 +53,7 @@ final class Nginx {
     /** A file of random bytes. */
     record Asset(String name, long bytes, long checksum) {}
 
-    static Asset asset(Lab lab, String name, int megabytes) {
+    static Asset createAsset(Lab lab, String name, int megabytes) {
         CRC32C checksum = new CRC32C();
         byte[] block = new byte[1 << 20];
         Random random = new Random(megabytes);
@@ -64,14 +64,14 @@ final class Nginx {
                 checksum.update(block);
                 out.write(block);
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return new Asset(name, (long) megabytes << 20, checksum.getValue());
     }
 
     /** Starts nginx and returns its master process. Requests are served by the worker processes. */
-    static Program serve(Host host) {
+    static Program start(Host host) {
         Lab lab = host.lab();
         String name = host.role();
         Path configuration =
@@ -89,7 +89,7 @@ final class Nginx {
     }
 
     /** Makes the server's health check fail until the returned file is deleted. */
-    static Path sicken(Host host) {
+    static Path failHealthCheck(Host host) {
         return host.lab().write(host.role() + "-sick", "");
     }
 

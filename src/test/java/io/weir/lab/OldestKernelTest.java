@@ -12,8 +12,8 @@ class OldestKernelTest {
 
     @Test
     void all_bpf_programs_load_and_forward_packets_on_linux_6_1() {
-        String said = Run.command("bash", "src/test/kernels/load-on.sh", "6.1");
-        assertThat(said).contains("guest: passed on 6.1.");
-        Proof.say("the oldest kernel: %s", said);
+        String output = Run.command("bash", "src/test/kernels/load-on.sh", "6.1");
+        assertThat(output).contains("guest: passed on 6.1.");
+        Measurements.report("the oldest kernel: %s", output);
     }
 }

@@ -26,7 +26,7 @@ class OneArmTest {
 
     @BeforeAll
     static void build() {
-        site = Site.oneArm(2, Frames.WHOLE);
+        site = Site.oneArm(2, Frames.NO_OFFLOADS);
         weir = new Weir(site.balancer(), "weir");
     }
 
@@ -39,8 +39,8 @@ class OneArmTest {
     @Order(1)
     @ParameterizedClass(name = "{0}")
     @EnumSource(names = {"NATIVE"})
-    class Shapes extends ShapeCases {
-        Shapes() {
+    class Topologies extends TopologyCases {
+        Topologies() {
             super(site, weir);
         }
     }

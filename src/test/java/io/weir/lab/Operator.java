@@ -17,13 +17,13 @@ import java.util.TreeMap;
 
 /**
  * Simulates an operator who makes random changes through the Java API. Each change is first recorded in a {@link
- * StormLedger}, which tracks the servers that may answer.
+ * AllowedServerHistory}, which tracks the servers that may answer.
  *
  * <p>Every proxy always keeps a usable target, so an unanswered client indicates a bug.
  */
 final class Operator {
 
-    private static final int MOST_CHANGED = 6;
+    private static final int MAX_CHANGED_PER_RELOAD = 6;
 
     /** The drain timeout. It is longer than the test, so that no drain times out. */
     private static final Duration DRAIN = Duration.ofMinutes(30);
@@ -31,19 +31,19 @@ final class Operator {
     enum Action {
         CHANGE,
         DRAIN,
-        DECLARE,
-        CUT,
+        FORCE_HEALTH,
+        TOGGLE_CIRCUIT,
         RELOAD
     }
 
     private final Site site;
     private final LoadBalancer balancer;
-    private final StormLedger ledger;
+    private final AllowedServerHistory ledger;
     private final Random random;
-    private final int servers;
+    private final int serverCount;
     private final int firstPort;
     private final Service[] services;
-    private final Map<Action, Integer> done = new EnumMap<>(Action.class);
+    private final Map<Action, Integer> actionCounts = new EnumMap<>(Action.class);
 
     /**
      * Creates a simulated operator that manages proxies on consecutive ports.
@@ -53,28 +53,28 @@ final class Operator {
     Operator(
             Site site,
             LoadBalancer balancer,
-            StormLedger ledger,
+            AllowedServerHistory ledger,
             Random random,
-            int servers,
+            int serverCount,
             int firstPort,
             int services) {
         this.site = site;
         this.balancer = balancer;
         this.ledger = ledger;
         this.random = random;
-        this.servers = servers;
+        this.serverCount = serverCount;
         this.firstPort = firstPort;
         this.services = new Service[services];
-        Arrays.fill(this.services, new Service(new int[servers], 0, 0, 0));
+        Arrays.fill(this.services, new Service(new int[serverCount], 0, 0, 0));
     }
 
     /**
      * The current state of the proxy on one port. The int fields are bit masks with one bit per server.
      *
      * @param weights the weight of each server; all are 0 if the port has no proxy
-     * @param cut the servers with an open circuit breaker
+     * @param circuitOpen the servers with an open circuit breaker
      */
-    private record Service(int[] weights, int drained, int down, int cut) {
+    private record Service(int[] weights, int drained, int down, int circuitOpen) {
 
         int members() {
             int members = 0;
@@ -89,17 +89,17 @@ final class Operator {
          * no other server is usable.
          */
         int allowed() {
-            int left = members() & ~drained & ~down;
-            return (left & ~cut) != 0 ? left & ~cut : left;
+            int usable = members() & ~drained & ~down;
+            return (usable & ~circuitOpen) != 0 ? usable & ~circuitOpen : usable;
         }
 
         /**
          * Returns a copy with the given weights. Weight 0 removes a server from the proxy, which also clears the
          * server's drain, health and circuit breaker state.
          */
-        Service with(int[] others) {
-            int stay = new Service(others, 0, 0, 0).members() & members();
-            return new Service(others, drained & stay, down & stay, cut & stay);
+        Service withWeights(int[] newWeights) {
+            int retained = new Service(newWeights, 0, 0, 0).members() & members();
+            return new Service(newWeights, drained & retained, down & retained, circuitOpen & retained);
         }
 
         boolean isListening() {
@@ -107,38 +107,38 @@ final class Operator {
         }
     }
 
-    Map<Action, Integer> done() {
-        return done;
+    Map<Action, Integer> actionCounts() {
+        return actionCounts;
     }
 
-    int times() {
-        return done.values().stream().mapToInt(Integer::intValue).sum();
+    int totalActions() {
+        return actionCounts.values().stream().mapToInt(Integer::intValue).sum();
     }
 
     /** Performs one random action. The data path has applied it when this method returns. */
-    void act() {
-        int port = random.nextInt(services.length);
+    void performRandomAction() {
+        int index = random.nextInt(services.length);
         Action action = Action.values()[random.nextInt(Action.values().length)];
         boolean acted = switch (action) {
-            case CHANGE -> change(port);
+            case CHANGE -> change(index);
             case RELOAD -> reload();
-            case DRAIN, DECLARE, CUT -> services[port].isListening() && toggle(port, action);
+            case DRAIN, FORCE_HEALTH, TOGGLE_CIRCUIT -> services[index].isListening() && toggle(index, action);
         };
         if (acted) {
-            done.merge(action, 1, Integer::sum);
+            actionCounts.merge(action, 1, Integer::sum);
         }
     }
 
-    private boolean change(int port) {
-        boolean was = services[port].isListening();
-        Service next = another(port);
-        announce(port, next);
-        if (!was) {
-            balancer.proxies().add(proxy(port));
+    private boolean change(int index) {
+        boolean wasListening = services[index].isListening();
+        Service next = randomNextState(index);
+        recordChange(index, next);
+        if (!wasListening) {
+            balancer.proxies().add(proxy(index));
         } else if (next.isListening()) {
-            balancer.proxies().replaceTargets(name(port), Site.group(site::serverV4, next.weights()));
+            balancer.proxies().replaceTargets(name(index), Site.group(site::serverV4, next.weights()));
         } else {
-            balancer.proxies().remove(name(port));
+            balancer.proxies().remove(name(index));
         }
         return true;
     }
@@ -149,14 +149,14 @@ final class Operator {
             proxies.put(status.proxy().listen().port() - firstPort, status.proxy());
         }
         // Pick distinct ports. If a port were changed twice, the reload would apply only the second change.
-        for (int port : random.ints(1 + random.nextInt(MOST_CHANGED), 0, services.length)
+        for (int index : random.ints(1 + random.nextInt(MAX_CHANGED_PER_RELOAD), 0, services.length)
                 .distinct()
                 .toArray()) {
-            announce(port, another(port));
-            if (services[port].isListening()) {
-                proxies.put(port, proxy(port));
+            recordChange(index, randomNextState(index));
+            if (services[index].isListening()) {
+                proxies.put(index, proxy(index));
             } else {
-                proxies.remove(port);
+                proxies.remove(index);
             }
         }
         balancer.replace(new Desired(
@@ -165,10 +165,10 @@ final class Operator {
     }
 
     /** Toggles a random target's drain, forced health or circuit breaker, unless that would leave no usable target. */
-    private boolean toggle(int port, Action action) {
-        Service service = services[port];
+    private boolean toggle(int index, Action action) {
+        Service service = services[index];
         List<Integer> members = new ArrayList<>();
-        for (int i = 0; i < servers; i++) {
+        for (int i = 0; i < serverCount; i++) {
             if (service.weights()[i] > 0) {
                 members.add(i);
             }
@@ -176,41 +176,41 @@ final class Operator {
         int server = members.get(random.nextInt(members.size()));
         int bit = 1 << server;
         Service next = switch (action) {
-            case DRAIN -> new Service(service.weights(), service.drained() ^ bit, service.down(), service.cut());
-            case DECLARE -> new Service(service.weights(), service.drained(), service.down() ^ bit, service.cut());
-            default -> new Service(service.weights(), service.drained(), service.down(), service.cut() ^ bit);
+            case DRAIN -> new Service(service.weights(), service.drained() ^ bit, service.down(), service.circuitOpen());
+            case FORCE_HEALTH -> new Service(service.weights(), service.drained(), service.down() ^ bit, service.circuitOpen());
+            default -> new Service(service.weights(), service.drained(), service.down(), service.circuitOpen() ^ bit);
         };
         if (next.allowed() == 0) {
             return false;
         }
-        announce(port, next);
+        recordChange(index, next);
         Endpoint target = site.serverV4(server + 1);
         switch (action) {
-            case DRAIN -> drain(port, target, (next.drained() & bit) != 0);
-            case DECLARE -> declare(port, target, (next.down() & bit) != 0);
-            default -> cut(port, target, (next.cut() & bit) != 0);
+            case DRAIN -> setDraining(index, target, (next.drained() & bit) != 0);
+            case FORCE_HEALTH -> setForcedDown(index, target, (next.down() & bit) != 0);
+            default -> setCircuitOpen(index, target, (next.circuitOpen() & bit) != 0);
         }
         return true;
     }
 
-    private void drain(int port, Endpoint target, boolean begins) {
-        if (begins) {
-            balancer.drains().start(name(port), target, DRAIN);
+    private void setDraining(int index, Endpoint target, boolean isDraining) {
+        if (isDraining) {
+            balancer.drains().start(name(index), target, DRAIN);
         } else {
-            balancer.drains().undrain(name(port), target);
+            balancer.drains().undrain(name(index), target);
         }
     }
 
-    private void declare(int port, Endpoint target, boolean down) {
+    private void setForcedDown(int index, Endpoint target, boolean down) {
         if (down) {
-            balancer.health().force(name(port), target, false);
+            balancer.health().force(name(index), target, false);
         } else {
-            balancer.health().release(name(port), target);
+            balancer.health().release(name(index), target);
         }
     }
 
-    private void cut(int port, Endpoint target, boolean open) {
-        Optional<String> proxy = Optional.of(name(port));
+    private void setCircuitOpen(int index, Endpoint target, boolean open) {
+        Optional<String> proxy = Optional.of(name(index));
         if (open) {
             balancer.circuits().open(proxy, target);
         } else if (random.nextBoolean()) {
@@ -220,46 +220,46 @@ final class Operator {
         }
     }
 
-    private void announce(int port, Service next) {
-        ledger.change(port, next.allowed());
-        services[port] = next;
+    private void recordChange(int index, Service next) {
+        ledger.recordChange(index, next.allowed());
+        services[index] = next;
     }
 
     /** Picks the port's next configuration: either no proxy, or random weights that leave a usable target. */
-    private Service another(int port) {
-        if (services[port].isListening() && random.nextInt(4) == 0) {
-            return services[port].with(new int[servers]);
+    private Service randomNextState(int index) {
+        if (services[index].isListening() && random.nextInt(4) == 0) {
+            return services[index].withWeights(new int[serverCount]);
         }
-        Service next = services[port].with(weights());
+        Service next = services[index].withWeights(weights());
         while (next.allowed() == 0) {
-            next = services[port].with(weights());
+            next = services[index].withWeights(weights());
         }
         return next;
     }
 
     /** Chooses a random subset of the servers, and gives them random weights that add up to 100. */
     private int[] weights() {
-        int[] weights = new int[servers];
-        int chosen = 1 + random.nextInt((1 << servers) - 1);
-        int left = 100;
-        int more = Integer.bitCount(chosen);
-        for (int i = 0; i < servers; i++) {
-            if ((chosen & 1 << i) != 0) {
-                weights[i] = --more == 0 ? left : 1 + random.nextInt(left - more);
-                left -= weights[i];
+        int[] weights = new int[serverCount];
+        int chosenMask = 1 + random.nextInt((1 << serverCount) - 1);
+        int remainingWeight = 100;
+        int remainingServers = Integer.bitCount(chosenMask);
+        for (int i = 0; i < serverCount; i++) {
+            if ((chosenMask & 1 << i) != 0) {
+                weights[i] = --remainingServers == 0 ? remainingWeight : 1 + random.nextInt(remainingWeight - remainingServers);
+                remainingWeight -= weights[i];
             }
         }
         return weights;
     }
 
-    private Proxy proxy(int port) {
+    private Proxy proxy(int index) {
         return Site.proxy(
-                name(port),
-                Site.listen(Optional.of(Site.VIP_V4), firstPort + port),
-                Site.group(site::serverV4, services[port].weights()));
+                name(index),
+                Site.listen(Optional.of(Site.VIP_V4), firstPort + index),
+                Site.group(site::serverV4, services[index].weights()));
     }
 
-    private static String name(int port) {
-        return "proxy-" + port;
+    private static String name(int index) {
+        return "proxy-" + index;
     }
 }

@@ -29,7 +29,7 @@ record OptionalTargetFile(Lab lab, String target) {
 
     /** Whether the node reports that a peer has discovered different targets. */
     static boolean reportsDifference(Host node) {
-        return new Console(node)
+        return new LabAdminClient(node)
                 .get("status")
                 .path("outages")
                 .findValuesAsText("kind")

@@ -15,30 +15,30 @@ import java.util.regex.Matcher;
  */
 final class OriginalProgram {
 
-    private static final String OF_HAPROXY =
+    private static final String HAPROXY_HOST_LINES =
             "(?m)^[ \\t]*(chroot|user|group|[ug]id|pidfile|daemon|master-worker|nbproc|nbthread|cpu-map"
                     + "|bind-process|ulimit-n|log|errorfile|stats[ \\t]+(socket|bind-process)|server-state-file)([ \\t].*)?$";
-    private static final String OF_NGINX =
+    private static final String NGINX_HOST_LINES =
             "(?m)(?<=^|[;{}])[ \\t]*(user|pid|daemon|master_process|worker_(processes|rlimit_\\w+|cpu_affinity)"
                     + "|load_module|error_log|access_log|include(?=[^;]*(modules|mime\\.types)))[ \\t][^;\\n]*;";
     /**
      * A shell wrapper that mounts empty file systems over the host's socket and log directories, so that HAProxy or
      * nginx cannot touch them.
      */
-    private static final String PRIVATE =
+    private static final String ISOLATION_SCRIPT =
             "for d in /run /var/log /var/lib/nginx; do [ ! -d $d ] || mount -t tmpfs none $d; done; mkdir /var/log/nginx; exec \"$@\"";
 
     private OriginalProgram() {}
 
     /** Returns the command line that runs HAProxy or nginx. It must be run in a private mount namespace. */
-    static List<String> words(Lab lab, Path file, Dialect dialect) throws IOException {
+    static List<String> commandLine(Lab lab, Path file, Dialect dialect) throws IOException {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         Path copy = lab.file("original.conf");
         boolean isNginx = dialect == Dialect.NGINX;
-        Files.writeString(copy, isNginx ? forNginx(text, file) : forHaproxy(text), StandardCharsets.ISO_8859_1);
+        Files.writeString(copy, isNginx ? adaptForNginx(text, file) : adaptForHaproxy(text), StandardCharsets.ISO_8859_1);
         return isNginx
-                ? List.of("sh", "-ec", PRIVATE, "-", "nginx", "-e", "stderr", "-c", copy.toString())
-                : List.of("sh", "-ec", PRIVATE, "-", "haproxy", "-db", "-f", copy.toString());
+                ? List.of("sh", "-ec", ISOLATION_SCRIPT, "-", "nginx", "-e", "stderr", "-c", copy.toString())
+                : List.of("sh", "-ec", ISOLATION_SCRIPT, "-", "haproxy", "-db", "-f", copy.toString());
     }
 
     /**
@@ -46,17 +46,17 @@ final class OriginalProgram {
      * moves to a "bind" line, as HAProxy requires since version 1.6. A high maxconn is lowered, because it would exceed
      * the test's limit on open files.
      */
-    private static String forHaproxy(String text) {
-        return text.replaceAll(OF_HAPROXY, "")
+    private static String adaptForHaproxy(String text) {
+        return text.replaceAll(HAPROXY_HOST_LINES, "")
                         .replaceAll("\\bmaxconn[ \\t]+[0-9]{4,}", "maxconn 1000")
                         .replaceAll(
                                 "(?m)^([ \\t]*(?:listen|frontend)[ \\t]+\\S+)[ \\t]+([^\\s#]*:[0-9]+)", "$1\n bind $2")
                 + "\n";
     }
 
-    private static String forNginx(String text, Path file) {
+    private static String adaptForNginx(String text, Path file) {
         String body = text.replaceAll("(?m)(^|(?<=[\\s;{}]))#.*", "")
-                .replaceAll(OF_NGINX, "")
+                .replaceAll(NGINX_HOST_LINES, "")
                 .replaceAll(
                         "\\binclude\\s+(?=[^/\\s\"'])", Matcher.quoteReplacement("include " + file.getParent() + "/"));
         return "load_module /usr/lib/nginx/modules/ngx_stream_module.so; daemon off; master_process off; error_log stderr;"

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class OutsiderCases {
 
-    private static final String SOMEBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
-    private static final int API = 8081;
-    private static final int METRICS = 9090;
+    private static final String AS_NOBODY = "setpriv --reuid=65534 --regid=65534 --clear-groups ";
+    private static final int API_PORT = 8081;
+    private static final int METRICS_PORT = 9090;
     private static final int LOCAL_PORT = 90;
     private static final int OTHER_PORT = 7777;
     private static final int TIMEOUT_MS = 1500;
@@ -33,18 +33,18 @@ abstract class OutsiderCases {
     private final RestartableNode node;
     private final Site site;
     private final Weir weir;
-    private final Path log;
+    private final Path accessLog;
 
     OutsiderCases(RestartableNode node) {
         this.node = node;
         this.site = node.control().site();
         this.weir = node.control().weir();
-        this.log = site.lab().file("access.log");
+        this.accessLog = site.lab().file("access.log");
     }
 
     @BeforeEach
-    void serve() {
-        node.serve(config(weir, node.settings()));
+    void setUp() {
+        node.startOrReload(config(weir, node.settings()));
     }
 
     /** Returns a configuration with two listeners: one for a remote target, and one for a target on loopback. */
@@ -63,53 +63,53 @@ abstract class OutsiderCases {
                         site.serverV4(1).address(),
                         Site.SERVER_PORT,
                         LOCAL_PORT,
-                        weir.pins(),
-                        log,
+                        weir.pinPath(),
+                        accessLog,
                         settings);
     }
 
     @Test
     void an_unprivileged_user_cannot_open_the_private_files_of_a_node() throws Exception {
         // Make a connection, so that the access log has an entry before its permissions are checked.
-        assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
-        Await.until("the connection is in the log", () -> log.toFile().length() > 0);
+        assertThat(requestServerName(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
+        Await.until("the connection is in the log", () -> accessLog.toFile().length() > 0);
 
-        assertThat(readable(log.getParent() + " -type f")).contains("weir.edn").doesNotContain("access.log");
-        assertThat(readable(weir.pins() + " -not -path '*/links*'")).isEmpty();
-        assertThat(locked(node.process())).isNotEmpty().allSatisfy(inode -> {
+        assertThat(readableByNobody(accessLog.getParent() + " -type f")).contains("weir.edn").doesNotContain("access.log");
+        assertThat(readableByNobody(weir.pinPath() + " -not -path '*/links*'")).isEmpty();
+        assertThat(lockedInodes(node.process())).isNotEmpty().allSatisfy(inode -> {
             assertThat(site.balancer().run("find /run/weir -inum " + inode)).isNotEmpty();
-            assertThat(readable("/run/weir -inum " + inode))
+            assertThat(readableByNobody("/run/weir -inum " + inode))
                     .as("lock files that another user could open and lock")
                     .isEmpty();
         });
     }
 
     /** The inodes of the files on which a process has locks (proc(5)). */
-    private static List<String> locked(Program program) throws IOException {
+    private static List<String> lockedInodes(Program program) throws IOException {
         return Files.readAllLines(Path.of("/proc/locks")).stream()
                 .map(line -> line.trim().split("\\s+"))
                 // Keep only POSIX locks, to ignore the flock(2) lock that the JVM holds on one of its own files.
-                .filter(words -> words[1].equals("POSIX") && words[4].equals(Long.toString(program.pid())))
-                .map(words -> words[5].substring(words[5].lastIndexOf(':') + 1))
+                .filter(fields -> fields[1].equals("POSIX") && fields[4].equals(Long.toString(program.pid())))
+                .map(fields -> fields[5].substring(fields[5].lastIndexOf(':') + 1))
                 .distinct()
                 .toList();
     }
 
-    private String readable(String where) {
-        return site.balancer().run(SOMEBODY + "find " + where + " -readable 2>/dev/null || true");
+    private String readableByNobody(String findArguments) {
+        return site.balancer().run(AS_NOBODY + "find " + findArguments + " -readable 2>/dev/null || true");
     }
 
     @Test
     void a_pin_path_owned_by_another_user_is_refused_and_the_user_is_named() {
         try (Site other = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir refused = new Weir(other.balancer(), "weir");
-            other.balancer().run("mkdir -p " + refused.pins() + " && chown 65534:65534 " + refused.pins());
+            other.balancer().run("mkdir -p " + refused.pinPath() + " && chown 65534:65534 " + refused.pinPath());
 
-            Program.End end = refused.begin(config(refused, "")).end();
+            Program.Exit exit = refused.launch(config(refused, "")).awaitExit();
 
-            assertThat(end.status()).isEqualTo(1);
-            assertThat(end.errors())
-                    .anySatisfy(line -> assertThat(line).contains(refused.pins() + " belongs to the user nobody"));
+            assertThat(exit.status()).isEqualTo(1);
+            assertThat(exit.errors())
+                    .anySatisfy(line -> assertThat(line).contains(refused.pinPath() + " belongs to the user nobody"));
         }
     }
 
@@ -122,9 +122,9 @@ abstract class OutsiderCases {
                 .run("ip addr flush dev lo; ip route add 127.0.0.0/8 via 192.0.2.1;"
                         + " sysctl -qw net.ipv4.conf.all.route_localnet=1 net.ipv4.conf.eth0.route_localnet=1");
 
-        assertThat(ask(Site.VIP_V4, LOCAL_PORT)).as("through the listener").isEqualTo("local");
-        assertUnanswered("127.0.0.1", Site.SERVER_PORT, OTHER_PORT, API, METRICS);
-        assertThat(call("--interface 192.0.2.1 ", "status"))
+        assertThat(requestServerName(Site.VIP_V4, LOCAL_PORT)).as("through the listener").isEqualTo("local");
+        assertUnreachable("127.0.0.1", Site.SERVER_PORT, OTHER_PORT, API_PORT, METRICS_PORT);
+        assertThat(httpStatus("--interface 192.0.2.1 ", "status"))
                 .as("local request from a non-loopback address")
                 .isEqualTo("200");
     }
@@ -138,51 +138,51 @@ abstract class OutsiderCases {
         // other tests share this node; @Order(1) makes the restart happen before any of them runs.
         node.process().stop();
         node.start(config(weir, node.settings()));
-        node.process().await(line -> line.contains("reach every port of " + target));
-        assertThat(ask(target, OTHER_PORT)).isEqualTo("past");
+        node.process().awaitLine(line -> line.contains("reach every port of " + target));
+        assertThat(requestServerName(target, OTHER_PORT)).isEqualTo("past");
 
         assertThat(weir.reload(config(weir, node.settings() + " :protect-targets true"))
                         .status())
                 .isZero();
 
-        assertUnanswered(target, OTHER_PORT, Site.SERVER_PORT);
-        assertThat(ask(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
+        assertUnreachable(target, OTHER_PORT, Site.SERVER_PORT);
+        assertThat(requestServerName(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
     }
 
     @Test
     void the_admin_api_rejects_cross_origin_browser_requests() {
         String drain = "-H 'Content-Type: text/plain' -d '{\"target\": \"" + site.serverV4(1) + "\"}' ";
 
-        assertThat(call("", "status")).isEqualTo("200");
-        assertThat(call("-H 'Origin: http://127.0.0.1:8081' ", "status")).isEqualTo("200");
-        assertThat(call("-H 'Origin: https://page.example' ", "status")).isEqualTo("403");
-        assertThat(call("-H 'Origin: https://page.example' " + drain, "drains")).isEqualTo("403");
-        assertThat(call("-H 'Origin: null' " + drain, "drains")).isEqualTo("403");
-        assertThat(call("-H 'Host: page.example:8081' ", "status"))
+        assertThat(httpStatus("", "status")).isEqualTo("200");
+        assertThat(httpStatus("-H 'Origin: http://127.0.0.1:8081' ", "status")).isEqualTo("200");
+        assertThat(httpStatus("-H 'Origin: https://page.example' ", "status")).isEqualTo("403");
+        assertThat(httpStatus("-H 'Origin: https://page.example' " + drain, "drains")).isEqualTo("403");
+        assertThat(httpStatus("-H 'Origin: null' " + drain, "drains")).isEqualTo("403");
+        assertThat(httpStatus("-H 'Host: page.example:8081' ", "status"))
                 .as("DNS rebinding")
                 .isEqualTo("403");
         assertThat(site.balancer().run("curl -s http://127.0.0.1:8081/api/v1/drains"))
                 .isEqualTo("[]");
     }
 
-    private String call(String options, String path) {
+    private String httpStatus(String options, String path) {
         return site.balancer()
                 .run("curl -s -o /dev/null -w '%{http_code}' " + options + "http://127.0.0.1:8081/api/v1/" + path);
     }
 
-    private String ask(String address, int port) throws IOException {
-        try (Conversation conversation = Conversation.tcp(site.client(), address, port)) {
-            return conversation.ask();
+    private String requestServerName(String address, int port) throws IOException {
+        try (EchoClient conversation = EchoClient.tcp(site.client(), address, port)) {
+            return conversation.request();
         }
     }
 
     /** Asserts that none of the ports answers. Tries them concurrently, because each attempt waits for a timeout. */
-    private void assertUnanswered(String address, Integer... ports) {
-        InetAddress any = new InetSocketAddress(0).getAddress();
+    private void assertUnreachable(String address, Integer... ports) {
+        InetAddress wildcard = new InetSocketAddress(0).getAddress();
         Queue<Integer> untried = new ConcurrentLinkedQueue<>(List.of(ports));
-        Crowd.repeat(ports.length, () -> {
+        ParallelClients.repeat(ports.length, () -> {
             int port = untried.remove();
-            return assertThatThrownBy(() -> Conversation.tcp(site.client(), any, address, port, TIMEOUT_MS)
+            return assertThatThrownBy(() -> EchoClient.tcp(site.client(), wildcard, address, port, TIMEOUT_MS)
                             .close())
                     .as("%s:%d", address, port)
                     .isInstanceOf(SocketTimeoutException.class);

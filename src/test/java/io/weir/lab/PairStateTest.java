@@ -30,10 +30,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PairStateTest {
 
-    private static final int LIMITED = 5432;
-    private static final int STORED = 8001;
-    private static final int DATABASE = 8002;
-    private static final int LIMIT = 6;
+    private static final int LIMITED_PORT = 5432;
+    private static final int PERSISTENCE_PORT = 8001;
+    private static final int DATABASE_PORT = 8002;
+    private static final int MAX_CONNECTIONS = 6;
 
     /**
      * A placeholder target that no test connects to.
@@ -42,7 +42,7 @@ class PairStateTest {
      * from that target's port. With a shared port, a test could therefore pass even if Weir forgot to add the real
      * server to the BPF maps.
      */
-    private static final String ABSENT = "192.0.2.99:7099";
+    private static final String PLACEHOLDER_TARGET = "192.0.2.99:7099";
 
     private static Lab lab;
     private static Switch lan;
@@ -51,7 +51,7 @@ class PairStateTest {
     private static Host second;
     private static Program firstNode;
     private static Program secondNode;
-    private static long readyAt;
+    private static long readyAtNanos;
     private static String currentProxies = "";
 
     @BeforeAll
@@ -62,10 +62,10 @@ class PairStateTest {
         first = lan.addHost("lb1", 1);
         second = lan.addHost("lb2", 2);
         lab.writeKey("keyring");
-        firstNode = new Weir(first, "lb1").begin(config(1, ""));
-        secondNode = new Weir(second, "lb2").begin(config(2, ""));
-        List.of(firstNode, secondNode).forEach(node -> node.await(line -> line.contains(" ready: ")));
-        readyAt = System.nanoTime();
+        firstNode = new Weir(first, "lb1").launch(config(1, ""));
+        secondNode = new Weir(second, "lb2").launch(config(2, ""));
+        List.of(firstNode, secondNode).forEach(node -> node.awaitLine(line -> line.contains(" ready: ")));
+        readyAtNanos = System.nanoTime();
     }
 
     @AfterAll
@@ -78,16 +78,16 @@ class PairStateTest {
     void the_node_that_gains_the_vip_takes_over_idle_connections_from_a_running_peer() throws IOException {
         LimitedService service = LimitedService.start("idle", 31, "192.0.2.81");
         makeDiscoveredTargetsDiffer(); // prepares the next test; a mismatch takes 10 s to be reported
-        List<Conversation> idle = List.of(service.connect(), service.connect());
+        List<EchoClient> idle = List.of(service.connect(), service.connect());
         service.awaitOpen(first, 2);
 
         service.moveVip(first, second);
         service.awaitOpen(second, 2);
         Await.until("the former master has released the flows", () -> service.established(first) == 0);
-        for (Conversation conversation : idle) {
-            assertThat(conversation.seen().server()).isEqualTo("server");
+        for (EchoClient connection : idle) {
+            assertThat(connection.requestDetails().server()).isEqualTo("server");
         }
-        idle.forEach(Conversation::close);
+        idle.forEach(EchoClient::close);
         service.awaitOpen(second, 0);
     }
 
@@ -96,7 +96,7 @@ class PairStateTest {
      * the file is deleted before the second node can read it.
      */
     private static void makeDiscoveredTargetsDiffer() throws IOException {
-        OptionalTargetFile file = new OptionalTargetFile(lab, ABSENT);
+        OptionalTargetFile file = new OptionalTargetFile(lab, PLACEHOLDER_TARGET);
         file.write();
         new Weir(first, "lb1").reconfigure(config(1, currentProxies + file.proxy()));
         file.delete();
@@ -109,7 +109,7 @@ class PairStateTest {
     void both_nodes_report_a_mismatch_while_their_discovered_targets_differ() {
         Await.until("both nodes report the difference", () -> reportsDifference(first) && reportsDifference(second));
 
-        new OptionalTargetFile(lab, ABSENT).write();
+        new OptionalTargetFile(lab, PLACEHOLDER_TARGET).write();
         Await.until("neither node reports it", () -> !reportsDifference(first) && !reportsDifference(second));
     }
 
@@ -117,9 +117,9 @@ class PairStateTest {
     @Order(3)
     void the_new_master_detects_closed_connections_that_the_old_master_never_reported() throws IOException {
         LimitedService service = LimitedService.start("closing", 32, "192.0.2.82");
-        Conversation kept = service.connect();
-        List<Conversation> unreported = List.of(service.connect(), service.connect());
-        for (int i = 0; i < 2 * LIMIT; i++) {
+        EchoClient kept = service.connect();
+        List<EchoClient> unreported = List.of(service.connect(), service.connect());
+        for (int i = 0; i < 2 * MAX_CONNECTIONS; i++) {
             service.connect().close();
             service.awaitOpen(first, 3);
         }
@@ -127,20 +127,20 @@ class PairStateTest {
         first.run("nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; };"
                 + " add chain inet cut out { type filter hook output priority 0; };"
                 + " add rule inet cut in ip saddr 192.0.2.2 drop; add rule inet cut out ip daddr 192.0.2.2 drop'");
-        unreported.forEach(Conversation::close);
+        unreported.forEach(EchoClient::close);
         service.awaitOpen(first, 1);
         service.moveVip(first, second);
 
-        Await.until("the second node has claimed the flows", () -> service.count(second, "") > 2 * LIMIT);
+        Await.until("the second node has claimed the flows", () -> service.count(second, "") > 2 * MAX_CONNECTIONS);
         assertThat(service.established(second)).isBetween(1, 3);
         service.awaitOpen(second, 1);
-        List<Conversation> later = new ArrayList<>(List.of(kept));
-        while (later.size() < LIMIT) {
-            later.add(service.connect());
+        List<EchoClient> openConnections = new ArrayList<>(List.of(kept));
+        while (openConnections.size() < MAX_CONNECTIONS) {
+            openConnections.add(service.connect());
         }
-        assertThat(kept.seen().server()).isEqualTo("server");
+        assertThat(kept.requestDetails().server()).isEqualTo("server");
 
-        later.forEach(Conversation::close);
+        openConnections.forEach(EchoClient::close);
         service.awaitOpen(second, 0);
         assertThat(service.established(first)).isEqualTo(1);
         first.run("nft delete table inet cut");
@@ -150,8 +150,8 @@ class PairStateTest {
     @Test
     @Order(4)
     void connections_survive_a_failover_to_a_node_that_has_not_discovered_their_target() throws IOException {
-        LimitedService service = LimitedService.discovered("added", 33, "192.0.2.83", 7001, false);
-        List<Conversation> open = List.of(service.connect(), service.connect());
+        LimitedService service = LimitedService.startWithDiscovery("added", 33, "192.0.2.83", 7001, false);
+        List<EchoClient> open = List.of(service.connect(), service.connect());
 
         assertSurviveFailover(service, open);
     }
@@ -159,42 +159,42 @@ class PairStateTest {
     @Test
     @Order(5)
     void connections_to_a_removed_target_survive_a_failover_to_a_rebooted_node() throws IOException {
-        LimitedService service = LimitedService.discovered("removed", 34, "192.0.2.84", 7002, true);
-        List<Conversation> open = List.of(service.connect(), service.connect());
-        List.of(first, second).forEach(node -> listTarget(node, service, ABSENT));
+        LimitedService service = LimitedService.startWithDiscovery("removed", 34, "192.0.2.84", 7002, true);
+        List<EchoClient> open = List.of(service.connect(), service.connect());
+        List.of(first, second).forEach(node -> setOnlyTarget(node, service, PLACEHOLDER_TARGET));
 
         // Simulate a reboot of the second node, now that the target has been removed.
         secondNode.stop();
         Weir weir = new Weir(second, "lb2");
         weir.detach();
-        secondNode = weir.begin(config(2, service.discoveringProxy(second)));
-        secondNode.await(line -> line.contains(" ready: "));
-        readyAt = System.nanoTime();
+        secondNode = weir.launch(config(2, service.discoveringProxy(second)));
+        secondNode.awaitLine(line -> line.contains(" ready: "));
+        readyAtNanos = System.nanoTime();
 
         assertSurviveFailover(service, open);
     }
 
     /** Overwrites the node's target file with {@code target}, and waits until the node has loaded the file. */
-    private static void listTarget(Host node, LimitedService service, String target) {
+    private static void setOnlyTarget(Host node, LimitedService service, String target) {
         node.run("echo %s > %s.new && mv %2$s.new %2$s".formatted(target, service.file(node)));
         Await.until(
                 node.role() + " has only " + target, () -> service.targets(node).equals(List.of(target)));
     }
 
-    private static void assertSurviveFailover(LimitedService service, List<Conversation> open) throws IOException {
-        for (Conversation conversation : open) {
-            String explain = "explain?client=192.0.2.10:%d&vip=%s:%d"
-                    .formatted(conversation.local().getPort(), service.vip(), LIMITED);
+    private static void assertSurviveFailover(LimitedService service, List<EchoClient> open) throws IOException {
+        for (EchoClient connection : open) {
+            String explainPath = "explain?client=192.0.2.10:%d&vip=%s:%d"
+                    .formatted(connection.local().getPort(), service.vip(), LIMITED_PORT);
             Await.until(
                     "the second node has the replica",
-                    () -> new Console(second).get(explain).toString().contains("this node has a replica"));
+                    () -> new LabAdminClient(second).get(explainPath).toString().contains("this node has a replica"));
         }
         service.moveVip(first, second);
-        for (Conversation conversation : open) {
-            assertThat(conversation.seen().server()).isEqualTo("server");
+        for (EchoClient connection : open) {
+            assertThat(connection.requestDetails().server()).isEqualTo("server");
         }
-        assertThat(service.targets(second)).containsExactly(ABSENT);
-        open.forEach(Conversation::close);
+        assertThat(service.targets(second)).containsExactly(PLACEHOLDER_TARGET);
+        open.forEach(EchoClient::close);
         service.awaitOpen(second, 0);
     }
 
@@ -204,46 +204,46 @@ class PairStateTest {
     void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
         servers.forEach(
-                server -> List.of(STORED, DATABASE).forEach(port -> Backend.start(server, server.role(), port)));
-        serve("""
+                server -> List.of(PERSISTENCE_PORT, DATABASE_PORT).forEach(port -> Backend.start(server, server.role(), port)));
+        replaceProxies("""
                 {:name "stored" :listen {:port 8001} :mode :full-nat :algorithm :round-robin :session-persistence {}
                  :default-target ["192.0.2.21:8001" "192.0.2.22:8001"]}
                 {:name "db" :listen {:port 8002} :mode :full-nat :failback false :on-unhealthy :reset
                  :health-check {:interval-ms 1000 :timeout-ms 3000 :healthy-threshold 1 :unhealthy-threshold 1}
                  :default-target ["192.0.2.21:8002" {:ip "192.0.2.22" :port 8002 :backup true}]}""");
-        Console dying = new Console(first);
-        Console living = new Console(second);
-        List.of(dying, living).forEach(PairStateTest::awaitHealthyPrimary);
+        LabAdminClient firstApi = new LabAdminClient(first);
+        LabAdminClient secondApi = new LabAdminClient(second);
+        List.of(firstApi, secondApi).forEach(PairStateTest::awaitHealthyPrimary);
 
-        dying.post("drains", "{\"proxy\":\"stored\",\"target\":\"192.0.2.21\"}");
-        assertThat(ask(1, STORED)).isEqualTo("web2");
-        dying.delete("drains/192.0.2.21");
+        firstApi.post("drains", "{\"proxy\":\"stored\",\"target\":\"192.0.2.21\"}");
+        assertThat(requestServerName(1, PERSISTENCE_PORT)).isEqualTo("web2");
+        firstApi.delete("drains/192.0.2.21");
         Await.until(
                 "the peer knows the client",
-                () -> living.get("persistence").path("count").asInt() == 1);
+                () -> secondApi.get("persistence").path("count").asInt() == 1);
 
-        List<SocketChannel> waiting = Stream.of(1, 2)
-                .map(node -> lab.closes(
-                        client.in(() -> SocketChannel.open(new InetSocketAddress("192.0.2." + node, DATABASE)))))
+        List<SocketChannel> idleChannels = Stream.of(1, 2)
+                .map(node -> lab.autoClose(
+                        client.in(() -> SocketChannel.open(new InetSocketAddress("192.0.2." + node, DATABASE_PORT)))))
                 .toList();
         servers.getFirst()
                 .run(
                         "nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 8002 drop'");
-        for (SocketChannel channel : waiting) {
-            channel.socket().setSoTimeout((int) Await.LONG.toMillis());
+        for (SocketChannel channel : idleChannels) {
+            channel.socket().setSoTimeout((int) Await.DEFAULT_TIMEOUT.toMillis());
             assertThatThrownBy(() -> channel.socket().getInputStream().read()).hasMessage("Connection reset");
         }
         Await.until(
                 "both have replaced the primary",
-                () -> Stream.of(dying, living)
+                () -> Stream.of(firstApi, secondApi)
                         .allMatch(node -> node.get("drains").toString().contains("192.0.2.21:8002")));
 
         firstNode.kill();
         first.run("ip link set eth0 down");
         servers.getFirst().run("nft delete table inet cut");
-        awaitHealthyPrimary(living);
-        assertThat(ask(2, DATABASE)).isEqualTo("web2");
-        assertThat(List.of(ask(2, STORED), ask(2, STORED))).containsOnly("web2");
+        awaitHealthyPrimary(secondApi);
+        assertThat(requestServerName(2, DATABASE_PORT)).isEqualTo("web2");
+        assertThat(List.of(requestServerName(2, PERSISTENCE_PORT), requestServerName(2, PERSISTENCE_PORT))).containsOnly("web2");
     }
 
     /**
@@ -255,29 +255,29 @@ class PairStateTest {
     void a_newly_configured_node_is_not_ready_until_it_is_in_sync_with_its_peer() {
         Host host = lan.addHost("lb3", 3);
         Weir weir = new Weir(host, "lb3");
-        Program empty = weir.begin("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pins()));
-        empty.await(line -> line.contains(" ready: "));
+        Program empty = weir.launch("{:proxies [] :settings {:pin-path \"%s\"}}".formatted(weir.pinPath()));
+        empty.awaitLine(line -> line.contains(" ready: "));
         empty.stop();
         // Below, a new node joins with the same ID as a running peer, and must be rejected. Of two nodes with one ID,
         // the cluster rejects the one that started later. It can tell the order reliably only if the starts are more
         // than 5 s apart, so wait that long.
-        Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAt > TimeUnit.SECONDS.toNanos(5));
+        Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.
-        weir.begin("""
+        weir.launch("""
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target [{:ip "192.0.2.21" :port 80}]}]
                  :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000
                             :cluster {:enabled true :node-id "lb-2" :bind-address "192.0.2.3" :seeds ["192.0.2.2:7946"]
                                       :keyring-file "%s"}}}
-                """.formatted(weir.pins(), lab.file("keyring"))).await(line -> line.contains(" ready: "));
+                """.formatted(weir.pinPath(), lab.file("keyring"))).awaitLine(line -> line.contains(" ready: "));
 
         String check = "sh %s %s || true"
-                .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pins());
+                .formatted(Path.of("cluster-config/weir-ready").toAbsolutePath(), weir.pinPath());
         Await.until("the node has found the peer with its id", () -> {
-            String answer = host.run(check);
-            assertThat(answer).startsWith("not ready: ");
-            return answer.startsWith("not ready: this node takes no part in the cluster");
+            String output = host.run(check);
+            assertThat(output).startsWith("not ready: ");
+            return output.startsWith("not ready: this node takes no part in the cluster");
         });
     }
 
@@ -287,11 +287,11 @@ class PairStateTest {
         /** Starts a server at 192.0.2.{@code number}, gives the first node the VIP, and configures the proxy. */
         static LimitedService start(String name, int number, String vip) {
             Host server = lan.addHost(name, number);
-            Backend.start(server, "server", LIMITED);
+            Backend.start(server, "server", LIMITED_PORT);
             first.address("eth0", vip + "/32");
-            serve("""
+            replaceProxies("""
                     {:name "%s" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port %d} :when-no-target :reject
-                     :default-target [{:ip "192.0.2.%d" :port %3$d :max-connections %d}]}""".formatted(name, vip, LIMITED, number, LIMIT));
+                     :default-target [{:ip "192.0.2.%d" :port %3$d :max-connections %d}]}""".formatted(name, vip, LIMITED_PORT, number, MAX_CONNECTIONS));
             return new LimitedService(server, vip);
         }
 
@@ -300,14 +300,14 @@ class PairStateTest {
          *
          * @param isOnBoth true to list the server in both nodes' files; false to list it only in the first node's file
          */
-        static LimitedService discovered(String name, int number, String vip, int port, boolean isOnBoth) {
+        static LimitedService startWithDiscovery(String name, int number, String vip, int port, boolean isOnBoth) {
             LimitedService service = new LimitedService(lan.addHost(name, number), vip);
             Backend.start(service.server(), "server", port);
             first.address("eth0", vip + "/32");
             lab.write(service.file(first).getFileName().toString(), "192.0.2.%d:%d\n".formatted(number, port));
             lab.write(
                     service.file(second).getFileName().toString(),
-                    isOnBoth ? "192.0.2.%d:%d\n".formatted(number, port) : ABSENT + "\n");
+                    isOnBoth ? "192.0.2.%d:%d\n".formatted(number, port) : PLACEHOLDER_TARGET + "\n");
             new Weir(first, "lb1").reconfigure(config(1, service.discoveringProxy(first)));
             new Weir(second, "lb2").reconfigure(config(2, service.discoveringProxy(second)));
             awaitSync();
@@ -321,23 +321,23 @@ class PairStateTest {
         String discoveringProxy(Host node) {
             return """
                     {:name "%s" :mode :full-nat :listen {:interfaces ["eth0"] :address "%s" :port %d}
-                     :default-target [{:file "%s"}]}""".formatted(server.role(), vip, LIMITED, file(node));
+                     :default-target [{:file "%s"}]}""".formatted(server.role(), vip, LIMITED_PORT, file(node));
         }
 
         List<String> targets(Host node) {
-            return new Console(node).get("health/" + server.role()).findValuesAsText("target-id");
+            return new LabAdminClient(node).get("health/" + server.role()).findValuesAsText("target-id");
         }
 
-        Conversation connect() throws IOException {
-            Conversation conversation = lab.closes(Conversation.tcp(client, vip, LIMITED));
-            conversation.seen();
-            return conversation;
+        EchoClient connect() throws IOException {
+            EchoClient connection = lab.autoClose(EchoClient.tcp(client, vip, LIMITED_PORT));
+            connection.requestDetails();
+            return connection;
         }
 
         void awaitOpen(Host node, int connections) {
             Await.until(
                     node.role() + " and the server have " + connections + " connections",
-                    () -> established(node) == connections && server.established() == connections);
+                    () -> established(node) == connections && server.establishedCount() == connections);
         }
 
         int established(Host node) {
@@ -345,7 +345,7 @@ class PairStateTest {
         }
 
         int count(Host node, String filter) {
-            return new Console(node)
+            return new LabAdminClient(node)
                     .get("connections/count?proxy=" + server.role() + filter)
                     .path("count")
                     .asInt(-1);
@@ -359,7 +359,7 @@ class PairStateTest {
     }
 
     /** Replaces the proxies of both nodes. */
-    private static void serve(String proxies) {
+    private static void replaceProxies(String proxies) {
         currentProxies = proxies;
         new Weir(first, "lb1").reconfigure(config(1, proxies));
         new Weir(second, "lb2").reconfigure(config(2, proxies));
@@ -368,14 +368,14 @@ class PairStateTest {
 
     private static void awaitSync() {
         Await.until("the nodes are in sync", () -> {
-            JsonNode answer = new Console(first).post("cluster/sync", "");
+            JsonNode response = new LabAdminClient(first).post("cluster/sync", "");
             // Check the message too, because a node that has not found its peer yet also reports success.
-            return answer.path("success").asBoolean()
-                    && answer.path("message").asText().contains("in sync with lb-2");
+            return response.path("success").asBoolean()
+                    && response.path("message").asText().contains("in sync with lb-2");
         });
     }
 
-    private static void awaitHealthyPrimary(Console node) {
+    private static void awaitHealthyPrimary(LabAdminClient node) {
         Await.until(
                 "the primary is healthy",
                 () -> node.get("health/db").at("/targets/0/status").asText().equals("healthy"));
@@ -390,9 +390,9 @@ class PairStateTest {
                 """.formatted(proxies, lab.pins("lb" + number), number, 3 - number, lab.file("keyring"));
     }
 
-    private static String ask(int node, int port) throws IOException {
-        try (Conversation conversation = Conversation.tcp(client, "192.0.2." + node, port)) {
-            return conversation.seen().server();
+    private static String requestServerName(int node, int port) throws IOException {
+        try (EchoClient connection = EchoClient.tcp(client, "192.0.2." + node, port)) {
+            return connection.requestDetails().server();
         }
     }
 }

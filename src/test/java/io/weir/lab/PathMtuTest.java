@@ -48,11 +48,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(names = {"TC", "NATIVE", "GENERIC"})
 class PathMtuTest {
 
-    private static final int NARROW = 1280;
+    private static final int SMALL_MTU = 1280;
     private static final int MEGABYTES = 4;
 
     /** The listener port on which IPv4 clients get IPv6 targets, and IPv6 clients get IPv4 targets. */
-    private static final int ACROSS = 9001;
+    private static final int CROSS_FAMILY_PORT = 9001;
 
     /**
      * The subnet of one link in the chain of hosts. The end nearer the client has host number 1, and the other end has
@@ -76,17 +76,17 @@ class PathMtuTest {
             new Subnet("10.3.0.", "fd03::"),
             new Subnet("10.4.0.", "fd04::"));
 
-    private static final Subnet CLIENTS = SUBNETS.getFirst();
-    private static final Subnet SERVERS = SUBNETS.getLast();
+    private static final Subnet CLIENT_SUBNET = SUBNETS.getFirst();
+    private static final Subnet SERVER_SUBNET = SUBNETS.getLast();
 
     /** The IPv4 and IPv6 VIPs of the full NAT proxies. */
-    private static final Office.At FULL_NAT = Office.SPARE;
+    private static final OfficeNetwork.DualStack FULL_NAT_VIPS = OfficeNetwork.SPARE;
 
-    private static final Office.At SOURCE =
-            new Office.At(SUBNETS.get(3).v4(1), SUBNETS.get(3).v6(1));
+    private static final OfficeNetwork.DualStack NAT_SOURCE =
+            new OfficeNetwork.DualStack(SUBNETS.get(3).v4(1), SUBNETS.get(3).v6(1));
 
     /** Which link between the client and the server has the small MTU. See the diagram above the class. */
-    private enum Place {
+    private enum Bottleneck {
         CLIENT_SIDE,
         CLIENT_CABLE,
         SERVER_CABLE,
@@ -103,7 +103,7 @@ class PathMtuTest {
     @Parameter
     XdpMode mode;
 
-    private Link narrow;
+    private Link bottleneckLink;
 
     @BeforeAll
     static void build() {
@@ -111,20 +111,20 @@ class PathMtuTest {
         List<Host> hosts = List.of("client", "r1", "r2", "lb", "r3", "r4", "server").stream()
                 .map(lab::host)
                 .toList();
-        hosts.subList(1, 6).forEach(Host::forward);
+        hosts.subList(1, 6).forEach(Host::enableForwarding);
         client = hosts.getFirst();
         server = hosts.getLast();
         links = IntStream.range(0, SUBNETS.size())
-                .mapToObj(i -> cable(hosts.get(i), hosts.get(i + 1), SUBNETS.get(i)))
+                .mapToObj(i -> connect(hosts.get(i), hosts.get(i + 1), SUBNETS.get(i)))
                 .toList();
         Host balancer = hosts.get(3);
         balancer.address(
-                "left", Site.VIP_V4 + "/32", Site.VIP_V6 + "/128", FULL_NAT.v4() + "/32", FULL_NAT.v6() + "/128");
+                "left", Site.VIP_V4 + "/32", Site.VIP_V6 + "/128", FULL_NAT_VIPS.v4() + "/32", FULL_NAT_VIPS.v6() + "/128");
         for (int i = 0; i < hosts.size(); i++) {
-            route(hosts, i);
+            addRoutes(hosts, i);
         }
         echo = Echo.serve(server, MEGABYTES);
-        Tenant.start(server, "tenant", SniSite.EXACT_PORT);
+        NamedEchoServer.start(server, "tenant", SniSite.EXACT_PORT);
         weir = new Weir(balancer, "weir");
     }
 
@@ -133,16 +133,16 @@ class PathMtuTest {
      * because XDP needs frames as they appear on a wire.
      */
     @BeforeParameterizedClassInvocation
-    static void switchTo(XdpMode mode) {
+    static void switchMode(XdpMode mode) {
         links.forEach(Link::withoutOffloads);
-        weir.runOrReconfigure(weir.text(desired(mode)));
-        assertThat(weir.attachedAs("left")).isEqualToIgnoringCase(mode.name());
+        weir.runOrReconfigure(weir.configText(desired(mode)));
+        assertThat(weir.attachMode("left")).isEqualToIgnoringCase(mode.name());
         if (mode == XdpMode.TC) {
             links.forEach(Link::withOffloads);
         }
     }
 
-    private static Link cable(Host host, Host right, Subnet subnet) {
+    private static Link connect(Host host, Host right, Subnet subnet) {
         Link link = lab.link(host, "right", right, "left");
         host.address("right", subnet.v4(1) + "/24", subnet.v6(1) + "/64");
         right.address("left", subnet.v4(2) + "/24", subnet.v6(2) + "/64");
@@ -150,47 +150,47 @@ class PathMtuTest {
     }
 
     /** Adds routes on the host {@code hosts.get(index)} to all subnets that are not directly connected to it. */
-    private static void route(List<Host> hosts, int at) {
+    private static void addRoutes(List<Host> hosts, int index) {
         List<String> routes = new ArrayList<>();
         for (int i = 0; i < SUBNETS.size(); i++) {
-            if (i < at - 1 || i > at) {
-                Subnet to = SUBNETS.get(i);
-                Subnet via = SUBNETS.get(i > at ? at : at - 1);
-                int gateway = i > at ? 2 : 1;
-                routes.add("route add " + to.v4(0) + "/24 via " + via.v4(gateway));
-                routes.add("route add " + to.v6(0) + "/64 via " + via.v6(gateway));
+            if (i < index - 1 || i > index) {
+                Subnet destination = SUBNETS.get(i);
+                Subnet via = SUBNETS.get(i > index ? index : index - 1);
+                int gateway = i > index ? 2 : 1;
+                routes.add("route add " + destination.v4(0) + "/24 via " + via.v4(gateway));
+                routes.add("route add " + destination.v6(0) + "/64 via " + via.v6(gateway));
             }
         }
-        hosts.get(at).ip(routes.toArray(String[]::new));
+        hosts.get(index).ip(routes.toArray(String[]::new));
     }
 
     private static Desired desired(XdpMode mode) {
         return new Desired(
                 List.of(
-                        echo("echo", Site.VIP_V4, SERVERS.v4(2)),
-                        echo("echo6", Site.VIP_V6, SERVERS.v6(2)),
-                        echo("full", FULL_NAT.v4(), SERVERS.v4(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
-                        echo("full6", FULL_NAT.v6(), SERVERS.v6(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
-                        across("across", FULL_NAT.v4(), SERVERS.v6(2)),
-                        across("across6", FULL_NAT.v6(), SERVERS.v4(2)),
-                        byName("https", Site.VIP_V4, SERVERS.v4(2)),
-                        byName("https6", Site.VIP_V6, SERVERS.v6(2))),
+                        echoProxy("echo", Site.VIP_V4, SERVER_SUBNET.v4(2)),
+                        echoProxy("echo6", Site.VIP_V6, SERVER_SUBNET.v6(2)),
+                        echoProxy("full", FULL_NAT_VIPS.v4(), SERVER_SUBNET.v4(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
+                        echoProxy("full6", FULL_NAT_VIPS.v6(), SERVER_SUBNET.v6(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
+                        crossFamilyProxy("across", FULL_NAT_VIPS.v4(), SERVER_SUBNET.v6(2)),
+                        crossFamilyProxy("across6", FULL_NAT_VIPS.v6(), SERVER_SUBNET.v4(2)),
+                        sniProxy("https", Site.VIP_V4, SERVER_SUBNET.v4(2)),
+                        sniProxy("https6", Site.VIP_V6, SERVER_SUBNET.v6(2))),
                 Settings.DEFAULT.withXdpMode(mode));
     }
 
-    private static Proxy echo(String name, String vip, String server) {
+    private static Proxy echoProxy(String name, String vip, String server) {
         Listen listen =
                 new Listen(List.of("left"), Site.ECHO_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, Site.ECHO_PORT)))));
     }
 
-    private static Proxy across(String name, String vip, String server) {
-        Listen listen = new Listen(List.of("left"), ACROSS, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
+    private static Proxy crossFamilyProxy(String name, String vip, String server) {
+        Listen listen = new Listen(List.of("left"), CROSS_FAMILY_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT)))))
                 .with(ProxyOption.MODE, Mode.FULL_NAT);
     }
 
-    private static Proxy byName(String name, String vip, String server) {
+    private static Proxy sniProxy(String name, String vip, String server) {
         Listen listen =
                 new Listen(List.of("left"), SniSite.PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         Group group = new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT))));
@@ -203,9 +203,9 @@ class PathMtuTest {
         lab.close();
     }
 
-    private void narrow(Place place) {
-        narrow = links.get(1 + place.ordinal());
-        setMtu(NARROW);
+    private void lowerMtu(Bottleneck bottleneck) {
+        bottleneckLink = links.get(1 + bottleneck.ordinal());
+        setMtu(SMALL_MTU);
     }
 
     /**
@@ -216,17 +216,17 @@ class PathMtuTest {
      * error that the test expects. The veth would not reject such a packet either.
      */
     private void setMtu(int bytes) {
-        narrow.mtu(bytes);
-        if (narrow == links.get(1 + Place.SERVER_CABLE.ordinal())) {
+        bottleneckLink.mtu(bytes);
+        if (bottleneckLink == links.get(1 + Bottleneck.SERVER_CABLE.ordinal())) {
             weir.awaitFreshNextHops();
         }
     }
 
     /** Restores the MTU and deletes the path MTUs that the hosts have learned. */
     @AfterEach
-    void widen() {
+    void restoreMtu() {
         setMtu(1500);
-        List.of(client, server).forEach(Host::forgetPathMtus);
+        List.of(client, server).forEach(Host::flushPathMtus);
     }
 
     @ParameterizedTest(name = "{0}, {1}")
@@ -234,63 +234,63 @@ class PathMtuTest {
         "CLIENT_SIDE, 4", "CLIENT_SIDE, 6", "SERVER_SIDE, 4", "SERVER_SIDE, 6",
         "CLIENT_CABLE, 4", "CLIENT_CABLE, 6", "SERVER_CABLE, 4", "SERVER_CABLE, 6"
     })
-    void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Place place, int family) throws Exception {
-        narrow(place);
+    void both_ends_discover_a_path_mtu_of_1280_and_no_byte_is_lost(Bottleneck bottleneck, int family) throws Exception {
+        lowerMtu(bottleneck);
 
-        echo.returnsTo(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
+        echo.assertRoundTrip(client, family == 4 ? Site.VIP_V4 : Site.VIP_V6);
 
-        int clientLearned = client.pathMtu(family == 4 ? Site.VIP_V4 : Site.VIP_V6);
-        int serverLearned = server.pathMtu(family == 4 ? CLIENTS.v4(1) : CLIENTS.v6(1));
-        Proof.say(
+        int clientPathMtu = client.pathMtu(family == 4 ? Site.VIP_V4 : Site.VIP_V6);
+        int serverPathMtu = server.pathMtu(family == 4 ? CLIENT_SUBNET.v4(1) : CLIENT_SUBNET.v6(1));
+        Measurements.report(
                 "%s: %d MB echoed over IPv%d with an MTU of 1,280 at %s; the client learned %d, the server %d",
-                mode, echo.megabytes(), family, place, clientLearned, serverLearned);
-        assertThat(clientLearned).isEqualTo(NARROW);
-        assertThat(serverLearned).isEqualTo(NARROW);
+                mode, echo.megabytes(), family, bottleneck, clientPathMtu, serverPathMtu);
+        assertThat(clientPathMtu).isEqualTo(SMALL_MTU);
+        assertThat(serverPathMtu).isEqualTo(SMALL_MTU);
     }
 
     @ParameterizedTest
     @EnumSource
-    void path_mtu_discovery_works_with_sni_routing_and_a_large_client_hello(Place place) throws Exception {
-        narrow(place);
+    void path_mtu_discovery_works_with_sni_routing_and_a_large_client_hello(Bottleneck bottleneck) throws Exception {
+        lowerMtu(bottleneck);
 
         for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
-            try (Visit visit = Visit.open(client, vip, SniSite.PORT)) {
-                visit.greet(Visit.hello("a.test", 1700));
-                visit.exchange(1);
+            try (EchoConnection connection = EchoConnection.open(client, vip, SniSite.PORT)) {
+                connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700));
+                connection.exchange(1);
             }
-            assertThat(server.pathMtu(vip.contains(":") ? CLIENTS.v6(1) : CLIENTS.v4(1)))
-                    .isEqualTo(NARROW);
+            assertThat(server.pathMtu(vip.contains(":") ? CLIENT_SUBNET.v6(1) : CLIENT_SUBNET.v4(1)))
+                    .isEqualTo(SMALL_MTU);
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void path_mtu_discovery_works_in_full_nat(Place place) throws Exception {
-        narrow(place);
+    void path_mtu_discovery_works_in_full_nat(Bottleneck bottleneck) throws Exception {
+        lowerMtu(bottleneck);
 
-        for (String vip : FULL_NAT.both()) {
-            echo.returnsTo(client, vip);
-            assertThat(client.pathMtu(vip)).isEqualTo(NARROW);
-            assertThat(server.pathMtu(SOURCE.like(vip))).isEqualTo(NARROW);
+        for (String vip : FULL_NAT_VIPS.both()) {
+            echo.assertRoundTrip(client, vip);
+            assertThat(client.pathMtu(vip)).isEqualTo(SMALL_MTU);
+            assertThat(server.pathMtu(NAT_SOURCE.sameFamilyAs(vip))).isEqualTo(SMALL_MTU);
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void the_reported_path_mtu_is_adjusted_by_20_bytes_when_translating_between_ipv4_and_ipv6(Place place)
+    void the_reported_path_mtu_is_adjusted_by_20_bytes_when_translating_between_ipv4_and_ipv6(Bottleneck bottleneck)
             throws Exception {
-        narrow(place);
-        boolean isNearClient = place == Place.CLIENT_SIDE || place == Place.CLIENT_CABLE;
+        lowerMtu(bottleneck);
+        boolean isNearClient = bottleneck == Bottleneck.CLIENT_SIDE || bottleneck == Bottleneck.CLIENT_CABLE;
 
-        for (String vip : FULL_NAT.both()) {
-            try (Visit visit = Visit.open(client, vip, ACROSS)) {
-                visit.greet(new byte[0]);
-                visit.exchange(1);
+        for (String vip : FULL_NAT_VIPS.both()) {
+            try (EchoConnection connection = EchoConnection.open(client, vip, CROSS_FAMILY_PORT)) {
+                connection.sendAndReadName(new byte[0]);
+                connection.exchange(1);
             }
-            int clientsExtra = vip.contains(":") ? 20 : -20;
-            assertThat(client.pathMtu(vip)).isEqualTo(isNearClient ? NARROW : NARROW + clientsExtra);
-            assertThat(server.pathMtu(SOURCE.swapped().like(vip)))
-                    .isEqualTo(isNearClient ? NARROW - clientsExtra : NARROW);
+            int headerDeltaBytes = vip.contains(":") ? 20 : -20;
+            assertThat(client.pathMtu(vip)).isEqualTo(isNearClient ? SMALL_MTU : SMALL_MTU + headerDeltaBytes);
+            assertThat(server.pathMtu(NAT_SOURCE.swapped().sameFamilyAs(vip)))
+                    .isEqualTo(isNearClient ? SMALL_MTU - headerDeltaBytes : SMALL_MTU);
         }
     }
 }

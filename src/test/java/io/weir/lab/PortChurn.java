@@ -30,9 +30,9 @@ import java.util.stream.Stream;
  */
 final class PortChurn {
 
-    static final int EACH_SECOND = 10_000;
-    private static final int ADDRESSES = 4;
-    private static final String LOCAL_PORTS = "net.ipv4.ip_local_port_range";
+    static final int CONNECTIONS_PER_SECOND = 10_000;
+    private static final int ADDRESSES_PER_CLIENT = 4;
+    private static final String PORT_RANGE_SYSCTL = "net.ipv4.ip_local_port_range";
 
     private PortChurn() {}
 
@@ -44,70 +44,70 @@ final class PortChurn {
      * @param ephemeralPorts the load balancer's ephemeral port range; Weir takes its NAT ports from outside this range
      */
     static double run(Site site, Weir weir, int connections, String ephemeralPorts) throws Exception {
-        Lab.Checkpoint bare = site.lab().checkpoint();
-        String defaultPorts = site.balancer().command("sysctl", "-n", LOCAL_PORTS);
-        site.balancer().sysctl(LOCAL_PORTS + "=" + ephemeralPorts);
+        Lab.Checkpoint checkpoint = site.lab().checkpoint();
+        String defaultPorts = site.balancer().command("sysctl", "-n", PORT_RANGE_SYSCTL);
+        site.balancer().sysctl(PORT_RANGE_SYSCTL + "=" + ephemeralPorts);
         try {
             double rate = churn(site, weir, connections);
             weir.reconfigure(configuration(weir, ""));
             return rate;
         } finally {
-            site.balancer().sysctl(LOCAL_PORTS + "=" + defaultPorts);
-            site.lab().rollBack(bare);
+            site.balancer().sysctl(PORT_RANGE_SYSCTL + "=" + defaultPorts);
+            site.lab().rollBack(checkpoint);
         }
     }
 
     private static String configuration(Weir weir, String proxies) {
-        return "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :tc}}".formatted(proxies, weir.pins());
+        return "{:proxies [%s] :settings {:pin-path \"%s\" :xdp-mode :tc}}".formatted(proxies, weir.pinPath());
     }
 
     private static double churn(Site site, Weir weir, int connections) throws Exception {
         try (ExecutorService threads = Executors.newCachedThreadPool()) {
             Host server = site.serverHost(1);
-            Host plain = site.lab().host("plain");
-            site.lab().link(site.balancer(), "side", plain, "eth0");
+            Host noTimestampClient = site.lab().host("plain");
+            site.lab().link(site.balancer(), "side", noTimestampClient, "eth0");
             site.balancer().address("side", "198.51.100.1/24");
-            plain.address("eth0", "198.51.100.10/24");
-            plain.defaultRoute("198.51.100.1");
-            plain.sysctl("net.ipv4.tcp_timestamps=0");
+            noTimestampClient.address("eth0", "198.51.100.10/24");
+            noTimestampClient.defaultRoute("198.51.100.1");
+            noTimestampClient.sysctl("net.ipv4.tcp_timestamps=0");
             server.sysctl("net.ipv4.tcp_max_tw_buckets=262144");
-            closeFirst(server);
+            startClosingServer(server);
             weir.runOrReconfigure(configuration(weir, """
                     {:name "web" :mode :full-nat :listen {:interfaces ["front" "side"] :address "%s" :port 80}
                      :default-target {:ip "10.80.1.2" :port 7000}}
                     """.formatted(Site.VIP_V4)));
 
-            Map<Host, String> clients = Map.of(site.client(), "192.0.2.", plain, "198.51.100.");
+            Map<Host, String> clients = Map.of(site.client(), "192.0.2.", noTimestampClient, "198.51.100.");
             clients.forEach((host, network) ->
-                    IntStream.range(0, ADDRESSES).forEach(i -> host.address("eth0", network + (100 + i) + "/24")));
-            AtomicInteger next = new AtomicInteger();
-            long began = System.nanoTime();
-            List<Callable<Void>> all = new ArrayList<>();
-            clients.forEach((host, network) -> IntStream.range(0, ADDRESSES)
+                    IntStream.range(0, ADDRESSES_PER_CLIENT).forEach(i -> host.address("eth0", network + (100 + i) + "/24")));
+            AtomicInteger nextConnection = new AtomicInteger();
+            long startNanos = System.nanoTime();
+            List<Callable<Void>> tasks = new ArrayList<>();
+            clients.forEach((host, network) -> IntStream.range(0, ADDRESSES_PER_CLIENT)
                     .forEach(i ->
-                            all.add(() -> host.beside(() -> visit(network + (100 + i), next, connections, began)))));
-            for (Future<Void> one : threads.invokeAll(all)) {
-                one.get();
+                            tasks.add(() -> host.inNewThread(() -> runClient(network + (100 + i), nextConnection, connections, startNanos)))));
+            for (Future<Void> future : threads.invokeAll(tasks)) {
+                future.get();
             }
-            double seconds = (System.nanoTime() - began) / 1e9;
+            double seconds = (System.nanoTime() - startNanos) / 1e9;
 
-            long repeated = Stream.of(site.client(), plain, server)
+            long timeouts = Stream.of(site.client(), noTimestampClient, server)
                     .mapToLong(host -> host.counter("TcpExtTCPTimeouts"))
                     .sum();
-            long waiting =
+            long timeWaitSockets =
                     Long.parseLong(server.run("ss -Htn state time-wait | wc -l").strip());
-            Proof.say(
+            Measurements.report(
                     "%,d connections in %.1f s (%,.0f a second) by one source address, %,d without timestamps; %,d ports in TIME-WAIT; %d retransmission timeouts",
-                    connections, seconds, connections / seconds, plain.counter("TcpActiveOpens"), waiting, repeated);
-            assertThat(repeated).isZero();
-            assertThat(waiting).isGreaterThan(10_000);
+                    connections, seconds, connections / seconds, noTimestampClient.counter("TcpActiveOpens"), timeWaitSockets, timeouts);
+            assertThat(timeouts).isZero();
+            assertThat(timeWaitSockets).isGreaterThan(10_000);
             return connections / seconds;
         }
     }
 
-    private static void closeFirst(Host server) {
+    private static void startClosingServer(Host server) {
         ServerSocketChannel listener = server.lab()
-                .closes(server.in(() -> ServerSocketChannel.open().bind(new InetSocketAddress(7000), 4096)));
+                .autoClose(server.in(() -> ServerSocketChannel.open().bind(new InetSocketAddress(7000), 4096)));
         Thread.ofPlatform().daemon().start(() -> {
             try {
                 while (true) {
@@ -120,15 +120,15 @@ final class PortChurn {
     }
 
     /** Opens each connection at its scheduled time, and reads it to the end. */
-    private static Void visit(String address, AtomicInteger next, int connections, long began) throws IOException {
-        InetSocketAddress from = new InetSocketAddress(address, 0);
+    private static Void runClient(String address, AtomicInteger nextConnection, int connections, long startNanos) throws IOException {
+        InetSocketAddress source = new InetSocketAddress(address, 0);
         InetSocketAddress vip = new InetSocketAddress(Site.VIP_V4, Site.PORT);
-        ByteBuffer nothing = ByteBuffer.allocateDirect(1);
-        for (int number; (number = next.getAndIncrement()) < connections; ) {
-            LockSupport.parkNanos(began + number * (1_000_000_000L / EACH_SECOND) - System.nanoTime());
+        ByteBuffer buffer = ByteBuffer.allocateDirect(1);
+        for (int number; (number = nextConnection.getAndIncrement()) < connections; ) {
+            LockSupport.parkNanos(startNanos + number * (1_000_000_000L / CONNECTIONS_PER_SECOND) - System.nanoTime());
             try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.INET)) {
-                channel.bind(from).connect(vip);
-                assertThat(channel.read(nothing)).isNegative();
+                channel.bind(source).connect(vip);
+                assertThat(channel.read(buffer)).isNegative();
             }
         }
         return null;

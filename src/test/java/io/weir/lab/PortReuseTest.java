@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import static io.weir.lab.PortChurn.EACH_SECOND;
+import static io.weir.lab.PortChurn.CONNECTIONS_PER_SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.testing.LabTest;
@@ -16,8 +16,8 @@ class PortReuseTest {
     @Test
     void no_syn_is_retransmitted_in_three_minutes_at_10000_connections_per_second() throws Exception {
         try (Site site = Site.twoArm(1, Site.Frames.OFFLOADED)) {
-            double rate = PortChurn.run(site, new Weir(site.balancer(), "weir"), 180 * EACH_SECOND, "32768 60999");
-            assertThat(rate).isGreaterThan(0.99 * EACH_SECOND);
+            double rate = PortChurn.run(site, new Weir(site.balancer(), "weir"), 180 * CONNECTIONS_PER_SECOND, "32768 60999");
+            assertThat(rate).isGreaterThan(0.99 * CONNECTIONS_PER_SECOND);
         }
     }
 }

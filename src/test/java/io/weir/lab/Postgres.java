@@ -4,48 +4,48 @@ package io.weir.lab;
 import java.nio.file.Path;
 
 /** A PostgreSQL server on a host. It trusts the user postgres, and asks all others for a password. */
-record Postgres(Host host, Path data) {
+record Postgres(Host host, Path dataDirectory) {
 
-    private static final String RULES =
+    private static final String HBA_RULES =
             "local all all trust\nhost all,replication postgres all trust\nhost all all all scram-sha-256\n";
 
-    static Postgres primary(Host host) {
+    static Postgres startPrimary(Host host) {
         Postgres server = create(host);
-        server.run("initdb -N -D " + server.data);
-        host.run("printf '" + RULES + "' >" + server.data.resolve("pg_hba.conf"));
+        server.run("initdb -N -D " + server.dataDirectory);
+        host.run("printf '" + HBA_RULES + "' >" + server.dataDirectory.resolve("pg_hba.conf"));
         return server.start();
     }
 
-    static Postgres replica(Host host, String primary) {
+    static Postgres startReplica(Host host, String primary) {
         Postgres server = create(host);
-        server.run("pg_basebackup -N -c fast -R -h " + primary + " -D " + server.data);
+        server.run("pg_basebackup -N -c fast -R -h " + primary + " -D " + server.dataDirectory);
         return server.start();
     }
 
     private static Postgres create(Host host) {
-        Path data = host.lab().file("postgres-" + host.role());
-        host.run("chmod go+x " + data.getParent() + "; install -d -m 700 -o postgres " + data);
-        return new Postgres(host, data);
+        Path dataDirectory = host.lab().file("postgres-" + host.role());
+        host.run("chmod go+x " + dataDirectory.getParent() + "; install -d -m 700 -o postgres " + dataDirectory);
+        return new Postgres(host, dataDirectory);
     }
 
     private Postgres start() {
-        Program server = host.start("sh", "-c", line("postgres -F -h '*' -k '' -D " + data));
+        Program server = host.start("sh", "-c", shellCommand("postgres -F -h '*' -k '' -D " + dataDirectory));
         // Stop PostgreSQL with SIGQUIT. SIGTERM would wait for its clients, which cannot disconnect during teardown.
-        host.lab().closes(() -> host.run("kill -QUIT " + server.pid()));
-        server.await(line -> line.contains("is ready to accept"));
+        host.lab().autoClose(() -> host.run("kill -QUIT " + server.pid()));
+        server.awaitLine(line -> line.contains("is ready to accept"));
         return this;
     }
 
     void promote() {
-        run("pg_ctl promote -w -D " + data);
+        run("pg_ctl promote -w -D " + dataDirectory);
     }
 
     private void run(String command) {
-        host.run(line(command));
+        host.run(shellCommand(command));
     }
 
     /** Returns a shell command that runs a PostgreSQL program as the user postgres. */
-    static String line(String command) {
+    static String shellCommand(String command) {
         return "cd /; PATH=$(echo /usr/lib/postgresql/*/bin | tr ' ' :):$PATH exec setpriv --reuid postgres --regid postgres --init-groups "
                 + command;
     }

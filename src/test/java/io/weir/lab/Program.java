@@ -15,58 +15,58 @@ import java.util.function.Predicate;
 /** A child process whose output is recorded line by line. */
 public final class Program implements AutoCloseable {
 
-    private final String what;
+    private final String description;
     private final Process process;
     private final List<String> output = new CopyOnWriteArrayList<>();
     private final List<String> errors = new CopyOnWriteArrayList<>();
     private final List<Thread> readers;
 
-    private Program(String what, Process process, boolean keepsOutput) {
-        this.what = what;
+    private Program(String description, Process process, boolean recordsOutput) {
+        this.description = description;
         this.process = process;
         // Read the pipes on platform threads. A virtual thread blocks its carrier thread while reading a pipe, so a few
         // readers could starve the test servers, which run on virtual threads.
         Thread reader = Thread.ofPlatform().daemon().start(() -> read(process.getErrorStream(), errors));
-        this.readers = keepsOutput
+        this.readers = recordsOutput
                 ? List.of(reader, Thread.ofPlatform().daemon().start(() -> read(process.getInputStream(), output)))
                 : List.of(reader);
     }
 
-    static Program start(String what, List<String> words) {
-        return start(what, words, true);
+    static Program start(String description, List<String> command) {
+        return start(description, command, true);
     }
 
-    static Program of(String what, Process process) {
-        return new Program(what, process, true);
+    static Program of(String description, Process process) {
+        return new Program(description, process, true);
     }
 
-    /** Starts a process without recording its stdout. The caller reads the raw output with {@link #bytes}. */
-    static Program startForBytes(String what, List<String> words) {
-        return start(what, words, false);
+    /** Starts a process without recording its stdout. The caller reads the raw output with {@link #rawOutput}. */
+    static Program startRaw(String description, List<String> command) {
+        return start(description, command, false);
     }
 
-    private static Program start(String what, List<String> words, boolean keepsOutput) {
+    private static Program start(String description, List<String> command, boolean recordsOutput) {
         try {
-            Process process = new ProcessBuilder(words).start();
+            Process process = new ProcessBuilder(command).start();
             process.getOutputStream().close();
-            return new Program(what, process, keepsOutput);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return new Program(description, process, recordsOutput);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** The exit status and the output. */
-    public record End(int status, List<String> output, List<String> errors) {}
+    public record Exit(int status, List<String> output, List<String> errors) {}
 
     /** Waits for the process to exit. */
-    End end() {
-        return end(Await.LONG);
+    Exit awaitExit() {
+        return awaitExit(Await.DEFAULT_TIMEOUT);
     }
 
-    End end(Duration timeout) {
+    Exit awaitExit(Duration timeout) {
         try {
             if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
-                throw new AssertionError(what + " did not end in " + timeout + describeOutput());
+                throw new AssertionError(description + " did not end in " + timeout + describeOutput());
             }
             for (Thread reader : readers) {
                 reader.join();
@@ -75,39 +75,39 @@ public final class Program implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
         }
-        return new End(process.exitValue(), List.copyOf(output), List.copyOf(errors));
+        return new Exit(process.exitValue(), List.copyOf(output), List.copyOf(errors));
     }
 
     /** Waits for the process to exit with status 0, and returns its output. */
-    List<String> finish() {
-        End end = end();
-        if (end.status() != 0) {
-            throw new AssertionError(what + " ended with " + end.status() + describeOutput());
+    List<String> awaitSuccess() {
+        Exit exit = awaitExit();
+        if (exit.status() != 0) {
+            throw new AssertionError(description + " ended with " + exit.status() + describeOutput());
         }
-        return end.output();
+        return exit.output();
     }
 
     /** Waits for a matching line on stdout or stderr. Fails if the process exits without printing such a line. */
-    String await(Predicate<String> wanted) {
-        return await(wanted, Await.LONG);
+    String awaitLine(Predicate<String> predicate) {
+        return awaitLine(predicate, Await.DEFAULT_TIMEOUT);
     }
 
-    String await(Predicate<String> wanted, Duration timeout) {
-        return Await.present(() -> what + " prints the expected line" + describeOutput(), timeout, () -> {
+    String awaitLine(Predicate<String> predicate, Duration timeout) {
+        return Await.present(() -> description + " prints the expected line" + describeOutput(), timeout, () -> {
             // Check for the exit before searching the output. Otherwise the last line could arrive between the search
             // and the check, and would be missed.
-            boolean hasEnded = !process.isAlive() && readers.stream().noneMatch(Thread::isAlive);
+            boolean hasExited = !process.isAlive() && readers.stream().noneMatch(Thread::isAlive);
             var found = java.util.stream.Stream.concat(output.stream(), errors.stream())
-                    .filter(wanted)
+                    .filter(predicate)
                     .findFirst();
-            if (hasEnded && found.isEmpty()) {
-                throw new AssertionError(what + " ended with " + process.exitValue() + describeOutput());
+            if (hasExited && found.isEmpty()) {
+                throw new AssertionError(description + " ended with " + process.exitValue() + describeOutput());
             }
             return found;
         });
     }
 
-    InputStream bytes() {
+    InputStream rawOutput() {
         return process.getInputStream();
     }
 
@@ -130,9 +130,9 @@ public final class Program implements AutoCloseable {
     }
 
     /** Sends SIGTERM and waits for the process to exit. */
-    public End stop() {
+    public Exit stop() {
         process.destroy();
-        return end();
+        return awaitExit();
     }
 
     @Override

@@ -28,33 +28,33 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link Tenant}, an echo server that
+ * Tests the PROXY header with nginx and HAProxy as receivers. HAProxy forwards to a {@link NamedEchoServer}, an echo server that
  * sends a greeting before the client sends anything.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class ProxyProtocolCases {
 
-    private static final int TO_NGINX = 80;
-    private static final int TO_TENANT = 25;
-    private static final int TO_BUSY = 26;
-    private static final int ACROSS_TO_NGINX = 81;
-    private static final int ACROSS_TO_TENANT = 27;
-    private static final int BUSY_SERVER = 2626;
-    private static final int BURST = 60;
+    private static final int NGINX_LISTEN_PORT = 80;
+    private static final int ECHO_LISTEN_PORT = 25;
+    private static final int BUSY_LISTEN_PORT = 26;
+    private static final int CROSS_FAMILY_NGINX_PORT = 81;
+    private static final int CROSS_FAMILY_ECHO_PORT = 27;
+    private static final int BUSY_SERVER_PORT = 2626;
+    private static final int BURST_CONNECTIONS = 60;
 
     /**
      * Firewall rules that let a burst of clients connect to a server with a short accept queue. Normally the queue
      * would fill up, and the server would ignore further SYNs. These rules drop each handshake's final ACK, so the
      * queue stays empty and every client gets a SYN-ACK.
      */
-    private static final String ONLY_SYNS = """
+    private static final String SYN_ONLY_RULES = """
             table inet handshakes {
               chain only { type filter hook input priority 0; tcp dport %d tcp flags & syn == 0 drop; }
             }
-            """.formatted(BUSY_SERVER);
+            """.formatted(BUSY_SERVER_PORT);
 
-    private static final String NGINX = """
+    private static final String NGINX_CONFIG = """
             daemon off;
             master_process off;
             pid %1$s/nginx.pid;
@@ -69,7 +69,7 @@ abstract class ProxyProtocolCases {
             }
             """;
 
-    private static final String HAPROXY = """
+    private static final String HAPROXY_CONFIG = """
             defaults
               timeout connect 30s
               timeout client 60s
@@ -79,66 +79,66 @@ abstract class ProxyProtocolCases {
               server one 127.0.0.1:7001
             """;
 
-    private final Office office;
+    private final OfficeNetwork office;
     private final XdpMode mode;
-    private final String translation;
+    private final String natMode;
     private final String version;
 
-    ProxyProtocolCases(Office office, XdpMode mode, String translation, String version) {
+    ProxyProtocolCases(OfficeNetwork office, XdpMode mode, String natMode, String version) {
         this.office = office;
         this.mode = mode;
-        this.translation = translation;
+        this.natMode = natMode;
         this.version = version;
     }
 
     @BeforeAll
     void build() {
-        if (translation.equals("nat")) {
-            office.balancer.forward();
-            Office.CLIENT.both().forEach(client -> office.near.route(client, Office.BALANCER.like(client)));
+        if (natMode.equals("nat")) {
+            office.balancer.enableForwarding();
+            OfficeNetwork.CLIENT.both().forEach(client -> office.near.route(client, OfficeNetwork.BALANCER.sameFamilyAs(client)));
         }
         Lab lab = office.lab;
         lab.write("nginx.log", ""); // clears the log, which earlier tests have written to
-        Tenant.start(office.near, "tenant", 7001);
+        NamedEchoServer.start(office.near, "tenant", 7001);
         office.near.start(
                 "nginx",
                 "-e",
                 "stderr",
                 "-c",
-                lab.write("nginx.conf", NGINX.formatted(lab.file(""))).toString());
+                lab.write("nginx.conf", NGINX_CONFIG.formatted(lab.file(""))).toString());
         office.near.start(
-                "haproxy", "-db", "-f", lab.write("haproxy.cfg", HAPROXY).toString());
+                "haproxy", "-db", "-f", lab.write("haproxy.cfg", HAPROXY_CONFIG).toString());
         office.near.awaitListening(8080, 2525);
-        String keys = ":mode :%s :proxy-protocol :%s ".formatted(translation, version);
-        String across = ":mode :full-nat :proxy-protocol :" + version;
+        String options = ":mode :%s :proxy-protocol :%s ".formatted(natMode, version);
+        String crossFamilyOptions = ":mode :full-nat :proxy-protocol :" + version;
         office.weir.runOrReconfigure(office.configuration(
-                Office.proxies(TO_NGINX, Office.NEAR, 8080, keys)
+                OfficeNetwork.proxies(NGINX_LISTEN_PORT, OfficeNetwork.NEAR, 8080, options)
                                 .replace(
                                         ":port 8080",
                                         ":port 8080 :health-check {:type :http :interval-ms 1000 :timeout-ms 1000}")
-                        + Office.proxies(TO_TENANT, Office.NEAR, 2525, keys)
-                        + Office.proxies(TO_BUSY, Office.NEAR, BUSY_SERVER, keys)
-                        + Office.proxies(ACROSS_TO_NGINX, Office.NEAR.swapped(), 8080, across)
-                        + Office.proxies(ACROSS_TO_TENANT, Office.NEAR.swapped(), 2525, across)
-                        + Office.proxies(
+                        + OfficeNetwork.proxies(ECHO_LISTEN_PORT, OfficeNetwork.NEAR, 2525, options)
+                        + OfficeNetwork.proxies(BUSY_LISTEN_PORT, OfficeNetwork.NEAR, BUSY_SERVER_PORT, options)
+                        + OfficeNetwork.proxies(CROSS_FAMILY_NGINX_PORT, OfficeNetwork.NEAR.swapped(), 8080, crossFamilyOptions)
+                        + OfficeNetwork.proxies(CROSS_FAMILY_ECHO_PORT, OfficeNetwork.NEAR.swapped(), 2525, crossFamilyOptions)
+                        + OfficeNetwork.proxies(
                                 SniSite.PORT,
-                                Office.NEAR,
+                                OfficeNetwork.NEAR,
                                 8080,
-                                keys + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
+                                options + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
                 ":health-check-enabled true :health-check-defaults {:type :none} " + FullNatCases.API_AND_METRICS));
     }
 
     @AfterEach
-    void loseNothing() {
+    void flushFirewallRules() {
         List.of(office.near, office.client).forEach(host -> host.run("nft flush ruleset"));
     }
 
-    private void assertNginxKnowsTheClient(String vip, int port) throws IOException {
-        try (Visit visit = Visit.open(office.client, vip, port)) {
-            visit.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
-            assertThat(new String(visit.socket().getInputStream().readAllBytes(), US_ASCII))
+    private void assertNginxSeesClientAddress(String vip, int port) throws IOException {
+        try (EchoConnection connection = EchoConnection.open(office.client, vip, port)) {
+            connection.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
+            assertThat(new String(connection.socket().getInputStream().readAllBytes(), US_ASCII))
                     .endsWith("\r\n\r\n%s %d %s %d"
-                            .formatted(Office.CLIENT.like(vip), visit.socket().getLocalPort(), vip, port));
+                            .formatted(OfficeNetwork.CLIENT.sameFamilyAs(vip), connection.socket().getLocalPort(), vip, port));
         }
     }
 
@@ -146,12 +146,12 @@ abstract class ProxyProtocolCases {
      * Checks that three kinds of client reach the echo server. The first sends no data and waits for the server's
      * greeting. The second sends many segments at once. The third sends a TLS ClientHello with a server name (SNI).
      */
-    private void assertTenantIsReached(String vip) throws IOException {
-        byte[] many = new byte[30_000];
-        new SplittableRandom(1).nextBytes(many);
-        assertThat(Visit.reached(office.client, vip, TO_TENANT, new byte[0])).isEqualTo("tenant");
-        assertThat(Visit.reached(office.client, vip, TO_TENANT, many)).isEqualTo("tenant");
-        assertThat(Visit.reached(office.client, vip, SniSite.PORT, Visit.hello("a.test", 1700)))
+    private void assertEchoServerReached(String vip) throws IOException {
+        byte[] largePayload = new byte[30_000];
+        new SplittableRandom(1).nextBytes(largePayload);
+        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, new byte[0])).isEqualTo("tenant");
+        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, largePayload)).isEqualTo("tenant");
+        assertThat(EchoConnection.respondingServer(office.client, vip, SniSite.PORT, EchoConnection.clientHello("a.test", 1700)))
                 .isEqualTo("tenant");
     }
 
@@ -159,9 +159,9 @@ abstract class ProxyProtocolCases {
     @Order(2)
     void the_proxy_header_reaches_the_server_without_tcp_retransmissions() throws IOException {
         long timeouts = timeouts();
-        for (String vip : Office.VIP.both()) {
-            assertNginxKnowsTheClient(vip, TO_NGINX);
-            assertTenantIsReached(vip);
+        for (String vip : OfficeNetwork.VIP.both()) {
+            assertNginxSeesClientAddress(vip, NGINX_LISTEN_PORT);
+            assertEchoServerReached(vip);
         }
         assertThat(timeouts()).isEqualTo(timeouts);
     }
@@ -170,11 +170,11 @@ abstract class ProxyProtocolCases {
     @Order(2)
     void the_proxy_protocol_works_between_ipv4_and_ipv6_and_causes_no_tcp_timeouts() throws Exception {
         long timeouts = timeouts();
-        for (String vip : Office.VIP.both()) {
-            assertNginxKnowsTheClient(vip, ACROSS_TO_NGINX);
-            assertThat(Visit.reached(office.client, vip, ACROSS_TO_TENANT, new byte[0]))
+        for (String vip : OfficeNetwork.VIP.both()) {
+            assertNginxSeesClientAddress(vip, CROSS_FAMILY_NGINX_PORT);
+            assertThat(EchoConnection.respondingServer(office.client, vip, CROSS_FAMILY_ECHO_PORT, new byte[0]))
                     .isEqualTo("tenant");
-            assertThat(Visit.reached(office.client, vip, ACROSS_TO_TENANT, Visit.hello("a.test", 30_000)))
+            assertThat(EchoConnection.respondingServer(office.client, vip, CROSS_FAMILY_ECHO_PORT, EchoConnection.clientHello("a.test", 30_000)))
                     .isEqualTo("tenant");
         }
         assertThat(timeouts()).isEqualTo(timeouts);
@@ -189,23 +189,23 @@ abstract class ProxyProtocolCases {
     void health_checks_send_the_proxy_header_too() {
         Await.until(
                 "nginx has accepted a check",
-                () -> office.lab.read("nginx.log").contains(Office.BALANCER.v4() + " GET /health"));
+                () -> office.lab.read("nginx.log").contains(OfficeNetwork.BALANCER.v4() + " GET /health"));
     }
 
     /** The packet whose loss is simulated. A firewall rule drops the first matching packet of each connection. */
     enum Loss {
         HEADER(true, "input", "tcp dport { 8080, 2525 } tcp flags & psh != 0"),
-        ITS_ACKNOWLEDGMENT(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0"),
-        END_OF_HANDSHAKE(false, "output", "tcp flags & syn == 0");
+        HEADER_ACK(true, "output", "tcp sport { 8080, 2525 } tcp flags & syn == 0"),
+        HANDSHAKE_ACK(false, "output", "tcp flags & syn == 0");
 
-        private final boolean atServer;
+        private final boolean isAtServer;
         private final String rules;
 
-        Loss(boolean atServer, String hook, String match) {
+        Loss(boolean isAtServer, String hook, String match) {
             // Identify a connection by its address family and both ports. The client port alone is not unique, because
             // a later connection can reuse it.
             String connection = "meta nfproto . tcp sport . tcp dport";
-            this.atServer = atServer;
+            this.isAtServer = isAtServer;
             this.rules = """
                     table inet loss {
                       set hit { type nf_proto . inet_service . inet_service; flags dynamic; }
@@ -219,26 +219,26 @@ abstract class ProxyProtocolCases {
     @EnumSource
     @Order(1)
     void the_proxy_header_arrives_once_despite_packet_loss(Loss loss) throws Exception {
-        Host losing = loss.atServer ? office.near : office.client;
-        losing.run("nft -f " + office.lab.write("loss.nft", loss.rules));
+        Host lossyHost = loss.isAtServer ? office.near : office.client;
+        lossyHost.run("nft -f " + office.lab.write("loss.nft", loss.rules));
 
         try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
-            List<Callable<Void>> all = new ArrayList<>();
-            for (String vip : Office.VIP.both()) {
-                all.add(() -> {
-                    assertNginxKnowsTheClient(vip, TO_NGINX);
+            List<Callable<Void>> tasks = new ArrayList<>();
+            for (String vip : OfficeNetwork.VIP.both()) {
+                tasks.add(() -> {
+                    assertNginxSeesClientAddress(vip, NGINX_LISTEN_PORT);
                     return null;
                 });
-                all.add(() -> {
-                    assertTenantIsReached(vip);
+                tasks.add(() -> {
+                    assertEchoServerReached(vip);
                     return null;
                 });
             }
-            for (Future<Void> one : clients.invokeAll(all)) {
-                one.get();
+            for (Future<Void> future : clients.invokeAll(tasks)) {
+                future.get();
             }
         }
-        assertThat(losing.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
+        assertThat(lossyHost.run("nft list chain inet loss once")).containsPattern("packets ([89]|\\d\\d+) ");
     }
 
     /**
@@ -251,22 +251,22 @@ abstract class ProxyProtocolCases {
     void a_burst_of_connections_succeeds_even_if_the_server_backlog_overflows() throws Exception {
         long overflows = office.near.counter("TcpExtListenOverflows");
         office.near.sysctl("net.ipv4.tcp_syncookies=2");
-        List<Visit> burst = new ArrayList<>();
-        try (ServerSocket server = office.near.in(() -> new ServerSocket(BUSY_SERVER, 16))) {
-            office.near.run("nft -f " + office.lab.write("handshakes.nft", ONLY_SYNS));
-            for (int i = 0; i < BURST; i++) {
-                burst.add(office.lab.closes(
-                        Visit.open(office.client, Office.VIP.both().get(i % 2), TO_BUSY)));
+        List<EchoConnection> burst = new ArrayList<>();
+        try (ServerSocket server = office.near.in(() -> new ServerSocket(BUSY_SERVER_PORT, 16))) {
+            office.near.run("nft -f " + office.lab.write("handshakes.nft", SYN_ONLY_RULES));
+            for (int i = 0; i < BURST_CONNECTIONS; i++) {
+                burst.add(office.lab.autoClose(
+                        EchoConnection.open(office.client, OfficeNetwork.VIP.both().get(i % 2), BUSY_LISTEN_PORT)));
             }
             office.near.run("nft flush ruleset");
-            for (int i = 0; i < BURST; i++) {
+            for (int i = 0; i < BURST_CONNECTIONS; i++) {
                 burst.get(i).send(request(i).getBytes(US_ASCII));
                 burst.get(i).socket().shutdownOutput();
             }
             assertThat(office.near.counter("TcpExtListenOverflows")).isGreaterThan(overflows);
 
             Thread.ofPlatform().daemon().start(() -> echoUntilClosed(server));
-            for (int i = 0; i < BURST; i++) {
+            for (int i = 0; i < BURST_CONNECTIONS; i++) {
                 assertThat(new String(burst.get(i).socket().getInputStream().readAllBytes(), US_ASCII))
                         .startsWith(version.equals("v1") ? "PROXY TCP" : "\r\n\r\n\0\r\nQUIT\n")
                         .endsWith(request(i));
@@ -307,14 +307,14 @@ abstract class ProxyProtocolCases {
     @Order(5)
     void a_gigabyte_arrives_intact_in_both_directions() throws Exception {
         exchange(1024);
-        Proof.say("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, translation, version);
+        Measurements.report("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, natMode, version);
     }
 
     private void exchange(int megabytes) throws Exception {
-        for (String vip : Office.VIP.both()) {
-            try (Visit visit = Visit.open(office.client, vip, TO_TENANT)) {
-                visit.greet(new byte[0]);
-                visit.exchange(megabytes);
+        for (String vip : OfficeNetwork.VIP.both()) {
+            try (EchoConnection connection = EchoConnection.open(office.client, vip, ECHO_LISTEN_PORT)) {
+                connection.sendAndReadName(new byte[0]);
+                connection.exchange(megabytes);
             }
         }
     }

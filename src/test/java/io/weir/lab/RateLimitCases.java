@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 abstract class RateLimitCases {
 
     private static final int BURST = 5;
-    private static final int COMING = 40;
+    private static final int CONNECTIONS = 40;
 
     private static int clientNumber = 100;
 
@@ -34,31 +34,31 @@ abstract class RateLimitCases {
     @AfterEach
     void removeLimitsAndRoute() {
         control.site().client().run("ip route del " + Site.VIP_V4);
-        write("");
-        control.console().post("reload", "");
+        writeConfig("");
+        control.api().post("reload", "");
     }
 
     @Test
     void a_rate_limit_drops_excess_new_connections_without_affecting_established_ones() throws Exception {
-        try (Conversation established = control.open()) {
-            assertThat(established.ask()).isEqualTo("web1");
-            for (String whose : new String[] {"source", "backend"}) {
-                String reason = whose.equals("source") ? "source_limited" : "target_limited";
-                long dropped = control.weir().verdict(reason);
-                long begun = System.nanoTime();
-                control.console().post("rate-limits/" + whose, "{\"requests-per-sec\":1,\"burst\":" + BURST + "}");
+        try (EchoClient established = control.open()) {
+            assertThat(established.request()).isEqualTo("web1");
+            for (String scope : new String[] {"source", "backend"}) {
+                String reason = scope.equals("source") ? "source_limited" : "target_limited";
+                long droppedBefore = control.weir().packetCount(reason);
+                long startNanos = System.nanoTime();
+                control.api().post("rate-limits/" + scope, "{\"requests-per-sec\":1,\"burst\":" + BURST + "}");
 
-                int answered = requireLimited(begun);
+                int accepted = assertLimited(startNanos);
 
-                assertThat(answered).isGreaterThanOrEqualTo(BURST);
+                assertThat(accepted).isGreaterThanOrEqualTo(BURST);
                 for (int i = 0; i < BURST; i++) {
-                    assertThat(established.ask()).isEqualTo("web1");
+                    assertThat(established.request()).isEqualTo("web1");
                 }
-                assertThat(control.weir().verdict(reason) - dropped).isGreaterThanOrEqualTo(COMING - answered);
+                assertThat(control.weir().packetCount(reason) - droppedBefore).isGreaterThanOrEqualTo(CONNECTIONS - accepted);
 
-                control.console().delete("rate-limits");
-                assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
-                Proof.say("%d connections, per-%s rate limit: %d accepted", COMING, whose, answered);
+                control.api().delete("rate-limits");
+                assertThat(control.request(CONNECTIONS)).isEqualTo(Map.of("web1", CONNECTIONS));
+                Measurements.report("%d connections, per-%s rate limit: %d accepted", CONNECTIONS, scope, accepted);
             }
         }
     }
@@ -66,40 +66,40 @@ abstract class RateLimitCases {
     @Test
     void a_reload_can_set_and_remove_a_rate_limit() throws Exception {
         String limit = ":rate-limits {:per-source {:requests-per-sec 1 :burst %d}}";
-        long begun = System.nanoTime();
-        write(limit.formatted(BURST));
-        control.console().post("reload", "");
-        assertThat(requireLimited(begun)).isGreaterThanOrEqualTo(BURST);
+        long startNanos = System.nanoTime();
+        writeConfig(limit.formatted(BURST));
+        control.api().post("reload", "");
+        assertThat(assertLimited(startNanos)).isGreaterThanOrEqualTo(BURST);
 
-        write(limit.formatted(0));
-        Program.End refused = control.weir()
-                .start(List.of(), "reload", "--pin-path", control.weir().pins().toString())
-                .end();
+        writeConfig(limit.formatted(0));
+        Program.Exit refused = control.weir()
+                .start(List.of(), "reload", "--pin-path", control.weir().pinPath().toString())
+                .awaitExit();
         assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");
-        requireLimited(begun);
+        assertLimited(startNanos);
 
-        write("");
-        control.console().post("reload", "");
-        assertThat(control.ask(COMING)).isEqualTo(Map.of("web1", COMING));
+        writeConfig("");
+        control.api().post("reload", "");
+        assertThat(control.request(CONNECTIONS)).isEqualTo(Map.of("web1", CONNECTIONS));
     }
 
-    private void write(String settings) {
-        control.weir().write(control.config(control.targets(100), "", settings));
+    private void writeConfig(String settings) {
+        control.weir().writeConfig(control.config(control.targets(100), "", settings));
     }
 
     /**
      * Opens many connections, and checks that no more are answered than the limit allows.
      *
-     * @param begun a {@link System#nanoTime} value taken before the limit was set
+     * @param startNanos a {@link System#nanoTime} value taken before the limit was set
      * @return the number of connections that were answered
      */
-    private int requireLimited(long begun) {
-        Map<String, Integer> answers = control.ask(COMING);
-        int answered = answers.getOrDefault("web1", 0);
-        long seconds = Duration.ofNanos(System.nanoTime() - begun).toSeconds() + 1;
-        assertThat(answered + answers.getOrDefault(ControlSite.NOBODY, 0)).isEqualTo(COMING);
-        assertThat(answered).isLessThanOrEqualTo(Math.toIntExact(BURST + seconds));
-        return answered;
+    private int assertLimited(long startNanos) {
+        Map<String, Integer> replies = control.request(CONNECTIONS);
+        int accepted = replies.getOrDefault("web1", 0);
+        long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds() + 1;
+        assertThat(accepted + replies.getOrDefault(ControlSite.NO_RESPONSE, 0)).isEqualTo(CONNECTIONS);
+        assertThat(accepted).isLessThanOrEqualTo(Math.toIntExact(BURST + seconds));
+        return accepted;
     }
 }

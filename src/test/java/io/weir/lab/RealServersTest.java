@@ -7,7 +7,7 @@ import io.weir.model.Endpoint;
 import io.weir.probe.CheckResult;
 import io.weir.probe.HealthChecks;
 import io.weir.probe.Probe;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import io.weir.testing.LabTest;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -36,18 +36,18 @@ class RealServersTest {
 
     @Test
     void postgres_check_detects_the_role_of_a_real_postgresql_server() {
-        Postgres.primary(host);
-        passes(5432, ":type :postgres");
-        passes(5432, ":type :postgres :user \"postgres\" :role :primary");
-        fails(5432, ":type :postgres :user \"postgres\" :role :replica", "primary");
-        fails(5432, ":type :postgres :user \"other\" :role :primary", "password");
-        fails(5432, ":type :redis", "");
+        Postgres.startPrimary(host);
+        assertCheckPasses(5432, ":type :postgres");
+        assertCheckPasses(5432, ":type :postgres :user \"postgres\" :role :primary");
+        assertCheckFails(5432, ":type :postgres :user \"postgres\" :role :replica", "primary");
+        assertCheckFails(5432, ":type :postgres :user \"other\" :role :primary", "password");
+        assertCheckFails(5432, ":type :redis", "");
     }
 
     @Test
     void mysql_check_detects_the_role_of_a_real_mariadb_server() {
-        Path data = site.lab().file("mariadb");
-        host.run("mariadb-install-db --no-defaults --user=root --datadir=" + data + " >/dev/null 2>&1");
+        Path dataDirectory = site.lab().file("mariadb");
+        host.run("mariadb-install-db --no-defaults --user=root --datadir=" + dataDirectory + " >/dev/null 2>&1");
         // Add the load balancer to /etc/hosts, because MariaDB applies --max-connect-errors only to clients with a host
         // name. The test verifies that health checks do not trigger this limit.
         Path hosts = site.lab().write("hosts", "127.0.0.1 localhost\n10.80.1.1 balancer\n");
@@ -60,24 +60,24 @@ class RealServersTest {
                         "mariadbd",
                         "--no-defaults",
                         "--user=root",
-                        "--datadir=" + data,
-                        "--socket=" + data.resolve("s"),
+                        "--datadir=" + dataDirectory,
+                        "--socket=" + dataDirectory.resolve("s"),
                         "--max-connect-errors=2")
-                .await(line -> line.contains("ready for connections"));
-        String sql = "mariadb --no-defaults -S " + data.resolve("s") + " -e ";
+                .awaitLine(line -> line.contains("ready for connections"));
+        String sql = "mariadb --no-defaults -S " + dataDirectory.resolve("s") + " -e ";
         host.run(sql + "'create user monitor; create user secret identified by \"x\"'");
 
-        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :mysql"));
-        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :tcp"));
+        IntStream.range(0, 5).forEach(_ -> assertCheckPasses(3306, ":type :mysql"));
+        IntStream.range(0, 5).forEach(_ -> assertCheckPasses(3306, ":type :tcp"));
         host.run(sql
                 + "'install soname \"auth_ed25519\"; create user weir identified via ed25519 using password(\"x\")'");
-        IntStream.range(0, 5).forEach(_ -> passes(3306, ":type :mysql"));
-        passes(3306, ":type :mysql :user \"monitor\" :role :primary");
-        fails(3306, ":type :mysql :user \"secret\"", "Access denied");
+        IntStream.range(0, 5).forEach(_ -> assertCheckPasses(3306, ":type :mysql"));
+        assertCheckPasses(3306, ":type :mysql :user \"monitor\" :role :primary");
+        assertCheckFails(3306, ":type :mysql :user \"secret\"", "Access denied");
         host.run(sql + "'set global read_only = 1'");
-        passes(3306, ":type :mysql :user \"monitor\" :role :replica");
-        fails(3306, ":type :mysql :user \"monitor\" :role :primary", "replica");
-        fails(3306, ":type :postgres", "");
+        assertCheckPasses(3306, ":type :mysql :user \"monitor\" :role :replica");
+        assertCheckFails(3306, ":type :mysql :user \"monitor\" :role :primary", "replica");
+        assertCheckFails(3306, ":type :postgres", "");
     }
 
     @Test
@@ -90,15 +90,15 @@ class RealServersTest {
                         "no",
                         "--dir",
                         site.lab().file("").toString())
-                .await(line -> line.contains("Ready to accept"));
-        passes(6379, ":type :redis");
-        passes(6379, ":type :redis :role :primary");
+                .awaitLine(line -> line.contains("Ready to accept"));
+        assertCheckPasses(6379, ":type :redis");
+        assertCheckPasses(6379, ":type :redis :role :primary");
         host.run("redis-cli replicaof 127.0.0.1 1");
-        passes(6379, ":type :redis :role :replica");
-        fails(6379, ":type :redis :role :primary", "replica");
+        assertCheckPasses(6379, ":type :redis :role :replica");
+        assertCheckFails(6379, ":type :redis :role :primary", "replica");
         host.run("redis-cli config set requirepass secret");
-        passes(6379, ":type :redis");
-        fails(6379, ":type :smtp", "");
+        assertCheckPasses(6379, ":type :redis");
+        assertCheckFails(6379, ":type :smtp", "");
     }
 
     @Test
@@ -118,96 +118,96 @@ class RealServersTest {
                 """.formatted(site.lab().file("exim.pid")));
         host.start("exim4", "-bdf", "-oY", "-C", file.toString());
         Await.until("exim is listening", () -> host.run("ss -Hltn sport = :26").contains(":26"));
-        passes(25, ":type :smtp");
-        fails(26, ":type :smtp", "550");
+        assertCheckPasses(25, ":type :smtp");
+        assertCheckFails(26, ":type :smtp", "550");
     }
 
     @Test
     void dns_check_passes_only_if_a_real_dnsmasq_server_answers_the_query() {
         Dnsmasq.start(host, "--host-record=web.test,10.0.0.1");
-        passes(53, ":type :dns");
-        passes(53, ":type :dns :query \"web.test\"");
-        fails(53, ":type :dns :query \"none.test\"", "NXDOMAIN");
-        fails(54, ":type :dns", "refused");
-        passes(53, ":type :ping");
+        assertCheckPasses(53, ":type :dns");
+        assertCheckPasses(53, ":type :dns :query \"web.test\"");
+        assertCheckFails(53, ":type :dns :query \"none.test\"", "NXDOMAIN");
+        assertCheckFails(54, ":type :dns", "refused");
+        assertCheckPasses(53, ":type :ping");
     }
 
     @Test
     void a_database_client_is_reset_on_failover_and_reconnects_to_the_promoted_replica() {
-        Postgres.primary(host);
-        Postgres replica = Postgres.replica(site.serverHost(2), "10.80.1.2");
+        Postgres.startPrimary(host);
+        Postgres replica = Postgres.startReplica(site.serverHost(2), "10.80.1.2");
         Weir weir = new Weir(site.balancer(), "weir");
-        weir.begin("""
+        weir.launch("""
                 {:proxies [{:name "db" :listen {:address "192.0.2.80" :port 5432} :when-no-target :reject :on-unhealthy :reset
                             :health-check {:type :postgres :user "postgres" :role :primary :interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 2}
                             :default-target ["10.80.1.2:5432" "10.80.2.2:5432"]}]
                  :settings {:pin-path "%s" :admin-api {:enabled true}}}
-                """.formatted(weir.pins())).await(line -> line.contains(" ready: "));
-        psql("create table seen as select inet_server_addr()").finish();
-        assertThat(Stream.generate(() -> psql("select pg_is_in_recovery()").finish())
+                """.formatted(weir.pinPath())).awaitLine(line -> line.contains(" ready: "));
+        psql("create table seen as select inet_server_addr()").awaitSuccess();
+        assertThat(Stream.generate(() -> psql("select pg_is_in_recovery()").awaitSuccess())
                         .limit(10))
                 .containsOnly(List.of("f"));
-        Program waiting = psql("select pg_sleep(600)");
+        Program sleepingQuery = psql("select pg_sleep(600)");
         Await.until(
                 "the statement runs",
                 () -> psql("select count(*) from pg_stat_activity where wait_event = 'PgSleep'")
-                        .finish()
+                        .awaitSuccess()
                         .equals(List.of("1")));
 
         host.run("nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; policy drop; }'");
-        long cut = System.nanoTime();
-        assertThat(waiting.end().errors()).anyMatch(line -> line.contains("connection to server was lost"));
-        Proof.say(
+        long partitionNanos = System.nanoTime();
+        assertThat(sleepingQuery.awaitExit().errors()).anyMatch(line -> line.contains("connection to server was lost"));
+        Measurements.report(
                 "a waiting client was reset %.1f s after the primary became unreachable",
-                (System.nanoTime() - cut) / 1e9);
-        assertThat(psql("select 1").end().errors())
+                (System.nanoTime() - partitionNanos) / 1e9);
+        assertThat(psql("select 1").awaitExit().errors())
                 .as("without a primary")
                 .anyMatch(line -> line.contains("Connection refused"));
 
         replica.promote();
         Await.until(
                 "an insert succeeds",
-                () -> psql("insert into seen select inet_server_addr()").end().status() == 0);
-        assertThat(psql("select * from seen").finish()).containsExactly("10.80.1.2", "10.80.2.2");
+                () -> psql("insert into seen select inet_server_addr()").awaitExit().status() == 0);
+        assertThat(psql("select * from seen").awaitSuccess()).containsExactly("10.80.1.2", "10.80.2.2");
     }
 
     @Test
     void real_clients_reach_servers_of_the_other_address_family() {
-        Postgres.primary(host);
-        Nginx.serve(host);
-        Nginx.Asset asset = Nginx.asset(site.lab(), "asset", 20);
+        Postgres.startPrimary(host);
+        Nginx.start(host);
+        Nginx.Asset asset = Nginx.createAsset(site.lab(), "asset", 20);
         String longText = String.join(",", Collections.nCopies(12, "x".repeat(250)));
         Dnsmasq.start(
                 host,
                 "--edns-packet-max=4096",
                 "--host-record=web.test,10.0.0.1",
                 "--txt-record=long.test," + longText);
-        Office.At server = new Office.At("10.80.1.2", "fd80:1::2").swapped();
+        OfficeNetwork.DualStack server = new OfficeNetwork.DualStack("10.80.1.2", "fd80:1::2").swapped();
         Weir weir = new Weir(site.balancer(), "weir");
         String proxies = Stream.of(53, 5432, Nginx.PORT)
                 .map(port ->
-                        Office.proxies(port, server, port, ":mode :full-nat").replace("eth0", "front"))
+                        OfficeNetwork.proxies(port, server, port, ":mode :full-nat").replace("eth0", "front"))
                 .collect(Collectors.joining());
-        weir.runOrReconfigure("{:proxies [%s] :settings {:pin-path \"%s\"}}".formatted(proxies, weir.pins()));
+        weir.runOrReconfigure("{:proxies [%s] :settings {:pin-path \"%s\"}}".formatted(proxies, weir.pinPath()));
 
-        for (String vip : Office.VIP.both()) {
+        for (String vip : OfficeNetwork.VIP.both()) {
             String curl = "curl -gsS http://" + Endpoint.of(vip, Nginx.PORT);
             String dig = "dig +short +tries=1 @" + vip;
             String psql = "psql -XAtq -U postgres -h " + vip;
-            prints(curl + "/name", "web1");
-            prints(curl + "/asset | cmp - " + site.lab().file(asset.name()) + " && echo same", "same");
-            prints(dig + " web.test", "10.0.0.1");
-            prints(dig + " +tcp web.test", "10.0.0.1");
+            assertOutput(curl + "/name", "web1");
+            assertOutput(curl + "/asset | cmp - " + site.lab().file(asset.name()) + " && echo same", "same");
+            assertOutput(dig + " web.test", "10.0.0.1");
+            assertOutput(dig + " +tcp web.test", "10.0.0.1");
             // Query a record that is large enough to be fragmented. +ignore stops dig from falling back to TCP.
-            prints(dig + " +ignore +bufsize=4096 long.test TXT | tr -cd x | wc -c", "3000");
-            prints(psql + " -c 'select inet_server_addr()'", server.like(vip));
-            prints(psql + " -c 'select generate_series(1, 1000000)' | tail -n 1", "1000000");
+            assertOutput(dig + " +ignore +bufsize=4096 long.test TXT | tr -cd x | wc -c", "3000");
+            assertOutput(psql + " -c 'select inet_server_addr()'", server.sameFamilyAs(vip));
+            assertOutput(psql + " -c 'select generate_series(1, 1000000)' | tail -n 1", "1000000");
         }
     }
 
-    private void prints(String command, String expected) {
+    private void assertOutput(String command, String expected) {
         String output = site.client().run(command).strip();
-        Proof.say("%s: %s", command, output);
+        Measurements.report("%s: %s", command, output);
         assertThat(output).as(command).isEqualTo(expected);
     }
 
@@ -215,23 +215,23 @@ class RealServersTest {
         return site.client().start("psql", "-XAtq", "-U", "postgres", "-h", Site.VIP_V4, "-c", statement);
     }
 
-    private CheckResult run(int port, String keys) {
+    private CheckResult runCheck(int port, String checkEdn) {
         CheckResult result = site.balancer()
                 .in(() ->
-                        checks.run(new Probe(Endpoint.of("10.80.1.2", port), Edns.check(keys + " :timeout-ms 2000"))));
-        Proof.say("{%s} on port %d: %s", keys, port, result.message());
+                        checks.run(new Probe(Endpoint.of("10.80.1.2", port), EdnFixtures.healthCheck(checkEdn + " :timeout-ms 2000"))));
+        Measurements.report("{%s} on port %d: %s", checkEdn, port, result.message());
         return result;
     }
 
-    private void passes(int port, String keys) {
-        assertThat(run(port, keys)).as(keys).isInstanceOf(CheckResult.Passed.class);
+    private void assertCheckPasses(int port, String checkEdn) {
+        assertThat(runCheck(port, checkEdn)).as(checkEdn).isInstanceOf(CheckResult.Passed.class);
     }
 
-    private void fails(int port, String keys, String why) {
-        assertThat(run(port, keys))
-                .as(keys)
+    private void assertCheckFails(int port, String checkEdn, String expectedMessage) {
+        assertThat(runCheck(port, checkEdn))
+                .as(checkEdn)
                 .isInstanceOfSatisfying(
                         CheckResult.Failed.class,
-                        failed -> assertThat(failed.message()).contains(why));
+                        failed -> assertThat(failed.message()).contains(expectedMessage));
     }
 }

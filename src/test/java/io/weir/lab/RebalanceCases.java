@@ -25,38 +25,38 @@ import org.junit.jupiter.params.provider.CsvSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class RebalanceCases {
 
-    private static final String API = ":admin-api {:enabled true} ";
+    private static final String API_SETTINGS = ":admin-api {:enabled true} ";
     private static final String SERVER_PREFIX = "192.0.2.3";
 
-    private final Office office;
+    private final OfficeNetwork office;
 
     /** Each connection gets a new client port, so that Weir cannot mistake it for an earlier connection. */
-    private final AtomicInteger clientPorts = new AtomicInteger(21_000);
+    private final AtomicInteger nextClientPort = new AtomicInteger(21_000);
 
     private List<Host> servers = List.of();
 
-    RebalanceCases(Office office) {
+    RebalanceCases(OfficeNetwork office) {
         this.office = office;
     }
 
     @BeforeAll
     void addServers() {
-        office.switchTo(XdpMode.NATIVE, API);
-        servers = IntStream.rangeClosed(1, 3).mapToObj(this::server).toList();
+        office.switchMode(XdpMode.NATIVE, API_SETTINGS);
+        servers = IntStream.rangeClosed(1, 3).mapToObj(this::addServer).toList();
     }
 
     /**
      * Creates a server host that supports all forwarding modes. For NAT, its route to the client {@code office.far}
      * goes through the balancer. For direct server return, it has the VIP on its loopback interface.
      */
-    private Host server(int number) {
+    private Host addServer(int number) {
         Host host = office.lab.host("pool" + number);
         host.sysctl("net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2");
-        office.plug(host, new Office.At(SERVER_PREFIX + number, "2001:db8::3" + number));
+        office.connectToSwitch(host, new OfficeNetwork.DualStack(SERVER_PREFIX + number, "2001:db8::3" + number));
         host.ip(
-                "addr add " + Office.VIP.v4() + "/32 dev lo",
-                "route add default via " + Office.ROUTER.v4(),
-                "route add " + Office.FAR.v4() + " via " + Office.BALANCER.v4());
+                "addr add " + OfficeNetwork.VIP.v4() + "/32 dev lo",
+                "route add default via " + OfficeNetwork.ROUTER.v4(),
+                "route add " + OfficeNetwork.FAR.v4() + " via " + OfficeNetwork.BALANCER.v4());
         return host;
     }
 
@@ -77,52 +77,52 @@ abstract class RebalanceCases {
     })
     void a_rebalance_gives_a_new_server_its_fair_share_of_the_connections(
             String mode, String algorithm, int count, int port) {
-        String vip = mode.equals("dsr") ? Office.VIP.v4() : Office.SPARE.v4();
+        String vip = mode.equals("dsr") ? OfficeNetwork.VIP.v4() : OfficeNetwork.SPARE.v4();
         String proxy =
                 ":name \"lasting%d\" :mode :%s :algorithm :%s :listen {:interfaces [\"eth0\"] :address \"%s\" :port %d}"
                         .formatted(port, mode, algorithm, vip, port);
         servers.forEach(server -> Backend.start(server, server.role(), port));
         configure(proxy, 2, port);
         try (Clients clients = new Clients(mode.equals("nat") ? office.far : office.client, vip, port)) {
-            Crowd.repeat(count, clients::connect);
+            ParallelClients.repeat(count, clients::connect);
             configure(proxy, 3, port);
-            List<Long> before = sockets();
+            List<Long> before = socketCounts();
 
-            Program.End end = office.weir.command("rebalance", "lasting" + port, "--yes", "--rate", "1000");
-            assertThat(end.status()).as(end.toString()).isZero();
-            int reported = Integer.parseInt(end.output().getLast().split(" ")[1]);
+            Program.Exit exit = office.weir.command("rebalance", "lasting" + port, "--yes", "--rate", "1000");
+            assertThat(exit.status()).as(exit.toString()).isZero();
+            int reportedResets = Integer.parseInt(exit.output().getLast().split(" ")[1]);
             Await.until(
                     "the clients have reconnected, and the servers have closed the old sockets",
                     () -> !clients.failures.isEmpty()
-                            || clients.reconnected.get() >= reported
-                                    && sockets().equals(clients.perServer()));
-            List<Long> after = sockets();
+                            || clients.reconnected.get() >= reportedResets
+                                    && socketCounts().equals(clients.countsPerServer()));
+            List<Long> after = socketCounts();
             System.out.printf(
                     "rebalance, %s, %s: %s before, %d resets, %s after%n",
                     mode, algorithm, before, clients.reconnected.get(), after);
             assertThat(clients.failures).isEmpty();
-            assertThat(clients.reconnected.get()).isEqualTo(reported).isLessThanOrEqualTo(count * 35 / 100);
+            assertThat(clients.reconnected.get()).isEqualTo(reportedResets).isLessThanOrEqualTo(count * 35 / 100);
             assertThat(after).allMatch(open -> Math.abs(open - count / 3.0) <= 0.05 * count / 3);
         }
-        Await.until("the servers have closed their sockets", () -> sockets().equals(List.of(0L, 0L, 0L)));
+        Await.until("the servers have closed their sockets", () -> socketCounts().equals(List.of(0L, 0L, 0L)));
     }
 
     private void configure(String proxy, int targets, int port) {
-        String list = IntStream.rangeClosed(1, targets)
+        String targetsEdn = IntStream.rangeClosed(1, targets)
                 .mapToObj(number -> "\"" + SERVER_PREFIX + number + ":" + port + "\"")
                 .collect(Collectors.joining(" "));
-        office.weir.runOrReconfigure(office.configuration("{" + proxy + " :default-target [" + list + "]}", API));
+        office.weir.runOrReconfigure(office.configuration("{" + proxy + " :default-target [" + targetsEdn + "]}", API_SETTINGS));
     }
 
-    private List<Long> sockets() {
-        return servers.stream().map(Host::established).toList();
+    private List<Long> socketCounts() {
+        return servers.stream().map(Host::establishedCount).toList();
     }
 
     /** Clients that send one request, and then wait silently. */
     private final class Clients implements AutoCloseable {
 
         /** Maps each open connection to the name of its server. */
-        final Map<Conversation, String> open = new ConcurrentHashMap<>();
+        final Map<EchoClient, String> open = new ConcurrentHashMap<>();
 
         final AtomicInteger reconnected = new AtomicInteger();
         final Queue<IOException> failures = new ConcurrentLinkedQueue<>();
@@ -136,15 +136,15 @@ abstract class RebalanceCases {
             this.port = port;
         }
 
-        Conversation connect() throws IOException {
-            var local = new InetSocketAddress(clientPorts.getAndIncrement());
-            var connection = (Conversation.Tcp) Conversation.tcp(host, local, vip, port, (int) Await.LONG.toMillis());
-            open.put(connection, connection.seen().server());
+        EchoClient connect() throws IOException {
+            var local = new InetSocketAddress(nextClientPort.getAndIncrement());
+            var connection = (EchoClient.Tcp) EchoClient.tcp(host, local, vip, port, (int) Await.DEFAULT_TIMEOUT.toMillis());
+            open.put(connection, connection.requestDetails().server());
             Thread.startVirtualThread(() -> reconnectAfterReset(connection));
             return connection;
         }
 
-        private void reconnectAfterReset(Conversation.Tcp connection) {
+        private void reconnectAfterReset(EchoClient.Tcp connection) {
             try {
                 awaitReset(connection);
                 if (open.remove(connection) != null) {
@@ -152,16 +152,16 @@ abstract class RebalanceCases {
                     connect();
                     reconnected.incrementAndGet();
                 }
-            } catch (IOException failed) {
-                failures.add(failed);
+            } catch (IOException e) {
+                failures.add(e);
             }
         }
 
-        private static void awaitReset(Conversation.Tcp connection) throws IOException {
+        private static void awaitReset(EchoClient.Tcp connection) throws IOException {
             while (true) {
                 try {
                     throw new IOException("an unexpected line: " + connection.receive());
-                } catch (SocketTimeoutException quiet) {
+                } catch (SocketTimeoutException timeout) {
                     // The connection is still open.
                 } catch (SocketException reset) {
                     return;
@@ -169,7 +169,7 @@ abstract class RebalanceCases {
             }
         }
 
-        List<Long> perServer() {
+        List<Long> countsPerServer() {
             return servers.stream()
                     .map(server ->
                             open.values().stream().filter(server.role()::equals).count())
@@ -178,9 +178,9 @@ abstract class RebalanceCases {
 
         @Override
         public void close() {
-            List<Conversation> all = List.copyOf(open.keySet());
+            List<EchoClient> connections = List.copyOf(open.keySet());
             open.clear();
-            all.forEach(Conversation::close);
+            connections.forEach(EchoClient::close);
         }
     }
 }

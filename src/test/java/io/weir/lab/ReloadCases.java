@@ -30,22 +30,22 @@ import org.junit.jupiter.api.TestMethodOrder;
 abstract class ReloadCases {
 
     private static final int FILES_PORT = 81;
-    private static final int STORM = 50;
+    private static final int SIGNAL_COUNT = 50;
 
-    private final ControlSite shared;
+    private final ControlSite control;
     private final Site site;
     private final Weir weir;
     private final List<Program> nginxServers = new ArrayList<>();
 
-    ReloadCases(ControlSite shared) {
-        this.shared = shared;
-        this.site = shared.site();
-        this.weir = shared.weir();
+    ReloadCases(ControlSite control) {
+        this.control = control;
+        this.site = control.site();
+        this.weir = control.weir();
     }
 
     @BeforeAll
     void startNginx() {
-        List.of(1, 2).forEach(number -> nginxServers.add(Nginx.serve(site.serverHost(number))));
+        List.of(1, 2).forEach(number -> nginxServers.add(Nginx.start(site.serverHost(number))));
     }
 
     @BeforeEach
@@ -60,8 +60,8 @@ abstract class ReloadCases {
 
     /** Returns a configuration whose proxies all use these target weights. The proxy "files" forwards to nginx. */
     private String config(int... weights) {
-        Desired names = site.desired(Settings.DEFAULT, weights);
-        List<Proxy> proxies = new ArrayList<>(names.proxies());
+        Desired base = site.desired(Settings.DEFAULT, weights);
+        List<Proxy> proxies = new ArrayList<>(base.proxies());
         proxies.add(Site.proxy(
                 "files",
                 Site.listen(Optional.of(Site.VIP_V4), FILES_PORT),
@@ -71,66 +71,66 @@ abstract class ReloadCases {
                             return new Endpoint(server.address(), server.zone(), Nginx.PORT);
                         },
                         weights)));
-        return shared.config(new Desired(proxies, names.settings()));
+        return control.config(new Desired(proxies, base.settings()));
     }
 
-    private Map<String, Integer> answers() {
-        return Crowd.ask(40, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT));
+    private Map<String, Integer> repliesByServer() {
+        return ParallelClients.countByServer(40, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
     }
 
     /** Covers three kinds of reload: a weight change, a target removal, and a reload that Weir refuses. */
     @Test
     @Order(1)
     void a_download_continues_while_the_configuration_is_reloaded() throws Exception {
-        Nginx.Asset asset = Nginx.asset(site.lab(), "big", 256);
+        Nginx.Asset asset = Nginx.createAsset(site.lab(), "big", 256);
         Download download =
                 Download.start(site.client(), "http://" + Site.VIP_V4 + ":" + FILES_PORT + "/" + asset.name());
         download.allow(16L << 20);
-        download.awaitAllowed();
-        int own = Integer.parseInt(download.server().substring("web".length()));
-        int[] onlyOwn =
-                IntStream.of(1, 2).map(number -> number == own ? 100 : 0).toArray();
-        int[] onlyOther = IntStream.of(onlyOwn).map(weight -> 100 - weight).toArray();
+        download.awaitLimitReached();
+        int downloadServer = Integer.parseInt(download.server().substring("web".length()));
+        int[] onlyDownloadServer =
+                IntStream.of(1, 2).map(number -> number == downloadServer ? 100 : 0).toArray();
+        int[] onlyOtherServer = IntStream.of(onlyDownloadServer).map(weight -> 100 - weight).toArray();
 
-        Program.End changed = weir.reload(config(90, 10));
+        Program.Exit changed = weir.reload(config(90, 10));
         assertThat(changed.status()).as(changed.toString()).isZero();
         assertThat(changed.output()).hasSize(6).allMatch(line -> line.contains(".weight: 50 -> "));
         download.allow(16L << 20);
 
-        weir.reconfigure(config(onlyOwn));
-        assertThat(answers()).containsOnlyKeys("web" + own);
+        weir.reconfigure(config(onlyDownloadServer));
+        assertThat(repliesByServer()).containsOnlyKeys("web" + downloadServer);
         download.allow(16L << 20);
 
-        weir.reconfigure(config(onlyOther));
-        assertThat(answers()).containsOnlyKeys("web" + (3 - own));
+        weir.reconfigure(config(onlyOtherServer));
+        assertThat(repliesByServer()).containsOnlyKeys("web" + (3 - downloadServer));
         download.allow(16L << 20);
 
-        Program.End refused = weir.reload(config(50, 50).replaceFirst(":weight 50", ":weight 70000"));
+        Program.Exit refused = weir.reload(config(50, 50).replaceFirst(":weight 50", ":weight 70000"));
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains(".edn:", "default-target", "70000");
-        assertThat(answers()).containsOnlyKeys("web" + (3 - own)).containsValue(40);
-        download.awaitAllowed();
+        assertThat(repliesByServer()).containsOnlyKeys("web" + (3 - downloadServer)).containsValue(40);
+        download.awaitLimitReached();
 
         download.finish(asset);
-        Proof.say(
+        Measurements.report(
                 "%d MB from %s through three reloads and one that was refused", asset.bytes() >> 20, download.server());
     }
 
     @Test
     @Order(2)
     void a_burst_of_reload_signals_applies_the_last_file_and_loses_no_connection() {
-        for (int signal = 1; signal <= STORM; signal++) {
-            weir.write(config(signal, 100 - signal));
-            Libc.hangUp(shared.node().pid());
+        for (int signal = 1; signal <= SIGNAL_COUNT; signal++) {
+            weir.writeConfig(config(signal, 100 - signal));
+            Libc.sendSighup(control.node().pid());
             if (signal % 10 == 0) {
-                answers();
+                repliesByServer();
             }
         }
-        weir.write(config(100, 0));
-        Program.End last = weir.reload(config(100, 0));
+        weir.writeConfig(config(100, 0));
+        Program.Exit last = weir.reload(config(100, 0));
 
         assertThat(last.status()).as(last.toString()).isZero();
-        assertThat(answers()).containsOnlyKeys("web1").containsValue(40);
-        assertThat(shared.node().isAlive()).isTrue();
+        assertThat(repliesByServer()).containsOnlyKeys("web1").containsValue(40);
+        assertThat(control.node().isAlive()).isTrue();
     }
 }

@@ -26,30 +26,30 @@ abstract class RemovedListenerCases {
     @ValueSource(strings = {"removed", "moved"})
     void weir_stays_attached_to_an_interface_without_listeners_until_the_last_connection_ends(String change)
             throws Exception {
-        String before = node.config(control.targets(100));
-        String after = change.equals("moved")
-                ? before.replace("\"front\"", "\"back1\"")
-                : before.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
-        node.serve(before);
-        try (Conversation open = control.open()) {
-            assertThat(open.ask()).isEqualTo("web1");
+        String oldConfig = node.config(control.targets(100));
+        String newConfig = change.equals("moved")
+                ? oldConfig.replace("\"front\"", "\"back1\"")
+                : oldConfig.replaceFirst("(?s):proxies .*:settings", ":proxies [] :settings");
+        node.startOrReload(oldConfig);
+        try (EchoClient connection = control.open()) {
+            assertThat(connection.request()).isEqualTo("web1");
 
-            weir.write(after);
-            control.console().post("reload", "");
-            assertThat(open.ask()).isEqualTo("web1");
-            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
+            weir.writeConfig(newConfig);
+            control.api().post("reload", "");
+            assertThat(connection.request()).isEqualTo("web1");
+            assertThat(control.request()).isEqualTo(ControlSite.NO_RESPONSE);
 
             node.process().kill();
-            node.start(after);
-            assertThat(open.ask()).isEqualTo("web1");
-            assertThat(control.ask()).isEqualTo(ControlSite.NOBODY);
-            assertThat(front())
+            node.start(newConfig);
+            assertThat(connection.request()).isEqualTo("web1");
+            assertThat(control.request()).isEqualTo(ControlSite.NO_RESPONSE);
+            assertThat(frontAttachments())
                     .singleElement()
-                    .extracting(hook -> hook.path("why").asText())
+                    .extracting(attachment -> attachment.path("why").asText())
                     .isEqualTo("no listener is left; it is detached when its connections have ended");
         }
-        Await.until("the interface is detached", () -> front().isEmpty());
-        assertThat(weir.attachedAs("front")).isEmpty();
+        Await.until("the interface is detached", () -> frontAttachments().isEmpty());
+        assertThat(weir.attachMode("front")).isEmpty();
     }
 
     /**
@@ -60,47 +60,47 @@ abstract class RemovedListenerCases {
     void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
-        String other = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
+        String otherProxy = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
                 .formatted(control.targets(100));
-        node.serve(web.replace(":proxies [", other));
-        try (Conversation open = control.open()) {
-            assertThat(open.ask()).isEqualTo("web1");
+        node.startOrReload(web.replace(":proxies [", otherProxy));
+        try (EchoClient connection = control.open()) {
+            assertThat(connection.request()).isEqualTo("web1");
 
             node.process().kill();
-            node.start(moved.replace(":proxies [", other));
-            weir.write(moved);
-            control.console().post("reload", "");
-            assertThat(open.ask()).isEqualTo("web1");
+            node.start(moved.replace(":proxies [", otherProxy));
+            weir.writeConfig(moved);
+            control.api().post("reload", "");
+            assertThat(connection.request()).isEqualTo("web1");
         }
-        Await.until("the interface is detached", () -> front().isEmpty());
+        Await.until("the interface is detached", () -> frontAttachments().isEmpty());
     }
 
     @Test
     void a_drain_waits_for_connections_that_were_opened_before_the_listener_port_changed() throws Exception {
         // Only this test uses the third server, so the drain neither counts nor affects other tests' connections.
-        String before = node.config("\"" + control.site().serverV4(3) + "\"");
-        node.serve(before);
-        try (Conversation open = control.open()) {
-            assertThat(open.ask()).isEqualTo("web3");
-            weir.write(before.replaceFirst(":port " + Site.PORT, ":port 81"));
-            control.console().post("reload", "");
+        String oldConfig = node.config("\"" + control.site().serverV4(3) + "\"");
+        node.startOrReload(oldConfig);
+        try (EchoClient connection = control.open()) {
+            assertThat(connection.request()).isEqualTo("web3");
+            weir.writeConfig(oldConfig.replaceFirst(":port " + Site.PORT, ":port 81"));
+            control.api().post("reload", "");
 
-            control.console().post("drains", "{\"target\":\"" + control.site().serverV4(3) + "\"}");
-            JsonNode drain = control.console().get("drains").get(0);
+            control.api().post("drains", "{\"target\":\"" + control.site().serverV4(3) + "\"}");
+            JsonNode drain = control.api().get("drains").get(0);
             assertThat(drain.required("status").asText()).isEqualTo("draining");
             assertThat(drain.required("current-connections").asInt()).isOne();
         }
         Await.until(
                 "the drain is complete",
-                () -> control.console().get("drains").at("/0/status").asText().equals("completed"));
-        control.console().delete("drains/" + control.site().serverV4(3));
+                () -> control.api().get("drains").at("/0/status").asText().equals("completed"));
+        control.api().delete("drains/" + control.site().serverV4(3));
     }
 
-    private List<JsonNode> front() {
-        return control.console()
+    private List<JsonNode> frontAttachments() {
+        return control.api()
                 .get("interfaces")
                 .valueStream()
-                .filter(hook -> hook.path("name").asText().equals("front"))
+                .filter(attachment -> attachment.path("name").asText().equals("front"))
                 .toList();
     }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RestartTest {
 
-    private static final String CHECKS =
+    private static final String HEALTH_SETTINGS =
             ":health-check-enabled true :health-check-defaults {:interval-ms 60000 :timeout-ms 2000}";
 
     private static final String IPV6_PROXY = """
@@ -34,14 +34,14 @@ class RestartTest {
     private static ControlSite control;
     private static Site site;
     private static DetachCheck detach;
-    private static Console console;
+    private static LabAdminClient console;
     private static Program node;
 
     /** Builds a lab in which server 2 refuses connections, server 5 has no route, and server 6's link is down. */
     @BeforeAll
     static void build() {
-        control = ControlSite.with(6);
-        console = control.console();
+        control = ControlSite.withoutNode(6);
+        console = control.api();
         site = control.site();
         site.server(2).close();
         site.balancer().run("ip route add blackhole " + site.serverV4(5).address());
@@ -67,20 +67,20 @@ class RestartTest {
     void an_unavailable_target_stays_unused_during_and_after_a_restart() {
         assertThat(console.weights()).containsExactly(34, 0, 33, 33, 0, 0);
         console.post("drains", "{\"target\":\"" + site.serverV4(3) + "\"}");
-        Program.End forced =
+        Program.Exit forced =
                 control.weir().command("health", "web", site.serverV4(4).toString(), "--force", "unhealthy");
         assertThat(forced.status()).as("%s", forced).isZero();
 
         node.kill();
-        node = control.weir().begin(config("tc"));
-        Set<String> answered = new TreeSet<>();
+        node = control.weir().launch(config("tc"));
+        Set<String> respondingServers = new TreeSet<>();
         Await.until("the next process is ready", () -> {
-            answered.addAll(control.ask(4).keySet());
+            respondingServers.addAll(control.request(4).keySet());
             return node.errors().stream().anyMatch(line -> line.contains(" ready: "));
         });
-        answered.addAll(control.ask(50).keySet());
+        respondingServers.addAll(control.request(50).keySet());
 
-        assertThat(answered).containsExactly("web1");
+        assertThat(respondingServers).containsExactly("web1");
         assertThat(List.of(console.reason(2), console.reason(3), console.reason(4)))
                 .containsExactly("unhealthy: connection refused", "drained", "administratively down");
     }
@@ -90,16 +90,16 @@ class RestartTest {
     void a_node_cannot_take_over_the_pinned_maps_of_another_network_namespace() throws IOException {
         detach.kill(node, site.client(), "tc");
 
-        Program.End end = new Weir(site.client(), "weir")
-                .begin(site.desired(Settings.DEFAULT, 100))
-                .end();
+        Program.Exit exit = new Weir(site.client(), "weir")
+                .launch(site.desired(Settings.DEFAULT, 100))
+                .awaitExit();
 
-        assertThat(end.status()).isEqualTo(1);
-        String dataPath = "the data path under " + control.weir().pins();
-        assertThat(end.errors())
+        assertThat(exit.status()).isEqualTo(1);
+        String dataPath = "the data path under " + control.weir().pinPath();
+        assertThat(exit.errors())
                 .anyMatch(line -> line.contains(dataPath + " is attached in another network namespace"));
-        try (Conversation served = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-            assertThat(served.ask()).isEqualTo("web1");
+        try (EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+            assertThat(connection.request()).isEqualTo("web1");
         }
     }
 
@@ -114,7 +114,7 @@ class RestartTest {
     void unavailable_targets_stay_unused_when_a_node_starts_with_a_fresh_data_path() {
         startNode("generic");
 
-        assertThat(control.ask(50)).containsOnlyKeys("web1");
+        assertThat(control.request(50)).containsOnlyKeys("web1");
     }
 
     /**
@@ -125,11 +125,11 @@ class RestartTest {
     @Order(6)
     void a_target_serves_again_as_soon_as_the_link_or_route_to_it_returns() {
         site.balancer().run("ip route delete blackhole " + site.serverV4(5).address());
-        Await.until("server 5 answers", () -> control.ask(20).containsKey("web5"));
+        Await.until("server 5 answers", () -> control.request(20).containsKey("web5"));
 
         site.serverHost(6).run("ip link set eth0 up");
         site.serverHost(6).defaultRoute("10.80.6.1"); // the kernel removed this route when the link went down
-        Await.until("server 6 answers", () -> control.ask(20).containsKey("web6"));
+        Await.until("server 6 answers", () -> control.request(20).containsKey("web6"));
     }
 
     @Test
@@ -140,8 +140,8 @@ class RestartTest {
     }
 
     private static void startNode(String mode) {
-        node = control.weir().begin(config(mode));
-        node.await(line -> line.contains(" ready: "));
+        node = control.weir().launch(config(mode));
+        node.awaitLine(line -> line.contains(" ready: "));
     }
 
     /**
@@ -150,7 +150,7 @@ class RestartTest {
      */
     private static String config(String mode) {
         String targets = control.targets(20, 20, 20, 20, 10, 10);
-        return control.config(targets, ":when-no-target :reject", CHECKS + " :xdp-mode :" + mode)
+        return control.config(targets, ":when-no-target :reject", HEALTH_SETTINGS + " :xdp-mode :" + mode)
                 .replace("{:proxies [", "{:proxies [" + IPV6_PROXY + detach.loopbackProxy());
     }
 }

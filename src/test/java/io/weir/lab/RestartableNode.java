@@ -40,7 +40,7 @@ final class RestartableNode {
         return process.orElseThrow();
     }
 
-    void serve(String config) {
+    void startOrReload(String config) {
         if (process.filter(Program::isAlive).isPresent()) {
             control.weir().reconfigure(config);
         } else {
@@ -50,15 +50,15 @@ final class RestartableNode {
 
     /** Starts the node, and waits until it forwards packets. The node must not be running already. */
     void start(String config) {
-        process = Optional.of(begin(config));
-        process().await(line -> line.contains(" ready: "));
+        process = Optional.of(launch(config));
+        process().awaitLine(line -> line.contains(" ready: "));
     }
 
     /** Starts {@code weir run} with its own resolv.conf in a private mount namespace, and returns immediately. */
-    Program begin(String config) {
+    Program launch(String config) {
         Lab lab = control.site().lab();
         String mount = "mount --bind " + lab.write("resolv.conf", "nameserver 127.0.0.1\n") + " /etc/resolv.conf";
-        control.weir().write(config);
+        control.weir().writeConfig(config);
         return control.weir()
                 .start(
                         List.of("unshare", "-m", "sh", "-ec", mount + "; exec \"$@\"", "sh"),

@@ -18,7 +18,7 @@ class RestartableNodeTest {
 
     @BeforeAll
     static void prepare() {
-        node = new RestartableNode(ControlSite.with(3));
+        node = new RestartableNode(ControlSite.withoutNode(3));
     }
 
     @AfterAll
@@ -53,7 +53,7 @@ class RestartableNodeTest {
 
     @Nested
     @Order(4)
-    class Downloads extends OutliveCases {
+    class Downloads extends RestartSurvivalCases {
         Downloads() {
             super(node);
         }

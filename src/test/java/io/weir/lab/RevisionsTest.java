@@ -51,11 +51,11 @@ class RevisionsTest {
         lab.write("hosts", hostsFile);
         for (int node = 1; node <= 2; node++) {
             HOSTS[node] = lan.addHost("lb" + node, node);
-            begin(node, node == 1 ? PROXIES : "", true);
+            launchNode(node, node == 1 ? PROXIES : "", true);
         }
-        NODES[1].await(line -> line.contains(" ready: "));
-        NODES[2].await(line -> line.contains(" revision 1 by "));
-        NODES[2].await(line -> line.contains(" ready: "));
+        NODES[1].awaitLine(line -> line.contains(" ready: "));
+        NODES[2].awaitLine(line -> line.contains(" revision 1 by "));
+        NODES[2].awaitLine(line -> line.contains(" ready: "));
     }
 
     @AfterAll
@@ -66,8 +66,8 @@ class RevisionsTest {
     @Test
     @Order(1)
     void a_configuration_change_on_one_node_reaches_both_nodes_and_keeps_open_connections() throws IOException {
-        try (Conversation old = Conversation.tcp(client, "192.0.2.2", 80)) {
-            assertThat(old.seen().server()).isEqualTo("web1");
+        try (EchoClient existing = EchoClient.tcp(client, "192.0.2.2", 80)) {
+            assertThat(existing.requestDetails().server()).isEqualTo("web1");
             assertThat(weir(2, "target", "add", "web", "192.0.2.22:80"))
                     .contains("web: 50 % of new connections go elsewhere", "revision 2 is active on 2 nodes");
             String text = weir(1, "history", "current");
@@ -78,8 +78,8 @@ class RevisionsTest {
             assertThat(weir(1, "apply", file, "--yes"))
                     .contains("1 connection stays on a removed target", "revision 3 is active on 2 nodes");
 
-            assertThat(servers()).containsOnly("web2");
-            assertThat(old.seen().server()).isEqualTo("web1");
+            assertThat(respondingServers()).containsOnly("web2");
+            assertThat(existing.requestDetails().server()).isEqualTo("web1");
             assertThat(weir(2, "apply", file, "--yes")).contains("was made from an earlier revision than 3");
         }
     }
@@ -90,7 +90,7 @@ class RevisionsTest {
         assertThat(apply(PROXIES.replace(":mode", ":health-check {:type :command :command \"of-1\"} :mode"), ""))
                 .contains("nothing has changed, because lb-2 refuses it", "of-1");
         assertThat(api(1, "revisions", "")).doesNotContain("\"number\":4");
-        assertThat(servers()).containsOnly("web2");
+        assertThat(respondingServers()).containsOnly("web2");
     }
 
     @Test
@@ -129,12 +129,12 @@ class RevisionsTest {
                                         ":port 80", ":port 80 :addresses [\"192.0.2.1\" \"192.0.2.2\" \"192.0.2.81\"]"),
                         ""))
                 .contains("active on 2 nodes");
-        String follow = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
+        String syncVipsCommand = "bash " + Path.of("cluster-config/weir-vips").toAbsolutePath() + " " + lab.pins("lb2")
                 + " 192.0.2.80; ip -brief address";
         try {
             HOSTS[2].run("ip address add 192.0.2.80/32 dev eth0");
-            Await.until("the master has the new VIP", () -> HOSTS[2].run(follow).contains("192.0.2.81/32"));
-            assertThat(HOSTS[2].run("ip address del 192.0.2.80/32 dev eth0; " + follow))
+            Await.until("the master has the new VIP", () -> HOSTS[2].run(syncVipsCommand).contains("192.0.2.81/32"));
+            assertThat(HOSTS[2].run("ip address del 192.0.2.80/32 dev eth0; " + syncVipsCommand))
                     .contains("192.0.2.2/24")
                     .doesNotContain("/32");
         } finally {
@@ -150,35 +150,35 @@ class RevisionsTest {
         // and open a connection, even on a slow machine.
         assertThat(apply(PROXIES, ", \"confirm-sec\": 6")).contains("it is rolled back in 6 s");
         NODES[1].kill();
-        assertThat(ask(2)).isEqualTo("web1");
-        NODES[2].await(line -> line.contains("revision 5 was not confirmed"));
-        assertThat(ask(2)).isEqualTo("web2");
+        assertThat(respondingServer(2)).isEqualTo("web1");
+        NODES[2].awaitLine(line -> line.contains("revision 5 was not confirmed"));
+        assertThat(respondingServer(2)).isEqualTo("web2");
 
         assertThat(api(2, "revisions/rollback", "{}")).contains("was already rolled back");
         assertThat(weir(2, "rollback", "1")).contains("revision 7 is active on 1 node");
         // Start the node with a configuration file that refers to a missing access list. The start must succeed,
         // because the node takes its proxies from the stored cluster configuration, not from the file.
         String withMissingList = PROXIES.replace(":mode", ":deny {:file \"" + lab.file("missing.txt") + "\"} :mode");
-        begin(1, withMissingList, true).await(line -> line.contains("revision 7 by "));
-        assertThat(servers()).containsOnly("web1");
+        launchNode(1, withMissingList, true).awaitLine(line -> line.contains("revision 7 by "));
+        assertThat(respondingServers()).containsOnly("web1");
     }
 
     @Test
     @Order(6)
     void an_access_list_is_replicated_to_all_nodes_and_changes_only_on_reload() throws IOException {
-        NODES[1].await(line -> line.contains(" ready: "));
+        NODES[1].awaitLine(line -> line.contains(" ready: "));
         Path list = lab.write("blocked.txt", "198.51.100.1\n");
         assertThat(apply(PROXIES.replace(":mode", ":deny {:file \"" + list + "\"} :mode"), ""))
                 .contains("active on 2 nodes");
-        String first = checksum(2);
+        String originalChecksum = checksum(2);
 
         Files.writeString(list, "");
         assertThat(weir(2, "target", "weight", "web", "192.0.2.21:80", "50")).contains("active on 2 nodes");
-        assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
+        assertThat(List.of(checksum(1), checksum(2))).containsOnly(originalChecksum);
 
         Files.writeString(list, "198.51.100.1\n198.51.100.2\n");
         assertThat(api(1, "reload", "{}")).contains("proxies[web].deny.checksum");
-        assertThat(checksum(2)).isEqualTo(checksum(1)).isNotEqualTo(first);
+        assertThat(checksum(2)).isEqualTo(checksum(1)).isNotEqualTo(originalChecksum);
         assertThat(api(2, "revisions", "")).contains("blocked.txt has 2 prefixes");
         assertThat(api(2, "revisions/current", ""))
                 .containsOnlyOnce(";; weir-list 1 ")
@@ -186,7 +186,7 @@ class RevisionsTest {
 
         Files.delete(list);
         assertThat(api(2, "revisions/rollback", "{}")).contains("active on 2 nodes");
-        assertThat(List.of(checksum(1), checksum(2))).containsOnly(first);
+        assertThat(List.of(checksum(1), checksum(2))).containsOnly(originalChecksum);
     }
 
     private static String checksum(int node) {
@@ -199,23 +199,23 @@ class RevisionsTest {
     @Order(7)
     void a_rollback_needs_neither_DNS_nor_a_writable_disk() throws IOException {
         Files.writeString(lab.file("hosts"), hostsFile + "192.0.2.22 old.test\n192.0.2.99 office.test\n");
-        String named = PROXIES.replace("\"192.0.2.21:80\"", "\"old.test:80\"")
+        String withHostNames = PROXIES.replace("\"192.0.2.21:80\"", "\"old.test:80\"")
                 .replace(":mode", ":source-routes [{:source \"office.test\" :target \"192.0.2.21:80\"}] :mode");
-        assertThat(apply(named, "")).contains("active on 2 nodes");
+        assertThat(apply(withHostNames, "")).contains("active on 2 nodes");
         assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
         Files.writeString(lab.file("hosts"), hostsFile);
-        Path obstacle;
+        Path blockingDirectory;
         try (Stream<Path> state = Files.list(lab.file("state2"))) {
-            obstacle = Files.createDirectories(
+            blockingDirectory = Files.createDirectories(
                     state.filter(Files::isDirectory).findFirst().orElseThrow().resolve("staged.new/full"));
         }
         assertThat(apply(PROXIES.replace("21:80", "22:80"), "")).contains("lb-2 refuses it: it cannot be stored");
 
         assertThat(api(1, "revisions/rollback", "{}")).contains("active on 2 nodes");
 
-        assertThat(servers()).containsOnly("web2");
-        NODES[2].await(line -> line.contains("outage state_not_stored"));
-        Files.delete(obstacle);
+        assertThat(respondingServers()).containsOnly("web2");
+        NODES[2].awaitLine(line -> line.contains("outage state_not_stored"));
+        Files.delete(blockingDirectory);
         assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
@@ -225,9 +225,9 @@ class RevisionsTest {
         for (int node = 1; node <= 2; node++) {
             HOSTS[node].run("ip link add extra0 up type veth peer name extra1");
         }
-        String onBoth =
+        String onBothInterfaces =
                 PROXIES.replace("21:80", "22:80").replace(":port 80", ":port 80 :interfaces [\"eth0\" \"extra0\"]");
-        Await.until("both nodes know the interface", () -> apply(onBoth, "").contains("active on 2 nodes"));
+        Await.until("both nodes know the interface", () -> apply(onBothInterfaces, "").contains("active on 2 nodes"));
         assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
                 .contains("active on 2 nodes");
         // Make the rollback fail on node 2, by replacing extra0 with a tun device of the same name. The configuration
@@ -239,7 +239,7 @@ class RevisionsTest {
                 () -> api(1, "revisions/rollback?dry-run=true", "{}").contains("2 nodes can run it"));
         assertThat(api(1, "revisions/rollback", "{}")).contains("was reverted, because it failed on lb-2");
 
-        assertThat(servers()).containsOnly("web1");
+        assertThat(respondingServers()).containsOnly("web1");
         assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
@@ -258,21 +258,21 @@ class RevisionsTest {
                     () -> api(node, "config", "").contains("gone.test"));
         }
 
-        assertThat(servers()).containsOnly("web2");
+        assertThat(respondingServers()).containsOnly("web2");
         assertThat(apply(PROXIES, "")).contains("active on 2 nodes");
     }
 
     @Test
     @Order(10)
     void forced_standby_works_when_the_state_directory_cannot_be_written() throws IOException {
-        String standbyFile = "state2/standby-%08x".formatted(PinLock.position(lab.pins("lb2")));
-        Path obstacle = Files.createDirectories(lab.file(standbyFile + ".new/full"));
+        String standbyFile = "state2/standby-%08x".formatted(PinLock.pathHash(lab.pins("lb2")));
+        Path blockingDirectory = Files.createDirectories(lab.file(standbyFile + ".new/full"));
 
         api(2, "standby?force=true", "{}");
 
-        NODES[2].await(line -> line.contains("the standby ends with the next reboot"));
+        NODES[2].awaitLine(line -> line.contains("the standby ends with the next reboot"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:8081/ready")).contains("in standby");
-        Files.delete(obstacle);
+        Files.delete(blockingDirectory);
         weir(2, "standby", "--off");
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:8081/ready")).doesNotContain("in standby");
     }
@@ -281,16 +281,16 @@ class RevisionsTest {
     @Order(11)
     void weir_check_uses_the_stored_revision_and_warns_if_a_file_edit_needs_a_restart() throws IOException {
         Path file = lab.file("lb2.edn");
-        String running = Files.readString(file);
-        Files.writeString(file, running.replace(":max-connections 2000", ":max-connections 3000"));
+        String runningConfig = Files.readString(file);
+        Files.writeString(file, runningConfig.replace(":max-connections 2000", ":max-connections 3000"));
         List<String> command = Stream.concat(
                         Stream.of("env", "STATE_DIRECTORY=" + lab.file("state2")),
-                        BuiltProgram.words("check", "-c", file.toString()).stream())
+                        BuiltProgram.command("check", "-c", file.toString()).stream())
                 .toList();
 
         List<String> output =
-                HOSTS[2].start(command.toArray(String[]::new)).end().output();
-        Files.writeString(file, running);
+                HOSTS[2].start(command.toArray(String[]::new)).awaitExit().output();
+        Files.writeString(file, runningConfig);
 
         assertThat(output)
                 .anyMatch(line -> line.contains("is valid: web on"))
@@ -304,11 +304,11 @@ class RevisionsTest {
         // Restart lb-1 without configuration sync, so that the API call changes only lb-1. Then lb-1 must report an
         // unsaved change, and lb-2 must report a configuration mismatch.
         NODES[1].stop();
-        begin(1, PROXIES, false).await(line -> line.contains(" ready: "));
+        launchNode(1, PROXIES, false).awaitLine(line -> line.contains(" ready: "));
         api(1, "proxies", "{\"name\": \"mail\", \"listen\": {\"port\": 25}, \"default-target\": \"192.0.2.21:25\"}");
 
-        NODES[1].await(line -> line.contains("outage config_unsaved"));
-        NODES[2].await(line -> line.contains("outage config_differs"));
+        NODES[1].awaitLine(line -> line.contains("outage config_unsaved"));
+        NODES[2].awaitLine(line -> line.contains("outage config_differs"));
         Await.until("the status reports the mismatch", () -> api(2, "status", "").contains("lb-1 has a different configuration"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
@@ -330,9 +330,9 @@ class RevisionsTest {
         }
     }
 
-    private static Program begin(int node, String proxies, boolean revisions) {
+    private static Program launchNode(int node, String proxies, boolean usesRevisions) {
         Weir weir = new Weir(HOSTS[node], "lb" + node);
-        weir.write("""
+        weir.writeConfig("""
                 {%s
                  :settings {:pin-path "%s" :xdp-mode :tc :max-connections 2000 :revisions %s :vrrp-notify-fifo "%s"
                             :admin-api {:enabled true :api-key-file "%s"} :commands {"of-%d" ["/bin/true"]} :metrics {:enabled true}
@@ -340,8 +340,8 @@ class RevisionsTest {
                                       :keyring-file "%s"}}}
                 """.formatted(
                         proxies,
-                        weir.pins(),
-                        revisions,
+                        weir.pinPath(),
+                        usesRevisions,
                         lab.file("vrrp" + node),
                         lab.file("api-key"),
                         node,
@@ -361,25 +361,25 @@ class RevisionsTest {
         return NODES[node];
     }
 
-    private static String weir(int node, String... words) {
+    private static String weir(int node, String... arguments) {
         return run(
                 HOSTS[node],
                 Stream.concat(
-                                Stream.of(words),
+                                Stream.of(arguments),
                                 Stream.of("--key-file", lab.file("api-key").toString()))
                         .toArray(String[]::new));
     }
 
-    private static String run(Host host, String... words) {
-        Program.End end = host.weir(words);
-        return String.join("\n", end.output()) + String.join("\n", end.errors());
+    private static String run(Host host, String... arguments) {
+        Program.Exit exit = host.weir(arguments);
+        return String.join("\n", exit.output()) + String.join("\n", exit.errors());
     }
 
-    private static String apply(String proxies, String more) {
+    private static String apply(String proxies, String extraJson) {
         return api(
                 1,
                 "revisions",
-                "{\"text\": " + new com.fasterxml.jackson.databind.node.TextNode("{" + proxies + "}") + more + "}");
+                "{\"text\": " + new com.fasterxml.jackson.databind.node.TextNode("{" + proxies + "}") + extraJson + "}");
     }
 
     private static String api(int node, String path, String body) {
@@ -387,13 +387,13 @@ class RevisionsTest {
                 .api(body.isEmpty() ? "GET" : "POST", path, body, "X-API-Key: " + Lab.KEY);
     }
 
-    private static List<String> servers() throws IOException {
-        return List.of(ask(1), ask(2));
+    private static List<String> respondingServers() throws IOException {
+        return List.of(respondingServer(1), respondingServer(2));
     }
 
-    private static String ask(int node) throws IOException {
-        try (Conversation conversation = Conversation.tcp(client, "192.0.2." + node, 80)) {
-            return conversation.seen().server();
+    private static String respondingServer(int node) throws IOException {
+        try (EchoClient connection = EchoClient.tcp(client, "192.0.2." + node, 80)) {
+            return connection.requestDetails().server();
         }
     }
 }

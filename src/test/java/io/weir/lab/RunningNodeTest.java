@@ -35,8 +35,8 @@ class RunningNodeTest {
 
     private static Site site;
     private static Weir weir;
-    private static String pins;
-    private static String file;
+    private static String pinPath;
+    private static String configFile;
     private static Program node;
     private static DetachCheck detach;
 
@@ -44,12 +44,12 @@ class RunningNodeTest {
     static void start() {
         site = Site.twoArm(2, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
-        pins = weir.pins().toString();
+        pinPath = weir.pinPath().toString();
         detach = new DetachCheck(site.balancer(), weir, "front");
-        file = site.lab().write("weir.edn", config("")).toString();
-        site.balancer().run("chmod 600 " + file); // otherwise Weir warns that others can read the API key
-        node = weir.start(List.of(), "run", file, "--watch");
-        node.await(line -> line.contains(" ready: "));
+        configFile = site.lab().write("weir.edn", config("")).toString();
+        site.balancer().run("chmod 600 " + configFile); // otherwise Weir warns that others can read the API key
+        node = weir.start(List.of(), "run", configFile, "--watch");
+        node.awaitLine(line -> line.contains(" ready: "));
     }
 
     @AfterEach
@@ -75,54 +75,54 @@ class RunningNodeTest {
     @Order(2) // runs early, because later tests add warnings to the node's log
     void a_second_node_cannot_use_the_pin_path_or_interfaces_of_a_running_node() {
         Weir other = new Weir(site.balancer(), "other");
-        Program.End sameInterface =
-                other.begin(config("").replace(pins, other.pins().toString())).end();
+        Program.Exit sameInterface =
+                other.launch(config("").replace(pinPath, other.pinPath().toString())).awaitExit();
         assertThat(sameInterface.status()).isEqualTo(1);
         assertThat(sameInterface.output()).isEmpty();
         assertThat(sameInterface.errors().stream().filter(line -> !line.contains(" INFO ")))
                 .singleElement()
                 .asString()
-                .startsWith("weir: interface front is held by the data path under " + pins + ": ");
-        assertThat(other.pins()).doesNotExist();
+                .startsWith("weir: interface front is held by the data path under " + pinPath + ": ");
+        assertThat(other.pinPath()).doesNotExist();
 
-        Program.End samePins = weir.start(List.of(), "run", "-c", file).end();
-        BadStartTest.refused(samePins, 1, "another weir runs on " + pins + " (process ", "stop it first");
+        Program.Exit samePinPath = weir.start(List.of(), "run", "-c", configFile).awaitExit();
+        BadStartTest.assertRefused(samePinPath, 1, "another weir runs on " + pinPath + " (process ", "stop it first");
 
         assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
-        assertThat(Crowd.ask(20, () -> Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)))
+        assertThat(ParallelClients.countByServer(20, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)))
                 .containsEntry("web1", 20);
     }
 
     @Test
     void a_configuration_change_can_be_previewed_and_then_reloaded() throws IOException {
-        Path next = site.lab().write("weir.edn.new", config("").replace(":port 8080", ":port 9090"));
+        Path newFile = site.lab().write("weir.edn.new", config("").replace(":port 8080", ":port 9090"));
         String added = "proxies[web].default-target[10.80.1.2:9090]: none -> ";
-        assertThat(weir.ask("check", "--diff", "-c", next.toString())).anyMatch(line -> line.contains(added));
+        assertThat(weir.commandOutput("check", "--diff", "-c", newFile.toString())).anyMatch(line -> line.contains(added));
 
-        Files.move(next, Path.of(file), StandardCopyOption.REPLACE_EXISTING);
+        Files.move(newFile, Path.of(configFile), StandardCopyOption.REPLACE_EXISTING);
         awaitLog(added);
         awaitLog("reload (the file has changed): 2 changes");
-        assertThat(weir.ask("status")).anyMatch(line -> line.contains("10.80.1.2:9090"));
-        assertThat(end("reload", "--pin-path", pins))
-                .isEqualTo(new Program.End(0, List.of("nothing has changed"), List.of()));
+        assertThat(weir.commandOutput("status")).anyMatch(line -> line.contains("10.80.1.2:9090"));
+        assertThat(runCommand("reload", "--pin-path", pinPath))
+                .isEqualTo(new Program.Exit(0, List.of("nothing has changed"), List.of()));
 
-        weir.write(config(":max-connections 5 :udp-timeout-sec 7"));
+        weir.writeConfig(config(":max-connections 5 :udp-timeout-sec 7"));
         awaitLog("settings.max-connections: cannot change while weir runs");
-        BadStartTest.refused(
-                end("reload", "--pin-path", pins),
+        BadStartTest.assertRefused(
+                runCommand("reload", "--pin-path", pinPath),
                 2,
                 "weir.edn:7: settings.max-connections: cannot change while weir runs");
     }
 
     @Test
     void commands_warn_about_a_damaged_config_file_and_still_reach_the_running_node() {
-        weir.write("{:proxies [");
+        weir.writeConfig("{:proxies [");
 
-        Program.End drain = end("drain", "10.80.2.2:81", "-c", file);
+        Program.Exit drain = runCommand("drain", "10.80.2.2:81", "-c", configFile);
         assertThat(drain.status()).as("%s", drain).isZero();
-        assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + file + ":1: ");
+        assertThat(drain.errors()).singleElement().asString().startsWith("weir: warning: " + configFile + ":1: ");
 
-        Program.End mistyped = weir.command("status", "-c", file + "x");
+        Program.Exit mistyped = weir.command("status", "-c", configFile + "x");
         assertThat(mistyped.status()).as("%s", mistyped).isEqualTo(2);
     }
 
@@ -134,7 +134,7 @@ class RunningNodeTest {
         }
 
         @Override
-        void switchTo(XdpMode mode) {
+        void switchMode(XdpMode mode) {
             weir.reconfigure(config(":xdp-mode :" + mode.name().toLowerCase(Locale.ROOT)));
         }
     }
@@ -154,29 +154,29 @@ class RunningNodeTest {
             Await.until("the node listens to keepalived", () -> Files.exists(fifo));
             Files.writeString(fifo, "INSTANCE \"clients\" MASTER 100\n", StandardOpenOption.WRITE);
             awaitLog("VRRP instance clients");
-            assertThatDetachIsRefusedForTheVips();
+            assertDetachRefused();
 
             detach.stop(node, site.client(), "tc");
 
-            assertThatDetachIsRefusedForTheVips();
-            try (Conversation served = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-                served.ask();
+            assertDetachRefused();
+            try (EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+                connection.request();
             }
         }
 
         @Test
         @Order(2)
         void the_data_path_stays_attached_after_sigterm() {
-            assertThat(weir.pins()).isDirectory();
+            assertThat(weir.pinPath()).isDirectory();
 
-            List<String> withOwnSys =
+            List<String> netnsExecPrefix =
                     List.of("ip", "netns", "exec", site.balancer().namespace());
-            BadStartTest.refused(
-                    weir.start(withOwnSys, "status", "--pin-path", pins).end(),
+            BadStartTest.assertRefused(
+                    weir.start(netnsExecPrefix, "status", "--pin-path", pinPath).awaitExit(),
                     3,
-                    "the data path under " + pins + " is hidden here",
+                    "the data path under " + pinPath + " is hidden here",
                     "nsenter --net=/run/netns/");
-            assertThat(String.join("\n", weir.ask("status", "-v")))
+            assertThat(String.join("\n", weir.commandOutput("status", "-v")))
                     .contains("front", "192.0.2.80:80", "10.80.1.2:8080");
         }
 
@@ -190,12 +190,12 @@ class RunningNodeTest {
             // "weir detach" may leave it behind.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
-            BadStartTest.refused(end("status", "--pin-path", pins), 3, "nothing is pinned under " + pins);
-            BadStartTest.refused(end("reload", "--pin-path", pins), 3, "no weir runs on " + pins);
+            BadStartTest.assertRefused(runCommand("status", "--pin-path", pinPath), 3, "nothing is pinned under " + pinPath);
+            BadStartTest.assertRefused(runCommand("reload", "--pin-path", pinPath), 3, "no weir runs on " + pinPath);
         }
 
-        private void assertThatDetachIsRefusedForTheVips() {
-            Program.End refused = end("detach", "--pin-path", pins);
+        private void assertDetachRefused() {
+            Program.Exit refused = runCommand("detach", "--pin-path", pinPath);
             assertThat(refused.status()).isEqualTo(1);
             assertThat(refused.errors())
                     .singleElement()
@@ -207,11 +207,11 @@ class RunningNodeTest {
     }
 
     private static void awaitLog(String text) {
-        node.await(line -> line.contains(text));
+        node.awaitLine(line -> line.contains(text));
     }
 
-    private static Program.End end(String... arguments) {
-        return weir.start(List.of(), arguments).end();
+    private static Program.Exit runCommand(String... arguments) {
+        return weir.start(List.of(), arguments).awaitExit();
     }
 
     private static String config(String settings) {
@@ -224,6 +224,6 @@ class RunningNodeTest {
                             :default-target [{:ip "10.80.1.2" :port 81 :weight 50} {:ip "10.80.2.2" :port 81 :weight 50}]}]
                  :settings {:pin-path "%s" %s
                             :protect-targets true :admin-api {:enabled true :port 9000 :api-key "correct-horse"}}}
-                """.formatted(pins, settings);
+                """.formatted(pinPath, settings);
     }
 }

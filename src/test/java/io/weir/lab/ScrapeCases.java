@@ -25,14 +25,14 @@ abstract class ScrapeCases {
 
     private static final int CONNECTIONS = 300;
     private static final int SCRAPES = 3;
-    private static final String METRICS = ":metrics {:enabled true}";
+    private static final String METRICS_SETTINGS = ":metrics {:enabled true}";
 
     private final ControlSite shared;
     private final ControlSite control;
 
     ScrapeCases(ControlSite shared) {
         this.shared = shared;
-        this.control = shared.withNewService(2, "", METRICS);
+        this.control = shared.withNewService(2, "", METRICS_SETTINGS);
     }
 
     /**
@@ -42,33 +42,33 @@ abstract class ScrapeCases {
     private Exposition scrape() {
         Exposition all = Exposition.parse(control.site().balancer().run("curl -sSf http://127.0.0.1:9090/metrics"));
         String port = control.target(1).portText();
-        List<Exposition.Sample> own = all.samples().stream()
+        List<Exposition.Sample> ownSamples = all.samples().stream()
                 .filter(sample ->
                         sample.labels().getOrDefault("target_port", port).equals(port))
                 .toList();
-        return new Exposition(own, all.types(), all.helps());
+        return new Exposition(ownSamples, all.types(), all.helpTexts());
     }
 
     /** Opens connections until {@code SCRAPES} scrapes have completed. Returns the number of answers per server. */
-    private SortedMap<String, Integer> connect(AtomicInteger scrapes) {
-        SortedMap<String, Integer> all = new TreeMap<>();
+    private SortedMap<String, Integer> generateTraffic(AtomicInteger scrapes) {
+        SortedMap<String, Integer> totals = new TreeMap<>();
         do {
-            Crowd.ask(CONNECTIONS, control::open)
-                    .forEach((server, answers) -> all.merge(server, answers, Integer::sum));
+            ParallelClients.countByServer(CONNECTIONS, control::open)
+                    .forEach((server, replies) -> totals.merge(server, replies, Integer::sum));
         } while (scrapes.get() < SCRAPES);
-        return all;
+        return totals;
     }
 
     /** Scrapes the metrics until the traffic ends, and checks that no counter decreases. */
-    private void watch(CompletableFuture<?> traffic, AtomicInteger scrapes) {
+    private void assertCountersMonotonic(CompletableFuture<?> traffic, AtomicInteger scrapes) {
         try {
             Exposition before = scrape();
             while (!traffic.isDone()) {
-                Exposition now = scrape();
+                Exposition current = scrape();
                 for (String counter : List.of("lb_new_connections_total", "lb_bytes_total", "lb_packets_total")) {
-                    assertThat(now.sum(counter)).isGreaterThanOrEqualTo(before.sum(counter));
+                    assertThat(current.sum(counter)).isGreaterThanOrEqualTo(before.sum(counter));
                 }
-                before = now;
+                before = current;
                 scrapes.incrementAndGet();
             }
         } finally {
@@ -76,17 +76,17 @@ abstract class ScrapeCases {
         }
     }
 
-    private double opened(Exposition text, int server) {
-        return text.value("lb_new_connections_total", of("web", server));
+    private double newConnections(Exposition metrics, int server) {
+        return metrics.value("lb_new_connections_total", targetLabels("web", server));
     }
 
-    private String[] of(String proxy, int server) {
+    private String[] targetLabels(String proxy, int server) {
         Endpoint target = control.target(server);
         return new String[] {"proxy_name", proxy, "target_ip", target.scopedAddress(), "target_port", target.portText()
         };
     }
 
-    private String[] directed(int server, String direction) {
+    private String[] directionLabels(int server, String direction) {
         Endpoint target = control.target(server);
         return new String[] {
             "target_ip", target.scopedAddress(), "target_port", target.portText(), "direction", direction
@@ -97,37 +97,37 @@ abstract class ScrapeCases {
     @Order(1)
     void counters_match_the_client_traffic_both_under_load_and_after_a_restart() {
         AtomicInteger scrapes = new AtomicInteger();
-        CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> connect(scrapes));
-        watch(traffic, scrapes);
-        SortedMap<String, Integer> answers = traffic.join();
+        CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> generateTraffic(scrapes));
+        assertCountersMonotonic(traffic, scrapes);
+        SortedMap<String, Integer> replies = traffic.join();
 
         Exposition after = scrape();
-        Proof.say("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, answers);
+        Measurements.report("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, replies);
         for (int server = 1; server <= 2; server++) {
-            assertThat(opened(after, server)).isEqualTo((double) answers.getOrDefault(Site.name(server), 0));
+            assertThat(newConnections(after, server)).isEqualTo((double) replies.getOrDefault(Site.serverName(server), 0));
             // Check lower bounds only. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST.
             // Each client receives more than 40 bytes, the minimum size of the IP and TCP headers.
-            assertThat(after.value("lb_packets_total", directed(server, "forward")))
-                    .isGreaterThanOrEqualTo(4 * opened(after, server));
-            assertThat(after.value("lb_bytes_total", directed(server, "reverse")))
-                    .isGreaterThan(40 * opened(after, server));
-            assertThat(after.value("lb_backend_health", of("web", server))).isEqualTo(1);
+            assertThat(after.value("lb_packets_total", directionLabels(server, "forward")))
+                    .isGreaterThanOrEqualTo(4 * newConnections(after, server));
+            assertThat(after.value("lb_bytes_total", directionLabels(server, "reverse")))
+                    .isGreaterThan(40 * newConnections(after, server));
+            assertThat(after.value("lb_backend_health", targetLabels("web", server))).isEqualTo(1);
         }
         assertThat(after.value(
                         "lb_xdp_mode",
                         "interface",
                         "front",
                         "mode",
-                        control.weir().attachedAs("front")))
+                        control.weir().attachMode("front")))
                 .isEqualTo(1);
         assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
 
         shared.node().stop();
-        shared.run(
-                control.config(control.targets(50, 50), CircuitCases.breaker(1000), METRICS + " :recovery-step-sec 0"));
+        shared.startNode(
+                control.config(control.targets(50, 50), CircuitCases.breakerConfig(1000), METRICS_SETTINGS + " :recovery-step-sec 0"));
         Exposition restarted = scrape();
-        assertThat(opened(restarted, 1)).isEqualTo(opened(after, 1));
-        assertThat(opened(restarted, 2)).isEqualTo(opened(after, 2));
+        assertThat(newConnections(restarted, 1)).isEqualTo(newConnections(after, 1));
+        assertThat(newConnections(restarted, 2)).isEqualTo(newConnections(after, 2));
         assertThat(restarted.sum("lb_bytes_total")).isGreaterThanOrEqualTo(after.sum("lb_bytes_total"));
     }
 
@@ -135,17 +135,17 @@ abstract class ScrapeCases {
     @Test
     @Order(2)
     void the_circuit_breaker_closes_after_trial_connections_to_a_recovered_server_succeed() {
-        control.server(2).resets(true);
+        control.server(2).setResetsConnections(true);
         try {
-            control.askUntilWeightsAre(100, 0);
+            control.requestUntilWeightsAre(100, 0);
         } finally {
-            control.server(2).resets(false);
+            control.server(2).setResetsConnections(false);
         }
 
-        control.askUntilWeightsAre(50, 50);
+        control.requestUntilWeightsAre(50, 50);
 
-        assertThat(control.console().get("circuits").path(1).path("state").asText())
+        assertThat(control.api().get("circuits").path(1).path("state").asText())
                 .isEqualTo("closed");
-        assertThat(control.ask(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NOBODY);
+        assertThat(control.request(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NO_RESPONSE);
     }
 }

@@ -19,7 +19,7 @@ class ScrapeTest {
     private Weir weir;
 
     @BeforeEach
-    void lay() {
+    void setUp() {
         site = Site.twoArm(2, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
     }
@@ -30,27 +30,27 @@ class ScrapeTest {
     }
 
     private String config(int... weights) {
-        Settings settings = Settings.DEFAULT.withPinPath(weir.pins());
+        Settings settings = Settings.DEFAULT.withPinPath(weir.pinPath());
         String text = ConfigText.of(new Desired(site.desired(settings, weights).proxies(), settings));
-        String off = ":metrics {:enabled false";
-        assertThat(text).contains(off);
-        return text.replace(off, ":metrics {:enabled true");
+        String disabled = ":metrics {:enabled false";
+        assertThat(text).contains(disabled);
+        return text.replace(disabled, ":metrics {:enabled true");
     }
 
     @Test
     void startup_fails_cleanly_if_the_metrics_port_is_in_use() {
-        Program other = site.balancer().start("nc", "-l", "127.0.0.1", "9090");
+        Program portHolder = site.balancer().start("nc", "-l", "127.0.0.1", "9090");
         site.balancer().awaitListening(9090);
 
-        Program node = weir.begin(config(50, 50));
+        Program node = weir.launch(config(50, 50));
 
-        Program.End end = node.end();
-        assertThat(end.status()).isEqualTo(1);
-        assertThat(end.errors())
+        Program.Exit exit = node.awaitExit();
+        assertThat(exit.status()).isEqualTo(1);
+        assertThat(exit.errors())
                 .contains(
                         "weir: the metrics server cannot listen on 127.0.0.1:9090: Address already in use; set another"
                                 + " :port or :bind under :metrics");
-        assertThat(weir.pins()).doesNotExist();
-        other.kill();
+        assertThat(weir.pinPath()).doesNotExist();
+        portHolder.kill();
     }
 }

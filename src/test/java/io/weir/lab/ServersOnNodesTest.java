@@ -4,7 +4,7 @@ package io.weir.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.dataplane.abi.MapShape;
-import io.weir.lab.Office.At;
+import io.weir.lab.OfficeNetwork.DualStack;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.testing.LabTest;
 import java.io.IOException;
@@ -31,14 +31,14 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class ServersOnNodesTest {
 
-    private static final At VIP = new At("192.0.2.80", "2001:db8::80");
-    private static final At DIRECT_VIP = new At("192.0.2.81", "2001:db8::81");
-    private static final At ROUTER = new At("192.0.2.254", "2001:db8::fe");
+    private static final DualStack VIP = new DualStack("192.0.2.80", "2001:db8::80");
+    private static final DualStack DSR_VIP = new DualStack("192.0.2.81", "2001:db8::81");
+    private static final DualStack ROUTER = new DualStack("192.0.2.254", "2001:db8::fe");
 
     private static final Service FULL_NAT = new Service(VIP, 81, 9081, ":mode :full-nat");
     private static final Service HAIRPIN = new Service(VIP, 82, 9082, ":hairpin true");
     private static final Service NAT = new Service(VIP, 83, 9083, ":mode :nat");
-    private static final Service DIRECT = new Service(DIRECT_VIP, 84, 84, ":mode :dsr");
+    private static final Service DSR = new Service(DSR_VIP, 84, 84, ":mode :dsr");
 
     /**
      * A service that translates between IPv4 and IPv6. Each node uses its own address as the NAT source, as in a BGP
@@ -51,27 +51,27 @@ class ServersOnNodesTest {
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
     /** A service with a PROXY header. The header shifts TCP sequence numbers, and the shift must survive a failover. */
-    private static final Service WITH_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.keys() + " :proxy-protocol :v1");
+    private static final Service WITH_PROXY_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.options() + " :proxy-protocol :v1");
 
-    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DIRECT, CROSS_FAMILY, WITH_HEADER);
+    private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DSR, CROSS_FAMILY, WITH_PROXY_HEADER);
 
     /** A payload larger than the links' MTU, but smaller than the loopback interface's MTU. */
-    private static final String LARGE = "x".repeat(20_000);
+    private static final String LARGE_PAYLOAD = "x".repeat(20_000);
 
     private static final int TIMEOUT_MS = 10_000;
 
-    private record Service(At vip, int port, int targetPort, String keys) {}
+    private record Service(DualStack vip, int port, int targetPort, String options) {}
 
-    private record Node(Host host, At at, Weir weir) {}
+    private record Node(Host host, DualStack addresses, Weir weir) {}
 
-    private record OpenConnection(String description, Conversation conversation, String server, String question) {}
+    private record OpenConnection(String description, EchoClient conversation, String server, String payload) {}
 
     private final Lab lab = new Lab();
     private final Switch lan = new Switch(lab);
     private final Host router = lab.host("router");
     private final Host client = lab.host("client");
     private final Host neighbour = lab.host("neighbour");
-    private final List<OpenConnection> open = new ArrayList<>();
+    private final List<OpenConnection> openConnections = new ArrayList<>();
 
     @AfterEach
     void cleanUp() {
@@ -81,65 +81,65 @@ class ServersOnNodesTest {
     @Test
     void connections_to_servers_on_the_load_balancer_hosts_survive_a_failover() throws Exception {
         buildNetwork();
-        Node first = node(1);
-        Node second = node(2);
+        Node first = addNode(1);
+        Node second = addNode(2);
         moveVips(second, first);
         List<Program> programs = List.of(start(first, second), start(second, first));
-        programs.forEach(program -> program.await(line -> line.contains(" ready: ")));
+        programs.forEach(program -> program.awaitLine(line -> line.contains(" ready: ")));
         for (Node node : List.of(first, second)) {
-            Await.until("a node knows the other server in both families", () -> serverMacs(node) == 2);
+            Await.until("a node knows the other server in both families", () -> serverMacCount(node) == 2);
         }
 
         connect(client, FULL_NAT);
         connect(second.host(), FULL_NAT);
-        connect(first.host(), first.at(), FULL_NAT); // bind explicitly, or the source would be the VIP
+        connect(first.host(), first.addresses(), FULL_NAT); // bind explicitly, or the source would be the VIP
         connect(neighbour, HAIRPIN);
         connect(client, NAT);
-        connect(client, DIRECT);
+        connect(client, DSR);
         connect(client, CROSS_FAMILY);
-        connect(client, WITH_HEADER);
+        connect(client, WITH_PROXY_HEADER);
         Await.until("the backup has replicas of all connections", () -> {
-            askAll("at first"); // DSR needs 1 s of traffic to establish a UDP flow, so keep sending
-            return shadows(second) == open.size() || connections(second) > 0;
+            assertAllRespond("at first"); // DSR needs 1 s of traffic to establish a UDP flow, so keep sending
+            return replicaCount(second) == openConnections.size() || connectionCount(second) > 0;
         });
-        askAll("with shadows");
-        assertThat(connections(second)).as("connections of the backup").isZero();
+        assertAllRespond("with shadows");
+        assertThat(connectionCount(second)).as("connections of the backup").isZero();
 
         moveVips(first, second);
-        askAll("after the move");
+        assertAllRespond("after the move");
         programs.forEach(Program::kill);
         moveVips(second, first);
-        askAll("after the move back, without processes");
+        assertAllRespond("after the move back, without processes");
     }
 
     private void buildNetwork() {
-        router.forward();
+        router.enableForwarding();
         lan.connect(router, ROUTER);
-        lan.connect(neighbour, Office.NEIGHBOUR);
+        lan.connect(neighbour, OfficeNetwork.NEIGHBOUR);
         lab.link(router, "client", client, "eth0");
         router.address("client", "198.51.100.1/24", "2001:db8:1::1/64");
-        client.address("eth0", Office.CLIENT.v4() + "/24", Office.CLIENT.v6() + "/64");
+        client.address("eth0", OfficeNetwork.CLIENT.v4() + "/24", OfficeNetwork.CLIENT.v6() + "/64");
         client.defaultRoute("198.51.100.1", "2001:db8:1::1");
     }
 
-    private Node node(int number) {
+    private Node addNode(int number) {
         Host host = lab.host("lb" + number);
-        At at = new At("192.0.2." + number, "2001:db8::" + number);
-        lan.connect(host, at);
+        DualStack addresses = new DualStack("192.0.2." + number, "2001:db8::" + number);
+        lan.connect(host, addresses);
         host.defaultRoute(ROUTER.v4(), ROUTER.v6());
-        addVip(host, DIRECT_VIP, "lo");
+        addVip(host, DSR_VIP, "lo");
         host.run("for f in -4 -6; do ip $f rule add sport %d table 100; done".formatted(NAT.targetPort()));
         for (Service service : SERVICES) {
-            for (String address : (service.equals(DIRECT) ? DIRECT_VIP : at).both()) {
+            for (String address : (service.equals(DSR) ? DSR_VIP : addresses).both()) {
                 Backend.start(
                         host, host.role(), new InetSocketAddress(InetAddress.ofLiteral(address), service.targetPort()));
             }
         }
-        return new Node(host, at, new Weir(host, host.role()));
+        return new Node(host, addresses, new Weir(host, host.role()));
     }
 
     /** Adds the VIP. The IPv6 VIP is marked deprecated, so that the host does not pick it as a source address. */
-    private static void addVip(Host host, At vip, String device) {
+    private static void addVip(Host host, DualStack vip, String device) {
         host.run("ip addr add %s/32 dev %s; ip addr add %s/128 dev %2$s nodad preferred_lft 0"
                 .formatted(vip.v4(), device, vip.v6()));
     }
@@ -149,31 +149,31 @@ class ServersOnNodesTest {
         StringBuilder proxies = new StringBuilder();
         for (Service service : SERVICES) {
             for (int family : List.of(4, 6)) {
-                int targetFamily = !service.keys().contains(":cross-family") ? family : family == 4 ? 6 : 4;
+                int targetFamily = !service.options().contains(":cross-family") ? family : family == 4 ? 6 : 4;
                 proxies.append("""
                         {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %1$d} %s
                          :algorithm :round-robin :default-target [{:ip "%s" :port %d} {:ip "%s" :port %6$d}]}
                         """.formatted(
                                 service.port(),
                                 family,
-                                service.vip().of(family),
-                                service.keys().replace("OWN", node.at().of(targetFamily)),
-                                node.at().of(targetFamily),
+                                service.vip().forFamily(family),
+                                service.options().replace("OWN", node.addresses().forFamily(targetFamily)),
+                                node.addresses().forFamily(targetFamily),
                                 service.targetPort(),
-                                peer.at().of(targetFamily)));
+                                peer.addresses().forFamily(targetFamily)));
             }
         }
-        return node.weir().begin("""
+        return node.weir().launch("""
                 {:proxies [%s]
                  :settings {:pin-path "%s" :max-connections 2000 :admin-api {:enabled true}
                             :cluster {:enabled true :node-id "%s" :bind-address "%s" :seeds ["%s:7946"]
                                       :keyring-file "%s"}}}
                 """.formatted(
                         proxies,
-                        node.weir().pins(),
+                        node.weir().pinPath(),
                         node.host().role(),
-                        node.at().v4(),
-                        peer.at().v4(),
+                        node.addresses().v4(),
+                        peer.addresses().v4(),
                         keyring));
     }
 
@@ -187,86 +187,86 @@ class ServersOnNodesTest {
         for (int family : List.of(4, 6)) {
             from.host()
                     .run("ip -%d route replace default via %s table 100"
-                            .formatted(family, to.at().of(family)));
-            to.host().run("ip -%d route replace default via %s table 100".formatted(family, ROUTER.of(family)));
+                            .formatted(family, to.addresses().forFamily(family)));
+            to.host().run("ip -%d route replace default via %s table 100".formatted(family, ROUTER.forFamily(family)));
         }
         String mac = to.host()
                 .run("ip -o link show dev eth0 | sed 's/.*ether \\([^ ]*\\).*/\\1/'")
                 .strip();
         for (Host host : List.of(router, neighbour, from.host())) {
             host.run("for a in %s %s %s %s; do ip neigh replace $a lladdr %s dev eth0; done"
-                    .formatted(VIP.v4(), VIP.v6(), DIRECT_VIP.v4(), DIRECT_VIP.v6(), mac));
+                    .formatted(VIP.v4(), VIP.v6(), DSR_VIP.v4(), DSR_VIP.v6(), mac));
         }
     }
 
     /** Opens a TCP connection and a UDP socket to each server, in each family. */
     private void connect(Host from, Service service) throws IOException {
-        connect(from, new At("0.0.0.0", "::"), service);
+        connect(from, new DualStack("0.0.0.0", "::"), service);
     }
 
-    private void connect(Host from, At source, Service service) throws IOException {
+    private void connect(Host from, DualStack source, Service service) throws IOException {
         for (int family : List.of(4, 6)) {
-            String vip = service.vip().of(family);
-            InetAddress local = InetAddress.ofLiteral(source.of(family));
-            for (boolean tcp : List.of(true, false)) {
+            String vip = service.vip().forFamily(family);
+            InetAddress local = InetAddress.ofLiteral(source.forFamily(family));
+            for (boolean isTcp : List.of(true, false)) {
                 String description =
-                        "%s from %s to %s, %s".formatted(tcp ? "TCP" : "UDP", from.role(), vip, service.keys());
+                        "%s from %s to %s, %s".formatted(isTcp ? "TCP" : "UDP", from.role(), vip, service.options());
                 List<String> servers = new ArrayList<>();
                 for (int i = 0; i < 2; i++) {
-                    Conversation conversation = lab.closes(
-                            tcp
-                                    ? Conversation.tcp(from, local, vip, service.port(), TIMEOUT_MS)
-                                    : Conversation.udp(from, local, vip, service.port()));
-                    if (service.equals(WITH_HEADER) && conversation instanceof Conversation.Tcp stream) {
+                    EchoClient conversation = lab.autoClose(
+                            isTcp
+                                    ? EchoClient.tcp(from, local, vip, service.port(), TIMEOUT_MS)
+                                    : EchoClient.udp(from, local, vip, service.port()));
+                    if (service.equals(WITH_PROXY_HEADER) && conversation instanceof EchoClient.Tcp stream) {
                         // The server echoes the PROXY header like any other line.
                         assertThat(stream.receive())
                                 .contains(" PROXY TCP" + family + " ")
                                 .endsWith(" " + stream.local().getPort() + " " + service.port());
                     }
-                    servers.add(conversation.seen().server());
-                    open.add(new OpenConnection(description, conversation, servers.getLast(), tcp ? LARGE : "small"));
+                    servers.add(conversation.requestDetails().server());
+                    openConnections.add(new OpenConnection(description, conversation, servers.getLast(), isTcp ? LARGE_PAYLOAD : "small"));
                 }
                 assertThat(servers).as(description).containsExactlyInAnyOrder("lb1", "lb2");
             }
         }
     }
 
-    private void askAll(String when) {
-        for (OpenConnection connection : open) {
-            String description = connection.description() + ", server " + connection.server() + ", " + when;
+    private void assertAllRespond(String phase) {
+        for (OpenConnection connection : openConnections) {
+            String description = connection.description() + ", server " + connection.server() + ", " + phase;
             try {
                 assertThat(connection
                                 .conversation()
-                                .seen(connection.question() + when)
+                                .requestDetails(connection.payload() + phase)
                                 .server())
                         .as(description)
                         .isEqualTo(connection.server());
-            } catch (IOException failed) {
-                throw new AssertionError(description, failed);
+            } catch (IOException e) {
+                throw new AssertionError(description, e);
             }
         }
     }
 
-    private static int shadows(Node node) {
-        return new Console(node.host()).get("cluster/nodes").at("/lb1/shadows").asInt();
+    private static int replicaCount(Node node) {
+        return new LabAdminClient(node.host()).get("cluster/nodes").at("/lb1/shadows").asInt();
     }
 
-    private static int connections(Node node) {
-        return new Console(node.host())
+    private static int connectionCount(Node node) {
+        return new LabAdminClient(node.host())
                 .get("connections/count")
                 .required("count")
                 .asInt();
     }
 
-    private static int serverMacs(Node node) {
+    private static int serverMacCount(Node node) {
         AtomicInteger count = new AtomicInteger();
-        try (Stream<Path> pins = Files.walk(node.weir().pins());
+        try (Stream<Path> pins = Files.walk(node.weir().pinPath());
                 BpfMap map = BpfMap.open(pins.filter(pin -> pin.endsWith(MapShape.SERVER_MACS))
                         .findFirst()
                         .orElseThrow())) {
             map.forEach((_, _) -> count.incrementAndGet());
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
         return count.get();
     }

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class ServiceUserTest {
 
-    static final String USER = "64321";
+    static final String UID = "64321";
 
     /**
      * The capabilities that the systemd unit in the manual grants, plus dac_read_search. The service user needs
@@ -28,8 +28,8 @@ class ServiceUserTest {
 
     static final List<String> AS_USER = List.of(
             "setpriv",
-            "--reuid=" + USER,
-            "--regid=" + USER,
+            "--reuid=" + UID,
+            "--regid=" + UID,
             "--clear-groups",
             "--inh-caps=" + CAPABILITIES,
             "--ambient-caps=" + CAPABILITIES,
@@ -39,34 +39,34 @@ class ServiceUserTest {
     void weir_runs_and_restarts_as_a_non_root_user() throws Exception {
         try (Site site = Site.twoArm(1, Frames.OFFLOADED)) {
             Weir weir = new Weir(site.balancer(), "weir");
-            Path run = site.lab().file("run");
-            site.balancer().run("install -d -o " + USER + " " + run + " " + weir.pins());
-            Desired plain = site.desired(Settings.DEFAULT, 100);
-            Proxy full = plain.proxies().getLast().with(ProxyOption.MODE, Mode.FULL_NAT);
-            weir.write(weir.text(new Desired(List.of(plain.proxies().getFirst(), full), plain.settings())));
+            Path runDirectory = site.lab().file("run");
+            site.balancer().run("install -d -o " + UID + " " + runDirectory + " " + weir.pinPath());
+            Desired base = site.desired(Settings.DEFAULT, 100);
+            Proxy fullNat = base.proxies().getLast().with(ProxyOption.MODE, Mode.FULL_NAT);
+            weir.writeConfig(weir.configText(new Desired(List.of(base.proxies().getFirst(), fullNat), base.settings())));
             String config = site.lab().file("weir.edn").toString();
-            for (String maps : List.of("created new maps", "adopted ")) {
-                Program program = weir.start(with(run, AS_USER), "run", "-c", config);
-                program.await(line -> line.contains(" ready: "));
-                assertThat(program.errors()).anyMatch(line -> line.contains(maps));
-                try (Conversation conversation = Conversation.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
-                    assertThat(conversation.ask()).isEqualTo("web1");
+            for (String expectedLog : List.of("created new maps", "adopted ")) {
+                Program program = weir.start(withRunDirectory(runDirectory, AS_USER), "run", "-c", config);
+                program.awaitLine(line -> line.contains(" ready: "));
+                assertThat(program.errors()).anyMatch(line -> line.contains(expectedLog));
+                try (EchoClient connection = EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)) {
+                    assertThat(connection.request()).isEqualTo("web1");
                 }
-                try (Conversation translated = Conversation.tcp(site.client(), Site.VIP_V6, Site.PORT)) {
-                    assertThat(translated.seen().address()).isEqualTo("fd80:1::1");
+                try (EchoClient translated = EchoClient.tcp(site.client(), Site.VIP_V6, Site.PORT)) {
+                    assertThat(translated.requestDetails().address()).isEqualTo("fd80:1::1");
                 }
                 program.stop();
             }
 
-            List<String> undone = weir.start(
-                            with(run, List.of()),
+            List<String> detachOutput = weir.start(
+                            withRunDirectory(runDirectory, List.of()),
                             "detach",
                             "--pin-path",
-                            weir.pins().toString())
-                    .finish();
+                            weir.pinPath().toString())
+                    .awaitSuccess();
 
-            assertThat(undone).contains("detached tc-ingress@front");
-            assertThat(site.balancer().run("find " + run + " -type f -size +0")).isEmpty();
+            assertThat(detachOutput).contains("detached tc-ingress@front");
+            assertThat(site.balancer().run("find " + runDirectory + " -type f -size +0")).isEmpty();
         }
     }
 
@@ -74,16 +74,16 @@ class ServiceUserTest {
      * Wraps a command so that it gets a private /run/weir. The given directory is mounted there, and hides the host's
      * shared directory.
      */
-    static List<String> with(Path run, List<String> command) {
-        List<String> words = new ArrayList<>(List.of(
+    static List<String> withRunDirectory(Path runDirectory, List<String> command) {
+        List<String> wrapped = new ArrayList<>(List.of(
                 "unshare",
                 "--mount",
                 "--propagation=private",
                 "sh",
                 "-c",
-                "mkdir -p /run/weir && mount --bind " + run + " /run/weir && exec \"$@\"",
+                "mkdir -p /run/weir && mount --bind " + runDirectory + " /run/weir && exec \"$@\"",
                 "sh"));
-        words.addAll(command);
-        return words;
+        wrapped.addAll(command);
+        return wrapped;
     }
 }

@@ -22,7 +22,7 @@ class SetupLabTest {
     private final Lab lab = new Lab();
     private Host lb;
     private Host peer;
-    private String from;
+    private String fromOption;
 
     @BeforeAll
     void start() {
@@ -39,7 +39,7 @@ class SetupLabTest {
                 "keepalived/keepalived.conf",
                 "vrrp_instance one {\ninterface eth0\nvirtual_ipaddress {\n192.0.2.80\n}\n}\n");
         Path haproxy = lab.write("haproxy.cfg", "listen web\nmode tcp\nbind 192.0.2.80:80\nserver a 10.0.0.21:80\n");
-        from = "--from " + haproxy;
+        fromOption = "--from " + haproxy;
     }
 
     @AfterAll
@@ -54,41 +54,41 @@ class SetupLabTest {
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.252", "2001:db8::252"})
     void haproxy_setup_fails_if_the_nat_source_address_is_already_assigned_to_the_peer(String source) {
-        Program.End end = setup(from, source);
-        assertThat(end.status()).isEqualTo(2);
-        assertThat(end.errors()).anyMatch(line -> line.contains("another host already has " + source));
+        Program.Exit exit = setup(fromOption, source);
+        assertThat(exit.status()).isEqualTo(2);
+        assertThat(exit.errors()).anyMatch(line -> line.contains("another host already has " + source));
     }
 
     /** The test simulates Weir on the peer by listening on the cluster port, 7946. */
     @Test
     void migrating_from_haproxy_only_warns_of_an_address_conflict_if_the_peer_already_runs_weir() throws IOException {
         try (ServerSocket _ = peer.in(() -> new ServerSocket(7946))) {
-            Program.End end = setup(from, "10.0.0.252");
-            assertThat(end.status()).isZero();
-            assertThat(end.output()).anyMatch(line -> line.startsWith("warning: another host already has"));
+            Program.Exit exit = setup(fromOption, "10.0.0.252");
+            assertThat(exit.status()).isZero();
+            assertThat(exit.output()).anyMatch(line -> line.startsWith("warning: another host already has"));
         }
     }
 
     @Test
     void setup_accepts_a_source_address_that_the_peer_has_just_released() {
         peer.address("eth1", "10.0.0.90/32");
-        assertThat(setup(from, "10.0.0.90").status()).isEqualTo(2);
+        assertThat(setup(fromOption, "10.0.0.90").status()).isEqualTo(2);
         peer.ip("address delete 10.0.0.90/32 dev eth1");
-        Program.End end = setup(from, "10.0.0.90");
-        assertThat(end.status()).as(end.toString()).isZero();
-        assertThat(end.output()).noneMatch(line -> line.contains("another host"));
+        Program.Exit exit = setup(fromOption, "10.0.0.90");
+        assertThat(exit.status()).as(exit.toString()).isZero();
+        assertThat(exit.output()).noneMatch(line -> line.contains("another host"));
     }
 
     @Test
     void a_fresh_setup_warns_if_the_source_address_is_already_in_use() {
-        String plain = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
-        assertThat(setup(plain, "10.0.0.252").output())
+        String freshOptions = "--mode full-nat --vip 192.0.2.80 --target 10.0.0.21:80";
+        assertThat(setup(freshOptions, "10.0.0.252").output())
                 .anyMatch(line -> line.startsWith("warning: another host already has the source address 10.0.0.252"));
-        assertThat(setup(plain, "10.0.0.251").output())
+        assertThat(setup(freshOptions, "10.0.0.251").output())
                 .anyMatch(line -> line.startsWith("warning: this host has the source address 10.0.0.251 on eth1"));
     }
 
-    private Program.End setup(String options, String source) {
+    private Program.Exit setup(String options, String source) {
         return lb.weir("setup --dry-run --etc %s %s --peer 192.0.2.252 --source-address %s"
                 .formatted(lab.file(""), options, source)
                 .split(" "));

@@ -32,7 +32,7 @@ abstract class SharedHostCases {
     }
 
     /** Reloads the node with this attach mode. */
-    abstract void switchTo(XdpMode mode);
+    abstract void switchMode(XdpMode mode);
 
     /**
      * Also checks that Weir leaves a third-party XDP program in place. The test attaches such a program to the
@@ -41,40 +41,40 @@ abstract class SharedHostCases {
     @Test
     void two_nodes_on_one_host_run_independently() throws Exception {
         // Start two new nodes in a separate test network. The node that already runs in "site" must keep working.
-        try (Site elsewhere = Site.twoArm(1, Frames.WHOLE)) {
-            Host balancer = elsewhere.balancer();
-            Host other = elsewhere.lab().host("other");
-            elsewhere.lab().link(balancer, "side", other, "eth0");
+        try (Site otherSite = Site.twoArm(1, Frames.NO_OFFLOADS)) {
+            Host balancer = otherSite.balancer();
+            Host sideClient = otherSite.lab().host("other");
+            otherSite.lab().link(balancer, "side", sideClient, "eth0");
             balancer.address("side", "198.51.100.1/24", OTHER_VIP + "/32");
-            other.address("eth0", "198.51.100.10/24");
-            other.defaultRoute("198.51.100.1");
+            sideClient.address("eth0", "198.51.100.10/24");
+            sideClient.defaultRoute("198.51.100.1");
             balancer.sysctl("net.ipv4.ip_forward=0", "net.ipv6.conf.all.forwarding=0");
-            elsewhere.cables().getFirst().takesFramesOfXdpTx();
-            List<String> before = Traces.of(balancer);
+            otherSite.links().getFirst().withXdpPass();
+            List<String> before = KernelNetworkState.of(balancer);
 
             Weir first = new Weir(balancer, "weir");
             Weir second = new Weir(balancer, "second");
-            Program leaving = first.run(elsewhere.desired(Settings.DEFAULT, 100));
-            Program staying = second.run(aside(elsewhere));
-            assertThat(first.attachedAs("front")).isEqualTo("tc");
-            assertThat(ask(elsewhere.client(), Site.VIP_V4)).isEqualTo("web1");
-            assertThat(ask(elsewhere.client(), Site.VIP_V6)).isEqualTo("web1");
-            assertThat(ask(other, OTHER_VIP)).isEqualTo("web1");
-            assertThat(ask(site.client(), Site.VIP_V4)).isEqualTo("web1");
+            Program firstNode = first.run(otherSite.desired(Settings.DEFAULT, 100));
+            Program secondNode = second.run(sideConfig(otherSite));
+            assertThat(first.attachMode("front")).isEqualTo("tc");
+            assertThat(respondingServer(otherSite.client(), Site.VIP_V4)).isEqualTo("web1");
+            assertThat(respondingServer(otherSite.client(), Site.VIP_V6)).isEqualTo("web1");
+            assertThat(respondingServer(sideClient, OTHER_VIP)).isEqualTo("web1");
+            assertThat(respondingServer(site.client(), Site.VIP_V4)).isEqualTo("web1");
 
-            try (Conversation lasting = Conversation.tcp(other, OTHER_VIP, Site.PORT)) {
-                assertThat(lasting.ask()).isEqualTo("web1");
-                leaving.stop();
+            try (EchoClient longLived = EchoClient.tcp(sideClient, OTHER_VIP, Site.PORT)) {
+                assertThat(longLived.request()).isEqualTo("web1");
+                firstNode.stop();
                 first.detach();
-                assertThat(first.pins()).doesNotExist();
-                assertThat(lasting.ask()).isEqualTo("web1");
-                assertThat(ask(other, OTHER_VIP)).isEqualTo("web1");
+                assertThat(first.pinPath()).doesNotExist();
+                assertThat(longLived.request()).isEqualTo("web1");
+                assertThat(respondingServer(sideClient, OTHER_VIP)).isEqualTo("web1");
             }
-            staying.stop();
+            secondNode.stop();
             second.detach();
-            assertThat(Traces.of(balancer)).containsExactlyElementsOf(before);
+            assertThat(KernelNetworkState.of(balancer)).containsExactlyElementsOf(before);
             assertThat(balancer.run("bpftool net show")).contains("front", "driver");
-            assertThat(ask(site.client(), Site.VIP_V6)).isEqualTo("web1");
+            assertThat(respondingServer(site.client(), Site.VIP_V6)).isEqualTo("web1");
             assertThat(node.isAlive()).isTrue();
         }
     }
@@ -82,44 +82,44 @@ abstract class SharedHostCases {
     @Test
     void weir_reattaches_to_a_renamed_interface_when_its_name_is_restored() throws Exception {
         try {
-            switchTo(XdpMode.TC);
+            switchMode(XdpMode.TC);
             renameAndRestore(XdpMode.TC);
 
-            site.cables().forEach(Link::withoutOffloads);
-            switchTo(XdpMode.NATIVE);
+            site.links().forEach(Link::withoutOffloads);
+            switchMode(XdpMode.NATIVE);
             renameAndRestore(XdpMode.NATIVE);
         } finally {
-            switchTo(XdpMode.AUTO);
-            site.cables().forEach(Link::withOffloads);
+            switchMode(XdpMode.AUTO);
+            site.links().forEach(Link::withOffloads);
         }
         assertThat(node.errors()).noneMatch(line -> line.startsWith("\tat "));
     }
 
     private void renameAndRestore(XdpMode mode) throws IOException {
-        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
-        assertThat(ask(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
+        assertThat(weir.attachMode("front")).isEqualToIgnoringCase(mode.name());
+        assertThat(respondingServer(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
 
         site.balancer().ip("link set front name away");
         Await.until(
-                "front is released in " + mode, () -> weir.attachedAs("front").isEmpty());
+                "front is released in " + mode, () -> weir.attachMode("front").isEmpty());
         site.balancer().ip("link set away name front");
         Await.until(
                 "front is attached again in " + mode,
-                () -> weir.attachedAs("front").equalsIgnoreCase(mode.name()));
+                () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
 
-        assertThat(ask(site.client(), Site.VIP_V4)).as("IPv4 in %s", mode).isEqualTo("web1");
-        assertThat(ask(site.client(), Site.VIP_V6)).as("IPv6 in %s", mode).isEqualTo("web1");
+        assertThat(respondingServer(site.client(), Site.VIP_V4)).as("IPv4 in %s", mode).isEqualTo("web1");
+        assertThat(respondingServer(site.client(), Site.VIP_V6)).as("IPv6 in %s", mode).isEqualTo("web1");
     }
 
-    private static Desired aside(Site site) {
+    private static Desired sideConfig(Site site) {
         Listen listen =
                 new Listen(List.of("side"), Site.PORT, Optional.of(IpAddress.parse(OTHER_VIP)), Set.of(Protocol.TCP));
         return new Desired(List.of(Site.proxy("aside", listen, Site.group(site::serverV4, 100))), Settings.DEFAULT);
     }
 
-    private static String ask(Host client, String vip) throws IOException {
-        try (Conversation conversation = Conversation.tcp(client, vip, Site.PORT)) {
-            return conversation.ask();
+    private static String respondingServer(Host client, String vip) throws IOException {
+        try (EchoClient connection = EchoClient.tcp(client, vip, Site.PORT)) {
+            return connection.request();
         }
     }
 }

@@ -54,16 +54,16 @@ final class ShortCommand {
     private ShortCommand() {}
 
     /** Runs a command that must succeed, and returns what it wrote to stdout and stderr. */
-    static String run(Path namespace, String input, String... words) {
-        String command = (String.join(" ", words) + " " + input).strip() + " in " + namespace.getFileName();
+    static String run(Path namespace, String input, String... argv) {
+        String command = (String.join(" ", argv) + " " + input).strip() + " in " + namespace.getFileName();
         Result result;
         try {
-            result = NetworkNamespace.run(namespace, () -> runHere(input, List.of(words)));
+            result = NetworkNamespace.run(namespace, () -> runInCurrentNamespace(input, List.of(argv)));
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);
-        } catch (Exception failed) {
-            throw new IllegalStateException("cannot run " + command, failed);
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot run " + command, e);
         }
         if (!result.succeeded()) {
             throw new IllegalStateException(command + " failed: " + result.output());
@@ -73,29 +73,29 @@ final class ShortCommand {
 
     private record Result(boolean succeeded, String output) {}
 
-    private static Result runHere(String input, List<String> words) throws IOException {
+    private static Result runInCurrentNamespace(String input, List<String> argv) throws IOException {
         try (Arena arena = Arena.ofConfined();
                 MemoryFile in = MemoryFile.create(arena);
                 MemoryFile out = MemoryFile.create(arena)) {
             Files.writeString(in.path(), input);
-            int status = awaitExit(arena, spawn(arena, words, in.path(), out.path()));
+            int status = awaitExit(arena, spawn(arena, argv, in.path(), out.path()));
             return new Result(status == 0, new String(Files.readAllBytes(out.path()), UTF_8));
         }
     }
 
     /** Starts the process and returns its PID. */
-    private static int spawn(Arena arena, List<String> words, Path in, Path out) {
+    private static int spawn(Arena arena, List<String> argv, Path in, Path out) {
         MemorySegment actions = arena.allocate(ACTIONS_BYTES, ADDRESS.byteAlignment());
-        check(INIT, actions);
+        callOrThrow(INIT, actions);
         try {
-            check(ADD_OPEN, actions, 0, arena.allocateFrom(in.toString()), O_RDONLY, 0);
-            check(ADD_OPEN, actions, 1, arena.allocateFrom(out.toString()), O_WRONLY_APPEND, 0);
-            check(ADD_DUP2, actions, 1, 2);
+            callOrThrow(ADD_OPEN, actions, 0, arena.allocateFrom(in.toString()), O_RDONLY, 0);
+            callOrThrow(ADD_OPEN, actions, 1, arena.allocateFrom(out.toString()), O_WRONLY_APPEND, 0);
+            callOrThrow(ADD_DUP2, actions, 1, 2);
             // Java does not set close-on-exec, so the command would otherwise keep the test's sockets open.
-            check(ADD_CLOSE_FROM, actions, 3);
+            callOrThrow(ADD_CLOSE_FROM, actions, 3);
             MemorySegment pid = arena.allocate(JAVA_INT);
-            MemorySegment program = arena.allocateFrom(words.getFirst());
-            check(SPAWN, pid, program, actions, MemorySegment.NULL, strings(arena, words), strings(arena, ENVIRONMENT));
+            MemorySegment program = arena.allocateFrom(argv.getFirst());
+            callOrThrow(SPAWN, pid, program, actions, MemorySegment.NULL, toCStringArray(arena, argv), toCStringArray(arena, ENVIRONMENT));
             return pid.get(JAVA_INT, 0);
         } finally {
             DESTROY.run(actions);
@@ -116,7 +116,7 @@ final class ShortCommand {
     }
 
     /** Calls a posix_spawn function. These functions return an error number instead of setting errno. */
-    private static void check(NativeFunction function, Object... arguments) {
+    private static void callOrThrow(NativeFunction function, Object... arguments) {
         int error = function.call(arguments);
         if (error != 0) {
             throw new KernelException(function.toString(), error);
@@ -124,7 +124,7 @@ final class ShortCommand {
     }
 
     /** Returns a NULL-terminated array of C strings. */
-    private static MemorySegment strings(Arena arena, List<String> strings) {
+    private static MemorySegment toCStringArray(Arena arena, List<String> strings) {
         MemorySegment array = arena.allocate(ADDRESS, strings.size() + 1);
         for (int i = 0; i < strings.size(); i++) {
             array.setAtIndex(ADDRESS, i, arena.allocateFrom(strings.get(i)));

@@ -39,7 +39,7 @@ final class Site implements AutoCloseable {
         /** The veth default: segments can be up to 64 KB long, and their checksums are incomplete. */
         OFFLOADED,
         /** Offloads are disabled. As on a physical link, frames fit the MTU and have valid checksums. */
-        WHOLE
+        NO_OFFLOADS
     }
 
     private final Lab lab;
@@ -47,9 +47,9 @@ final class Site implements AutoCloseable {
     private final Host balancer;
     private final List<Backend> servers;
     private final List<Host> serverHosts;
-    private final Function<Integer, String> v4;
-    private final Function<Integer, String> v6;
-    private final List<Link> cables;
+    private final Function<Integer, String> serverAddressV4;
+    private final Function<Integer, String> serverAddressV6;
+    private final List<Link> links;
 
     /** The switch port that leads to the load balancer. Empty in the two-arm topology, which has no switch. */
     private final Optional<Link> switchPort;
@@ -62,43 +62,43 @@ final class Site implements AutoCloseable {
             Host client,
             Host balancer,
             List<Host> serverHosts,
-            List<Link> cables,
+            List<Link> links,
             Optional<Link> switchPort,
-            Function<Integer, String> v4,
-            Function<Integer, String> v6) {
+            Function<Integer, String> serverAddressV4,
+            Function<Integer, String> serverAddressV6) {
         this.lab = lab;
         this.frames = frames;
         this.client = client;
         this.balancer = balancer;
         this.serverHosts = serverHosts;
-        this.cables = cables;
+        this.links = links;
         this.switchPort = switchPort;
-        this.v4 = v4;
-        this.v6 = v6;
+        this.serverAddressV4 = serverAddressV4;
+        this.serverAddressV6 = serverAddressV6;
         this.servers = new ArrayList<>();
         for (int number = 1; number <= serverHosts.size(); number++) {
-            servers.add(Backend.start(serverHosts.get(number - 1), name(number), SERVER_PORT));
+            servers.add(Backend.start(serverHosts.get(number - 1), serverName(number), SERVER_PORT));
         }
     }
 
     /**
-     * Creates a two-arm site. The client is connected to the load balancer's interface {@code front}. Each server has
+     * Creates a two-arm site. The client is connected to the load balancer's interface {@code assignFrontAddresses}. Each server has
      * its own interface: {@code back1}, {@code back2} and so on.
      */
     static Site twoArm(int servers, Frames frames) {
         Lab lab = new Lab();
         Host client = lab.host("client");
         Host balancer = balancer(lab);
-        List<Link> cables = new ArrayList<>(List.of(cable(lab, balancer, "front", client, frames)));
-        front(balancer, "front");
+        List<Link> links = new ArrayList<>(List.of(createLink(lab, balancer, "front", client, frames)));
+        assignFrontAddresses(balancer, "front");
         client(client);
         List<Host> hosts = new ArrayList<>();
         for (int number = 1; number <= servers; number++) {
-            Host server = lab.host(name(number));
+            Host server = lab.host(serverName(number));
             hosts.add(server);
-            String back = "back" + number;
-            cables.add(cable(lab, balancer, back, server, frames));
-            balancer.address(back, "10.80." + number + ".1/24", "fd80:" + number + "::1/64");
+            String backDevice = "back" + number;
+            links.add(createLink(lab, balancer, backDevice, server, frames));
+            balancer.address(backDevice, "10.80." + number + ".1/24", "fd80:" + number + "::1/64");
             server.address("eth0", "10.80." + number + ".2/24", "fd80:" + number + "::2/64");
             server.defaultRoute("10.80." + number + ".1", "fd80:" + number + "::1");
         }
@@ -108,33 +108,33 @@ final class Site implements AutoCloseable {
                 client,
                 balancer,
                 hosts,
-                cables,
+                links,
                 Optional.empty(),
                 number -> "10.80." + number + ".2",
                 number -> "fd80:" + number + "::2");
     }
 
-    /** All hosts are on one switch, so the load balancer receives and sends on the same interface ({@code front}). */
+    /** All hosts are on one switch, so the load balancer receives and sends on the same interface ({@code assignFrontAddresses}). */
     static Site oneArm(int servers, Frames frames) {
         Lab lab = new Lab();
-        Host fabric = lab.host("switch");
-        fabric.ip("link add fabric type bridge", "link set fabric up");
+        Host switchHost = lab.host("switch");
+        switchHost.ip("link add fabric type bridge", "link set fabric up");
         Host client = lab.host("client");
         Host balancer = balancer(lab);
-        Link clientPort = port(lab, fabric, "p1", client, "eth0", frames);
-        Link balancerPort = port(lab, fabric, "p2", balancer, "front", frames);
-        List<Link> cables = new ArrayList<>(List.of(clientPort, balancerPort));
-        if (frames == Frames.WHOLE) {
-            balancerPort.takesFramesOfXdpTx();
+        Link clientPort = connectToSwitch(lab, switchHost, "p1", client, "eth0", frames);
+        Link balancerPort = connectToSwitch(lab, switchHost, "p2", balancer, "front", frames);
+        List<Link> links = new ArrayList<>(List.of(clientPort, balancerPort));
+        if (frames == Frames.NO_OFFLOADS) {
+            balancerPort.withXdpPass();
         }
-        front(balancer, "front");
+        assignFrontAddresses(balancer, "front");
         balancer.address("front", "10.80.0.1/24", "fd80::1/64");
         client(client);
         List<Host> hosts = new ArrayList<>();
         for (int number = 1; number <= servers; number++) {
-            Host server = lab.host(name(number));
+            Host server = lab.host(serverName(number));
             hosts.add(server);
-            cables.add(port(lab, fabric, "s" + number, server, "eth0", frames));
+            links.add(connectToSwitch(lab, switchHost, "s" + number, server, "eth0", frames));
             server.address("eth0", "10.80.0." + (10 + number) + "/24", "fd80::1" + number + "/64");
             server.defaultRoute("10.80.0.1", "fd80::1");
         }
@@ -144,7 +144,7 @@ final class Site implements AutoCloseable {
                 client,
                 balancer,
                 hosts,
-                cables,
+                links,
                 Optional.of(balancerPort),
                 number -> "10.80.0." + (10 + number),
                 number -> "fd80::1" + number);
@@ -152,13 +152,13 @@ final class Site implements AutoCloseable {
 
     private static Host balancer(Lab lab) {
         Host balancer = lab.host("lb");
-        balancer.forward();
+        balancer.enableForwarding();
         // Disable ICMP redirects. The load balancer would send them if the client and the servers share a link.
         balancer.sysctl("net.ipv4.conf.all.send_redirects=0", "net.ipv4.conf.default.send_redirects=0");
         return balancer;
     }
 
-    private static void front(Host balancer, String device) {
+    private static void assignFrontAddresses(Host balancer, String device) {
         balancer.address(device, "192.0.2.1/24", "2001:db8::1/64", VIP_V4 + "/32", VIP_V6 + "/128");
     }
 
@@ -167,28 +167,28 @@ final class Site implements AutoCloseable {
         client.defaultRoute("192.0.2.1", "2001:db8::1");
     }
 
-    private static Link cable(Lab lab, Host balancer, String device, Host other, Frames frames) {
+    private static Link createLink(Lab lab, Host balancer, String device, Host other, Frames frames) {
         Link link = lab.link(balancer, device, other, "eth0");
-        return frames == Frames.WHOLE ? link.withoutOffloads() : link;
+        return frames == Frames.NO_OFFLOADS ? link.withoutOffloads() : link;
     }
 
-    private static Link port(Lab lab, Host fabric, String port, Host host, String device, Frames frames) {
-        Link link = lab.link(fabric, port, host, device);
-        if (frames == Frames.WHOLE) {
+    private static Link connectToSwitch(Lab lab, Host switchHost, String port, Host host, String device, Frames frames) {
+        Link link = lab.link(switchHost, port, host, device);
+        if (frames == Frames.NO_OFFLOADS) {
             link.withoutOffloads();
         }
-        fabric.ip("link set " + port + " master fabric");
+        switchHost.ip("link set " + port + " master fabric");
         return link;
     }
 
-    List<Link> cables() {
-        return List.copyOf(cables);
+    List<Link> links() {
+        return List.copyOf(links);
     }
 
     /** Adds a host, and links it to a new load balancer interface named {@code device}. Assigns no IP addresses. */
     Host addHost(String role, String device) {
         Host host = lab.host(role);
-        cables.add(cable(lab, balancer, device, host, frames));
+        links.add(createLink(lab, balancer, device, host, frames));
         return host;
     }
 
@@ -197,34 +197,34 @@ final class Site implements AutoCloseable {
      *
      * @param reconfigure the action that switches the node to the new mode
      */
-    void switchTo(XdpMode mode, Runnable reconfigure) {
+    void switchMode(XdpMode mode, Runnable reconfigure) {
         // Offloads must be off for the whole time that a native XDP program is attached.
         if (mode == XdpMode.NATIVE && frames == Frames.OFFLOADED) {
-            frames = Frames.WHOLE;
-            cables.forEach(Link::withoutOffloads);
-            switchPort.ifPresent(Link::takesFramesOfXdpTx);
+            frames = Frames.NO_OFFLOADS;
+            links.forEach(Link::withoutOffloads);
+            switchPort.ifPresent(Link::withXdpPass);
         }
         reconfigure.run();
-        if (mode != XdpMode.NATIVE && frames == Frames.WHOLE) {
+        if (mode != XdpMode.NATIVE && frames == Frames.NO_OFFLOADS) {
             frames = Frames.OFFLOADED;
             switchPort.ifPresent(port -> port.host().run("ip link set " + port.device() + " xdpdrv off"));
-            cables.forEach(Link::withOffloads);
+            links.forEach(Link::withOffloads);
         }
     }
 
     /** Deletes the veth pair between the client and the load balancer. Works only in the two-arm topology. */
-    void pullFront() {
+    void deleteFrontLink() {
         balancer.run("ip link del front");
     }
 
     /** Recreates the link between the client and the load balancer, without addresses. */
-    void plugFront() {
-        cable(lab, balancer, "front", client, frames);
+    void recreateFrontLink() {
+        createLink(lab, balancer, "front", client, frames);
     }
 
-    /** Restores the IP addresses on the client's link, after {@link #plugFront} has recreated that link. */
-    void addressFront() {
-        front(balancer, "front");
+    /** Restores the IP addresses on the client's link, after {@link #recreateFrontLink} has recreated that link. */
+    void restoreFrontAddresses() {
+        assignFrontAddresses(balancer, "front");
         client(client);
     }
 
@@ -249,16 +249,16 @@ final class Site implements AutoCloseable {
         return servers.get(number - 1);
     }
 
-    static String name(int number) {
+    static String serverName(int number) {
         return "web" + number;
     }
 
     Endpoint serverV4(int number) {
-        return Endpoint.of(v4.apply(number), SERVER_PORT);
+        return Endpoint.of(serverAddressV4.apply(number), SERVER_PORT);
     }
 
     Endpoint serverV6(int number) {
-        return Endpoint.of(v6.apply(number), SERVER_PORT);
+        return Endpoint.of(serverAddressV6.apply(number), SERVER_PORT);
     }
 
     /**
@@ -281,12 +281,12 @@ final class Site implements AutoCloseable {
     /** Adds an IPv4 and an IPv6 proxy that listen on {@code port} and forward to the same port of the first server. */
     Desired withPort(Desired desired, int port) {
         List<Proxy> proxies = new ArrayList<>(desired.proxies());
-        proxies.add(onPort("port" + port, VIP_V4, serverV4(1), port));
-        proxies.add(onPort("port6-" + port, VIP_V6, serverV6(1), port));
+        proxies.add(proxyOnPort("port" + port, VIP_V4, serverV4(1), port));
+        proxies.add(proxyOnPort("port6-" + port, VIP_V6, serverV6(1), port));
         return new Desired(proxies, desired.settings());
     }
 
-    private static Proxy onPort(String name, String vip, Endpoint server, int port) {
+    private static Proxy proxyOnPort(String name, String vip, Endpoint server, int port) {
         Endpoint target = new Endpoint(server.address(), server.zone(), port);
         return proxy(name, listen(Optional.of(vip), port), new Group(List.of(Target.of(target))));
     }

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class SmallHostTest {
 
-    private static final List<String> SMALL = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxRAM=256m");
-    private static final String API = "http://127.0.0.1:8081/api/v1/";
-    private static final String LIMIT = "the heap is limited to 124 MiB";
+    private static final List<String> LOW_MEMORY_PREFIX = List.of("env", "JAVA_TOOL_OPTIONS=-XX:MaxRAM=256m");
+    private static final String API_URL = "http://127.0.0.1:8081/api/v1/";
+    private static final String HEAP_LIMIT_MESSAGE = "the heap is limited to 124 MiB";
 
     private static Site site;
     private static Weir weir;
@@ -30,9 +30,9 @@ class SmallHostTest {
     static void start() {
         site = Site.twoArm(1, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
-        weir.write(config(weir, 1));
-        node = weir.start(SMALL, "run", "-c", site.lab().file("weir.edn").toString());
-        node.await(line -> line.contains(" ready: "));
+        weir.writeConfig(config(weir, 1));
+        node = weir.start(LOW_MEMORY_PREFIX, "run", "-c", site.lab().file("weir.edn").toString());
+        node.awaitLine(line -> line.contains(" ready: "));
     }
 
     @AfterAll
@@ -55,23 +55,23 @@ class SmallHostTest {
                         ] :settings {:pin-path "%s" :admin-api {:enabled true} :metrics {:enabled true}
                                      :health-check-enabled true :health-check-defaults {:type :none}
                                      :access-log {:enabled true :path "/dev/full" :buffer-size 10000000}}}
-                        """.formatted(weir.pins())));
+                        """.formatted(weir.pinPath())));
     }
 
     @Test
     void a_configuration_too_large_for_the_heap_is_refused_and_the_node_keeps_running() {
         Host host = site.balancer();
-        assertThat(node.await(line -> line.contains("not the 10000000 of :buffer-size")))
-                .contains(LIMIT);
+        assertThat(node.awaitLine(line -> line.contains("not the 10000000 of :buffer-size")))
+                .contains(HEAP_LIMIT_MESSAGE);
 
         Path body = site.lab().write("body.json", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
-        String post = "curl -sS --json @" + body + " '" + API + "config?dry-run=true' & ";
-        assertThat(host.run(post.repeat(6) + "wait").split(LIMIT, -1)).hasSize(6 + 1);
+        String post = "curl -sS --json @" + body + " '" + API_URL + "config?dry-run=true' & ";
+        assertThat(host.run(post.repeat(6) + "wait").split(HEAP_LIMIT_MESSAGE, -1)).hasSize(6 + 1);
 
-        weir.write("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
-        assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("values; " + LIMIT);
-        weir.write(config(weir, 400));
-        assertThat(host.run("curl -sS -X POST " + API + "reload")).contains("MiB of heap, and " + LIMIT);
+        weir.writeConfig("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
+        assertThat(host.run("curl -sS -X POST " + API_URL + "reload")).contains("values; " + HEAP_LIMIT_MESSAGE);
+        weir.writeConfig(config(weir, 400));
+        assertThat(host.run("curl -sS -X POST " + API_URL + "reload")).contains("MiB of heap, and " + HEAP_LIMIT_MESSAGE);
 
         Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
         assertThat(metrics.value("lb_heap_limit_bytes"))
@@ -85,8 +85,8 @@ class SmallHostTest {
      * These tests stop the shared node. That is safe, because JUnit runs nested classes after the outer class's tests.
      */
     @Nested
-    class RefusingKernel extends RefusingKernelCases {
-        RefusingKernel() {
+    class RejectedProgram extends RejectedProgramCases {
+        RejectedProgram() {
             super(site, weir, node);
         }
     }

@@ -1,6 +1,6 @@
 package io.weir.lab;
 
-import static io.weir.lab.Visit.hello;
+import static io.weir.lab.EchoConnection.clientHello;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +26,7 @@ abstract class SniCases {
      * Shell commands that simulate a bad network on a host. They drop 1 % of incoming packets, and delay 2 % to cause
      * reordering.
      */
-    private static final String BAD_WAY = """
+    private static final String LOSSY_LINK_SCRIPT = """
             ip link add slow type veth peer name late
             ip link set late address $(ip -br link show eth0 | awk '{ print $3 }') up
             ip link set slow up
@@ -56,25 +56,25 @@ abstract class SniCases {
      * connections never match flows that an earlier mode left behind.
      */
     @BeforeParameterizedClassInvocation
-    void switchTo(XdpMode mode) {
-        sni.client.usePorts(25_000 + 10_000 * mode.ordinal(), 10_000);
-        sni.switchTo(mode);
-        assertThat(sni.weir.attachedAs("front")).isEqualToIgnoringCase(mode.name());
+    void switchMode(XdpMode mode) {
+        sni.client.setEphemeralPorts(25_000 + 10_000 * mode.ordinal(), 10_000);
+        sni.switchMode(mode);
+        assertThat(sni.weir.attachMode("front")).isEqualToIgnoringCase(mode.name());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void each_sni_name_is_routed_to_its_own_server_and_the_client_address_is_preserved(String vip) {
         // Choose the curves explicitly. The system's default may be P-384, which needs several times more CPU time.
-        List<String> answers = curl(
+        List<String> responses = curl(
                         vip,
                         "-Z --parallel-max 8 --parallel-immediate --curves X25519:P-256 --http1.1 -H 'Connection: close'",
                         "t[0-9].example.com/[1-20]")
                 .lines()
                 .toList();
         String client = vip.contains(":") ? Site.CLIENT_V6 : Site.CLIENT_V4;
-        assertThat(answers).hasSize(200).allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
-        Proof.say("%s: %d handshakes over ten names to %s, none at a wrong server", mode, answers.size(), vip);
+        assertThat(responses).hasSize(200).allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
+        Measurements.report("%s: %d handshakes over ten names to %s, none at a wrong server", mode, responses.size(), vip);
     }
 
     @ParameterizedTest
@@ -90,7 +90,7 @@ abstract class SniCases {
         // With OpenSSL 3.5 or later, this also tests a ClientHello that spans two TCP segments, because of the large
         // post-quantum key share.
         for (String name : List.of("t0", "t9")) {
-            String ask =
+            String command =
                     "printf 'GET / HTTP/1.0\\r\\n\\r\\n' | timeout 30 openssl s_client -ign_eof -CAfile %s -connect %s:443 -tls%s -servername %s.example.com -sess_%%s %s 2>&1"
                             .formatted(
                                     pem,
@@ -98,36 +98,36 @@ abstract class SniCases {
                                     version.replace('.', '_'),
                                     name,
                                     sni.site.lab().file("session"));
-            String answer = name + " " + name + ".example.com";
-            assertThat(sni.client.run(ask.formatted("out"))).contains("New, TLSv" + version, answer);
-            assertThat(sni.client.run(ask.formatted("in"))).contains("Reused, TLSv" + version, "\n" + name + " ");
+            String expected = name + " " + name + ".example.com";
+            assertThat(sni.client.run(command.formatted("out"))).contains("New, TLSv" + version, expected);
+            assertThat(sni.client.run(command.formatted("in"))).contains("Reused, TLSv" + version, "\n" + name + " ");
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void routing_tries_the_exact_name_then_a_wildcard_then_the_default_target(String vip) throws Exception {
-        assertThat(sni.reached(vip, hello("Exact.A.test.", 0))).isEqualTo("exact");
-        assertThat(sni.reached(vip, hello("other.a.test", 0))).isEqualTo("any");
-        assertThat(sni.reached(vip, hello("two.labels.a.test", 0))).isEqualTo("default");
-        assertThat(sni.reached(vip, hello("a.test", 0))).isEqualTo("default");
-        assertThat(sni.reached(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII)))
+        assertThat(sni.respondingServer(vip, clientHello("Exact.A.test.", 0))).isEqualTo("exact");
+        assertThat(sni.respondingServer(vip, clientHello("other.a.test", 0))).isEqualTo("any");
+        assertThat(sni.respondingServer(vip, clientHello("two.labels.a.test", 0))).isEqualTo("default");
+        assertThat(sni.respondingServer(vip, clientHello("a.test", 0))).isEqualTo("default");
+        assertThat(sni.respondingServer(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII)))
                 .isEqualTo("default");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void a_partial_client_hello_is_acknowledged_so_that_the_client_sends_the_rest(String vip) throws Exception {
-        assertThat(sni.reached(vip, hello("exact.a.test", 16_300)))
+        assertThat(sni.respondingServer(vip, clientHello("exact.a.test", 16_300)))
                 .as("ClientHello larger than the initial window")
                 .isEqualTo("exact");
-        byte[] hello = hello("exact.a.test", 0);
-        for (int cut = 1; cut < hello.length; cut++) {
-            try (Visit visit = sni.open(vip)) {
-                visit.send(Arrays.copyOf(hello, cut));
-                visit.send(Arrays.copyOfRange(hello, cut, hello.length));
-                assertThat(visit.tenant(hello))
-                        .as("Nagle's algorithm, cut at %d", cut)
+        byte[] hello = clientHello("exact.a.test", 0);
+        for (int splitOffset = 1; splitOffset < hello.length; splitOffset++) {
+            try (EchoConnection connection = sni.open(vip)) {
+                connection.send(Arrays.copyOf(hello, splitOffset));
+                connection.send(Arrays.copyOfRange(hello, splitOffset, hello.length));
+                assertThat(connection.readServerName(hello))
+                        .as("Nagle's algorithm, cut at %d", splitOffset)
                         .isEqualTo("exact");
             }
         }
@@ -137,9 +137,9 @@ abstract class SniCases {
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void the_load_balancer_host_can_be_the_target_or_the_client_of_an_sni_connection(String vip) throws Exception {
         for (int padding : List.of(0, 3000)) {
-            assertThat(sni.reached(vip, hello("local.test", padding))).isEqualTo("local");
+            assertThat(sni.respondingServer(vip, clientHello("local.test", padding))).isEqualTo("local");
             if (mode != XdpMode.NATIVE) { // lo does not support native XDP
-                assertThat(Visit.reached(sni.site.balancer(), vip, SniSite.PORT, hello("exact.a.test", padding)))
+                assertThat(EchoConnection.respondingServer(sni.site.balancer(), vip, SniSite.PORT, clientHello("exact.a.test", padding)))
                         .isEqualTo("exact");
             }
         }
@@ -148,20 +148,20 @@ abstract class SniCases {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void the_client_gets_a_reset_if_the_target_refuses_the_connection(String vip) throws Exception {
-        long resets = sni.server.counter("TcpOutRsts");
-        try (Visit visit = sni.open(vip)) {
-            assertThatThrownBy(() -> visit.greet(hello("closed.test", 3000))).hasMessageContaining("reset");
+        long resetsBefore = sni.server.counter("TcpOutRsts");
+        try (EchoConnection connection = sni.open(vip)) {
+            assertThatThrownBy(() -> connection.sendAndReadName(clientHello("closed.test", 3000))).hasMessageContaining("reset");
         }
-        assertThat(sni.server.counter("TcpOutRsts")).isGreaterThan(resets);
+        assertThat(sni.server.counter("TcpOutRsts")).isGreaterThan(resetsBefore);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void each_connection_is_routed_by_its_own_sni_name_even_if_the_client_port_is_reused(String vip) throws Exception {
         for (String name : List.of("exact", "any", "any", "exact")) {
-            try (Visit visit = Visit.open(sni.client, 20_000, vip, SniSite.PORT)) {
-                assertThat(visit.greet(hello(name + ".a.test", 0))).isEqualTo(name);
-                visit.socket().setSoLinger(true, 0);
+            try (EchoConnection connection = EchoConnection.open(sni.client, 20_000, vip, SniSite.PORT)) {
+                assertThat(connection.sendAndReadName(clientHello(name + ".a.test", 0))).isEqualTo(name);
+                connection.socket().setSoLinger(true, 0);
             }
         }
     }
@@ -169,67 +169,67 @@ abstract class SniCases {
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void a_connection_on_a_reused_client_port_is_listed_with_its_new_sni_route(String vip) throws Exception {
-        assertThat(routeOf(vip, hello("Exact.A.test.", 0))).contains("exact.a.test");
-        assertThat(routeOf(vip, hello("a.test", 0))).isEmpty();
-        assertThat(routeOf(vip, hello("other.a.test", 16_300))).contains("*.a.test");
-        assertThat(routeOf(vip, hello("local.test", 0))).contains("local.test");
+        assertThat(routeOf(vip, clientHello("Exact.A.test.", 0))).contains("exact.a.test");
+        assertThat(routeOf(vip, clientHello("a.test", 0))).isEmpty();
+        assertThat(routeOf(vip, clientHello("other.a.test", 16_300))).contains("*.a.test");
+        assertThat(routeOf(vip, clientHello("local.test", 0))).contains("local.test");
     }
 
     private Optional<String> routeOf(String vip, byte[] hello) throws Exception {
-        try (Visit visit = Visit.open(sni.client, 20_001, vip, SniSite.PORT)) {
-            visit.greet(hello);
-            visit.socket().setSoLinger(true, 0);
-            return sni.routeOf(visit);
+        try (EchoConnection connection = EchoConnection.open(sni.client, 20_001, vip, SniSite.PORT)) {
+            connection.sendAndReadName(hello);
+            connection.socket().setSoLinger(true, 0);
+            return sni.routeOf(connection);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void no_byte_is_corrupted_despite_packet_loss_and_reordering(String vip) throws Exception {
-        overBadWay(vip, 16);
+        exchangeOverLossyLink(vip, 16);
     }
 
     @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void a_gigabyte_arrives_intact_despite_packet_loss_and_reordering(String vip) throws Exception {
-        overBadWay(vip, 1024);
+        exchangeOverLossyLink(vip, 1024);
     }
 
-    private void overBadWay(String vip, int megabytes) throws Exception {
-        List<Host> ends = List.of(sni.client, sni.server);
+    private void exchangeOverLossyLink(String vip, int megabytes) throws Exception {
+        List<Host> hosts = List.of(sni.client, sni.server);
         Path defaults =
                 sni.site.lab().write("sysctl.conf", sni.client.run("sysctl net.ipv4.tcp_dsack net.ipv4.tcp_rmem"));
         // The test checks that Weir translates SACK blocks correctly: the server must count none as invalid. But the
         // client can cause invalid blocks too, by sending D-SACKs or by dropping data that it has already SACKed. To
         // rule that out, turn off D-SACK and enlarge the client's receive buffer.
         sni.client.run("sysctl -qw net.ipv4.tcp_dsack=0 net.ipv4.tcp_rmem='4096 33554432 33554432'");
-        long disordered = sni.client.counter("TcpExtTCPOFOQueue");
-        long discarded = sni.server.counter("TcpExtTCPSACKDiscard");
-        ends.forEach(end -> end.run(BAD_WAY));
-        try (Visit visit = sni.open(vip)) {
-            assertThat(visit.greet(hello("exact.a.test", 1700))).isEqualTo("exact");
-            visit.exchange(megabytes);
+        long outOfOrder = sni.client.counter("TcpExtTCPOFOQueue");
+        long discardedBefore = sni.server.counter("TcpExtTCPSACKDiscard");
+        hosts.forEach(host -> host.run(LOSSY_LINK_SCRIPT));
+        try (EchoConnection connection = sni.open(vip)) {
+            assertThat(connection.sendAndReadName(clientHello("exact.a.test", 1700))).isEqualTo("exact");
+            connection.exchange(megabytes);
         } finally {
-            ends.forEach(end -> end.run("nft delete table netdev bad; ip link del slow; ip tcp_metrics flush all"));
+            hosts.forEach(host -> host.run("nft delete table netdev bad; ip link del slow; ip tcp_metrics flush all"));
             sni.client.run("sysctl -qp " + defaults);
         }
-        disordered = sni.client.counter("TcpExtTCPOFOQueue") - disordered;
-        assertThat(disordered)
+        outOfOrder = sni.client.counter("TcpExtTCPOFOQueue") - outOfOrder;
+        assertThat(outOfOrder)
                 .as("out-of-order segments at the client")
                 .isPositive();
-        assertThat(sni.server.counter("TcpExtTCPSACKDiscard") - discarded)
+        assertThat(sni.server.counter("TcpExtTCPSACKDiscard") - discardedBefore)
                 .as("invalid SACK blocks")
                 .isZero();
-        ends.forEach(end -> assertThat(end.counter("TcpInCsumErrors")).isZero());
-        Proof.say(
+        hosts.forEach(host -> assertThat(host.counter("TcpInCsumErrors")).isZero());
+        Measurements.report(
                 "%s: %d MB each way through %s, every byte compared; %d segments came out of order",
-                mode, megabytes, vip, disordered);
+                mode, megabytes, vip, outOfOrder);
     }
 
-    private String curl(String vip, String options, String place) {
+    private String curl(String vip, String options, String hostAndPath) {
         return sni.client.run(
                 "curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
-                        .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, place));
+                        .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, hostAndPath));
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.lab;
 
-import static io.weir.lab.Visit.hello;
+import static io.weir.lab.EchoConnection.clientHello;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Settings.XdpMode;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 abstract class SniFaultCases {
 
-    private static final byte[] HELLO = hello("exact.a.test", 3000);
+    private static final byte[] HELLO = clientHello("exact.a.test", 3000);
 
     private final SniSite sni;
 
@@ -33,21 +33,21 @@ abstract class SniFaultCases {
 
     @BeforeAll
     void killNode() {
-        sni.client.usePorts(10_000, 10_000);
+        sni.client.setEphemeralPorts(10_000, 10_000);
         sni.site.balancer().ip("neigh flush all");
-        sni.switchTo(XdpMode.NATIVE);
-        assertThat(sni.weir.attachedAs("front")).isEqualTo("native");
+        sni.switchMode(XdpMode.NATIVE);
+        assertThat(sni.weir.attachMode("front")).isEqualTo("native");
         sni.weir.sharedNode().kill();
     }
 
     @Test
     @Order(7)
     void a_silent_client_is_connected_to_the_default_target_after_the_hello_timeout() throws Exception {
-        try (Visit v4 = sni.open(Site.VIP_V4);
-                Visit v6 = sni.open(Site.VIP_V6)) {
-            for (Visit visit : List.of(v4, v6)) {
-                assertThat(visit.tenant(new byte[0])).isEqualTo("default");
-                visit.exchange();
+        try (EchoConnection v4 = sni.open(Site.VIP_V4);
+                EchoConnection v6 = sni.open(Site.VIP_V6)) {
+            for (EchoConnection connection : List.of(v4, v6)) {
+                assertThat(connection.readServerName(new byte[0])).isEqualTo("default");
+                connection.exchange();
             }
         }
     }
@@ -55,49 +55,49 @@ abstract class SniFaultCases {
     @Test
     @Order(6)
     void a_lost_syn_to_the_target_is_sent_again() throws Exception {
-        greetDespiteLossOf("tcp flags syn");
+        assertRoutedDespiteLoss("tcp flags syn");
     }
 
     @Test
     @Order(3)
     void weir_retransmits_a_client_hello_that_is_lost_on_the_way_to_the_target() throws Exception {
-        greetDespiteLossOf("meta length > 100");
+        assertRoutedDespiteLoss("meta length > 100");
     }
 
-    private void greetDespiteLossOf(String packets) throws Exception {
-        try (Visit visit = sni.open(Site.VIP_V4)) {
-            drop(sni.server, "input", "tcp dport " + SniSite.EXACT_PORT + " " + packets);
-            sendHead(visit);
-            sendRest(visit);
+    private void assertRoutedDespiteLoss(String nftMatch) throws Exception {
+        try (EchoConnection connection = sni.open(Site.VIP_V4)) {
+            addDropRule(sni.server, "input", "tcp dport " + SniSite.EXACT_PORT + " " + nftMatch);
+            sendHelloStart(connection);
+            sendHelloEnd(connection);
             awaitLoss(sni.server);
-            assertThat(visit.tenant(HELLO)).isEqualTo("exact");
+            assertThat(connection.readServerName(HELLO)).isEqualTo("exact");
         }
     }
 
     @Test
     @Order(5)
     void a_stale_connection_at_the_target_is_reset_when_the_client_port_is_reused() throws Exception {
-        try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
-            visit.greet(HELLO);
-            drop(sni.client, "output", "tcp sport 20000 tcp flags rst");
-            visit.socket().setSoLinger(true, 0);
+        try (EchoConnection connection = EchoConnection.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
+            connection.sendAndReadName(HELLO);
+            addDropRule(sni.client, "output", "tcp sport 20000 tcp flags rst");
+            connection.socket().setSoLinger(true, 0);
         }
         awaitLoss(sni.client);
-        try (Visit visit = Visit.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
-            assertThat(visit.greet(HELLO)).isEqualTo("exact");
+        try (EchoConnection connection = EchoConnection.open(sni.client, 20_000, Site.VIP_V4, SniSite.PORT)) {
+            assertThat(connection.sendAndReadName(HELLO)).isEqualTo("exact");
         }
     }
 
     @Test
     @Order(4)
     void connections_work_if_either_end_lacks_window_scaling_and_sack() throws Exception {
-        for (Host end : List.of(sni.client, sni.server)) {
-            end.sysctl("net.ipv4.tcp_window_scaling=0", "net.ipv4.tcp_sack=0");
-            try (Visit visit = sni.open(Site.VIP_V4)) {
-                assertThat(visit.greet(HELLO)).isEqualTo("exact");
-                visit.exchange(4);
+        for (Host host : List.of(sni.client, sni.server)) {
+            host.sysctl("net.ipv4.tcp_window_scaling=0", "net.ipv4.tcp_sack=0");
+            try (EchoConnection connection = sni.open(Site.VIP_V4)) {
+                assertThat(connection.sendAndReadName(HELLO)).isEqualTo("exact");
+                connection.exchange(4);
             } finally {
-                end.sysctl("net.ipv4.tcp_window_scaling=1", "net.ipv4.tcp_sack=1");
+                host.sysctl("net.ipv4.tcp_window_scaling=1", "net.ipv4.tcp_sack=1");
             }
         }
     }
@@ -112,11 +112,11 @@ abstract class SniFaultCases {
         sni.server.sysctl("net.ipv4.tcp_syncookies=2");
         try {
             for (boolean isOffered : new boolean[] {true, false}) {
-                try (Visit visit = sni.open(Site.VIP_V6)) {
-                    assertThat(visit.greet(HELLO)).isEqualTo("exact");
-                    String socket =
-                            sni.client.run("ss -Htio sport = :" + visit.socket().getLocalPort());
-                    assertThat(socket.matches("(?s).*\\ssack\\s.*")).as(socket).isEqualTo(isOffered);
+                try (EchoConnection connection = sni.open(Site.VIP_V6)) {
+                    assertThat(connection.sendAndReadName(HELLO)).isEqualTo("exact");
+                    String socketInfo =
+                            sni.client.run("ss -Htio sport = :" + connection.socket().getLocalPort());
+                    assertThat(socketInfo.matches("(?s).*\\ssack\\s.*")).as(socketInfo).isEqualTo(isOffered);
                 }
             }
         } finally {
@@ -130,11 +130,11 @@ abstract class SniFaultCases {
         sni.server.run("ip -6 route change default via fd80:1::1 advmss 1300");
         try {
             for (int i = 0; i < 2; i++) {
-                try (Visit visit = sni.open(Site.VIP_V6)) {
-                    assertThat(visit.greet(hello("exact.a.test", 0))).isEqualTo("exact");
-                    visit.exchange(1);
+                try (EchoConnection connection = sni.open(Site.VIP_V6)) {
+                    assertThat(connection.sendAndReadName(clientHello("exact.a.test", 0))).isEqualTo("exact");
+                    connection.exchange(1);
                     assertThat(sni.client.run(
-                                    "ss -Hti sport = :" + visit.socket().getLocalPort()))
+                                    "ss -Hti sport = :" + connection.socket().getLocalPort()))
                             .as(i == 0 ? "MSS learned from ICMP" : "MSS advertised in the SYN-ACK")
                             .contains(" mss:1300 ");
                     sni.client.run("ip -6 route flush cache");
@@ -149,10 +149,10 @@ abstract class SniFaultCases {
     @Order(1)
     void established_and_new_sni_connections_work_during_a_syn_flood() throws Exception {
         sni.site.balancer().route("10.64.0.0/10", Site.CLIENT_V4);
-        long answeredBefore = sni.weir.verdict("syn_answered");
-        try (Visit established = sni.open(Site.VIP_V4)) {
-            established.greet(HELLO);
-            CompletableFuture<SynFlood.Sent> flood = CompletableFuture.supplyAsync(
+        long answeredBefore = sni.weir.packetCount("syn_answered");
+        try (EchoConnection established = sni.open(Site.VIP_V4)) {
+            established.sendAndReadName(HELLO);
+            CompletableFuture<SynFlood.Result> flood = CompletableFuture.supplyAsync(
                     () -> SynFlood.run(
                             sni.client,
                             sni.site.balancer(),
@@ -165,12 +165,12 @@ abstract class SniFaultCases {
             int handshakes = 0;
             for (; handshakes == 0 || !flood.isDone(); handshakes++) {
                 established.exchange();
-                assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
+                assertThat(sni.respondingServer(Site.VIP_V4, HELLO)).isEqualTo("exact");
             }
-            long answered = sni.weir.verdict("syn_answered") - answeredBefore - handshakes;
+            long answered = sni.weir.packetCount("syn_answered") - answeredBefore - handshakes;
             // The test is meaningful only if the flood had more SYNs than the table of pending ClientHellos can hold.
             assertThat(answered).as("SYNs of the flood that have arrived").isGreaterThan(10_000);
-            Proof.say(
+            Measurements.report(
                     "a flood of %d SYNs, %d answered; all %d concurrent handshakes succeeded",
                     flood.get().syns(), answered, handshakes);
         }
@@ -179,34 +179,34 @@ abstract class SniFaultCases {
     @Test
     @Order(9)
     void a_restart_with_a_different_table_size_keeps_sni_connections_open() throws Exception {
-        try (Visit established = sni.open(Site.VIP_V6)) {
-            established.greet(HELLO);
-            Program node = sni.run(":max-connections 150000");
+        try (EchoConnection established = sni.open(Site.VIP_V6)) {
+            established.sendAndReadName(HELLO);
+            Program node = sni.startNode(":max-connections 150000");
             established.exchange(1);
             assertThat(sni.routeOf(established)).contains("exact.a.test");
-            assertThat(sni.reached(Site.VIP_V4, HELLO)).isEqualTo("exact");
+            assertThat(sni.respondingServer(Site.VIP_V4, HELLO)).isEqualTo("exact");
             node.stop();
         }
-        sni.weir.ask("detach", "--force");
+        sni.weir.commandOutput("detach", "--force");
         assertThat(sni.site.balancer().run("ip -br link")).doesNotContain("weir-");
-        assertThat(sni.weir.pins()).doesNotExist();
+        assertThat(sni.weir.pinPath()).doesNotExist();
     }
 
     /**
-     * Sends the ClientHello without its last 20 bytes, which {@link #sendRest} sends. Because of Nagle's algorithm, the
+     * Sends the ClientHello without its last 20 bytes, which {@link #sendHelloEnd} sends. Because of Nagle's algorithm, the
      * second part leaves the client only after the first part is acknowledged.
      */
-    private static void sendHead(Visit visit) throws Exception {
-        visit.send(Arrays.copyOf(HELLO, HELLO.length - 20));
+    private static void sendHelloStart(EchoConnection connection) throws Exception {
+        connection.send(Arrays.copyOf(HELLO, HELLO.length - 20));
     }
 
-    private static void sendRest(Visit visit) throws Exception {
-        visit.send(Arrays.copyOfRange(HELLO, HELLO.length - 20, HELLO.length));
+    private static void sendHelloEnd(EchoConnection connection) throws Exception {
+        connection.send(Arrays.copyOfRange(HELLO, HELLO.length - 20, HELLO.length));
     }
 
-    private static void drop(Host host, String hook, String packets) {
+    private static void addDropRule(Host host, String hook, String nftMatch) {
         host.run("nft 'table inet loss { chain lose { type filter hook %s priority 0; %s counter drop; }; }'"
-                .formatted(hook, packets));
+                .formatted(hook, nftMatch));
     }
 
     /** Waits until the host's firewall has dropped a packet, and then removes the drop rule. */

@@ -12,14 +12,14 @@ import java.util.Optional;
 
 /**
  * A test network with SNI routing on port 443. Names under example.com are routed to the {@link TlsServers}. Names
- * under .test are routed to {@link Tenant} echo servers. As an exception, closed.test is routed to a closed port.
+ * under .test are routed to {@link NamedEchoServer} echo servers. As an exception, closed.test is routed to a closed port.
  */
 final class SniSite implements AutoCloseable {
 
     static final int PORT = 443;
     static final int DEFAULT_PORT = 7000;
     static final int EXACT_PORT = 7001;
-    private static final int ANY_PORT = 7002;
+    private static final int WILDCARD_PORT = 7002;
     private static final int LOCAL_PORT = 7003;
     private static final int CLOSED_PORT = 7004;
 
@@ -31,30 +31,30 @@ final class SniSite implements AutoCloseable {
 
     SniSite(XdpMode mode) {
         this.mode = mode;
-        site = Site.twoArm(1, mode == XdpMode.TC ? Frames.OFFLOADED : Frames.WHOLE);
+        site = Site.twoArm(1, mode == XdpMode.TC ? Frames.OFFLOADED : Frames.NO_OFFLOADS);
         client = site.client();
         server = site.serverHost(1);
         weir = new Weir(site.balancer(), "weir");
-        Tenant.start(server, "default", DEFAULT_PORT);
-        Tenant.start(server, "exact", EXACT_PORT);
-        Tenant.start(server, "any", ANY_PORT);
-        Tenant.start(site.balancer(), "local", LOCAL_PORT);
+        NamedEchoServer.start(server, "default", DEFAULT_PORT);
+        NamedEchoServer.start(server, "exact", EXACT_PORT);
+        NamedEchoServer.start(server, "any", WILDCARD_PORT);
+        NamedEchoServer.start(site.balancer(), "local", LOCAL_PORT);
     }
 
     /** Starts the node with these additional settings. */
-    Program run(String settings) {
-        Program node = weir.begin(configuration(settings));
-        node.await(line -> line.contains(" ready: "));
+    Program startNode(String settings) {
+        Program node = weir.launch(configuration(settings));
+        node.awaitLine(line -> line.contains(" ready: "));
         return node;
     }
 
     /** Starts or reconfigures the node in this mode. Offloads on the test links are enabled only in TC mode. */
-    void switchTo(XdpMode next) {
-        mode = next;
-        site.cables().forEach(Link::withoutOffloads);
+    void switchMode(XdpMode newMode) {
+        mode = newMode;
+        site.links().forEach(Link::withoutOffloads);
         weir.runOrReconfigure(configuration(""));
         if (mode == XdpMode.TC) {
-            site.cables().forEach(Link::withOffloads);
+            site.links().forEach(Link::withOffloads);
         }
     }
 
@@ -63,14 +63,14 @@ final class SniSite implements AutoCloseable {
                 .formatted(
                         proxy("https", Site.VIP_V4, "10.80.1.2", "127.0.0.1"),
                         proxy("https6", Site.VIP_V6, "fd80:1::2", "fd80:1::1"),
-                        weir.pins(),
+                        weir.pinPath(),
                         mode.name().toLowerCase(Locale.ROOT),
                         settings);
     }
 
     private String proxy(String name, String vip, String server, String local) {
         StringBuilder routes = new StringBuilder(route("exact.a.test", server, EXACT_PORT)
-                + route("*.a.test", server, ANY_PORT)
+                + route("*.a.test", server, WILDCARD_PORT)
                 + route("local.test", local, LOCAL_PORT)
                 + route("closed.test", server, CLOSED_PORT));
         for (int number = 0; number < TlsServers.COUNT; number++) {
@@ -86,22 +86,22 @@ final class SniSite implements AutoCloseable {
         return "{:sni-hostname \"%s\" :target {:ip \"%s\" :port %d}}\n".formatted(name, address, port);
     }
 
-    Visit open(String vip) throws IOException {
-        return Visit.open(client, vip, PORT);
+    EchoConnection open(String vip) throws IOException {
+        return EchoConnection.open(client, vip, PORT);
     }
 
-    String reached(String vip, byte[] first) throws IOException {
-        return Visit.reached(client, vip, PORT, first);
+    String respondingServer(String vip, byte[] firstBytes) throws IOException {
+        return EchoConnection.respondingServer(client, vip, PORT, firstBytes);
     }
 
     /** Returns the SNI route that the flow table has recorded for an open connection. */
-    Optional<String> routeOf(Visit visit) {
-        Flow.Peer end = new Flow.Peer(
-                IpAddress.parse(visit.socket().getLocalAddress().getHostAddress()),
-                visit.socket().getLocalPort());
-        try (PinnedDataplane pinned = PinnedDataplane.open(weir.pins()).orElseThrow()) {
+    Optional<String> routeOf(EchoConnection connection) {
+        Flow.Peer clientEnd = new Flow.Peer(
+                IpAddress.parse(connection.socket().getLocalAddress().getHostAddress()),
+                connection.socket().getLocalPort());
+        try (PinnedDataplane pinned = PinnedDataplane.open(weir.pinPath()).orElseThrow()) {
             return ConfirmedFlows.of(pinned).stream()
-                    .filter(flow -> flow.client().equals(end))
+                    .filter(flow -> flow.client().equals(clientEnd))
                     .findFirst()
                     .orElseThrow()
                     .sniRoute();
@@ -109,7 +109,7 @@ final class SniSite implements AutoCloseable {
     }
 
     /** Returns the value of a host's TCP counter. {@code name} is the counter's name in nstat. */
-    static long counted(Host host, String name) {
+    static long counter(Host host, String name) {
         return host.counter(name);
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.lab;
 
-import io.weir.lab.Office.At;
+import io.weir.lab.OfficeNetwork.DualStack;
 
 /** An Ethernet switch of the lab: a bridge in its own namespace. Hosts connect to it with their interface eth0. */
 final class Switch {
@@ -23,8 +23,8 @@ final class Switch {
     }
 
     /** Connects a host to the switch, and gives it an IPv4 address (/24) and an IPv6 address (/64). */
-    Link connect(Host host, At at) {
-        return connect(host, at.v4() + "/24", at.v6() + "/64");
+    Link connect(Host host, DualStack addresses) {
+        return connect(host, addresses.v4() + "/24", addresses.v6() + "/64");
     }
 
     /** Connects a host to the switch and gives it these addresses, which include prefix lengths. */

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 final class SynFlood {
 
     private static final int FRAME_BYTES = 64;
-    private static final int BATCH = 1 << 16;
+    private static final int BATCH_FRAMES = 1 << 16;
 
     private SynFlood() {}
 
@@ -25,14 +25,14 @@ final class SynFlood {
      * The result of a flood.
      *
      * @param syns the number of SYNs sent
-     * @param way a description of the packet generator
+     * @param generator a description of the packet generator
      */
-    record Sent(long syns, String way) {}
+    record Result(long syns, String generator) {}
 
     /** Sends the flood. With {@code withAcks}, each SYN is followed by an ACK to imitate a complete handshake. */
-    static Sent run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
-        byte[] program = program(from, to, device, vip, port, withAcks);
-        return from.beside(() -> {
+    static Result run(Host from, Host to, String device, String vip, int port, Duration duration, boolean withAcks) {
+        byte[] program = compileProgram(from, to, device, vip, port, withAcks);
+        return from.inNewThread(() -> {
             // Raise the CPU priority of the thread that sends the flood. Otherwise the test's other threads would slow
             // the flood down.
             Run.command(
@@ -45,21 +45,21 @@ final class SynFlood {
                 object.load();
                 try (BpfProgram flood = object.program("flood").loaded();
                         FrameSource source = FrameSource.of(flood, FRAME_BYTES)) {
-                    long end = System.nanoTime() + duration.toNanos();
+                    long deadlineNanos = System.nanoTime() + duration.toNanos();
                     long sent = 0;
-                    while (System.nanoTime() < end) {
-                        source.send(BATCH);
-                        sent += BATCH;
+                    while (System.nanoTime() < deadlineNanos) {
+                        source.send(BATCH_FRAMES);
+                        sent += BATCH_FRAMES;
                     }
-                    return new Sent(sent, source.way());
+                    return new Result(sent, source.description());
                 }
             }
         });
     }
 
-    private static byte[] program(Host from, Host to, String device, String vip, int port, boolean withAcks) {
+    private static byte[] compileProgram(Host from, Host to, String device, String vip, int port, boolean withAcks) {
         try {
-            return Clang.object(
+            return Clang.compileBpf(
                     Files.readString(Path.of("src", "test", "bpf", "flood.bpf.c")),
                     "-DINTERFACE=" + from.run("ip -o link show dev eth0").split(":")[0],
                     "-DSOURCE_MAC=" + mac(from, "eth0"),
@@ -67,8 +67,8 @@ final class SynFlood {
                     "-DVIP=0x" + hex(vip) + "u",
                     "-DPORT=" + port,
                     "-DWITH_ACKS=" + (withAcks ? 1 : 0));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

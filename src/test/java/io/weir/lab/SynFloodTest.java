@@ -1,12 +1,12 @@
 package io.weir.lab;
 
-import static io.weir.lab.FloodedSite.BUSY;
-import static io.weir.lab.FloodedSite.FLOOD;
-import static io.weir.lab.FloodedSite.IDLE;
-import static io.weir.lab.FloodedSite.bothCables;
-import static io.weir.lab.FloodedSite.flood;
-import static io.weir.lab.FloodedSite.flooder;
-import static io.weir.lab.FloodedSite.open;
+import static io.weir.lab.SynFloodCheck.BUSY_CONNECTIONS;
+import static io.weir.lab.SynFloodCheck.FLOOD_DURATION;
+import static io.weir.lab.SynFloodCheck.IDLE_CONNECTIONS;
+import static io.weir.lab.SynFloodCheck.onBothInterfaces;
+import static io.weir.lab.SynFloodCheck.flood;
+import static io.weir.lab.SynFloodCheck.addFlooder;
+import static io.weir.lab.SynFloodCheck.open;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Site.Frames;
@@ -31,60 +31,60 @@ class SynFloodTest {
 
     @Test
     void a_node_sized_for_a_million_connections_survives_a_syn_flood() throws Exception {
-        try (Site site = Site.twoArm(2, Frames.WHOLE)) {
+        try (Site site = Site.twoArm(2, Frames.NO_OFFLOADS)) {
             flood(site, new Weir(site.balancer(), "weir"), Settings.DEFAULT.withMaxConnections(1_000_000), Mode.NAT);
         }
     }
 
     @Test
     void forged_handshakes_in_dsr_mode_do_not_evict_established_connections() throws Exception {
-        try (Site site = Site.twoArm(2, Frames.WHOLE)) {
-            Host flooder = flooder(site);
+        try (Site site = Site.twoArm(2, Frames.NO_OFFLOADS)) {
+            Host flooder = addFlooder(site);
             // The balancer is also the servers' router, so it must accept their replies, whose source is the VIP.
             site.balancer().run("sysctl -qw net.ipv4.conf.all.accept_local=1");
             for (int number = 1; number <= 2; number++) {
                 site.serverHost(number).address("lo", Site.VIP_V4 + "/32");
-                Backend.start(site.serverHost(number), Site.name(number), Site.PORT);
+                Backend.start(site.serverHost(number), Site.serverName(number), Site.PORT);
             }
             Weir weir = new Weir(site.balancer(), "weir");
-            weir.run(directAndNat(site, 50, 50));
-            List<Conversation> idle = new ArrayList<>(open(site, IDLE));
-            idle.addAll(Crowd.open(IDLE, () -> Conversation.tcp(site.client(), Site.VIP_V6, Site.PORT)));
-            List<Conversation.Seen> servers = new ArrayList<>();
-            for (Conversation conversation : idle) {
-                servers.add(conversation.seen());
+            weir.run(dsrAndNatConfig(site, 50, 50));
+            List<EchoClient> idle = new ArrayList<>(open(site, IDLE_CONNECTIONS));
+            idle.addAll(ParallelClients.open(IDLE_CONNECTIONS, () -> EchoClient.tcp(site.client(), Site.VIP_V6, Site.PORT)));
+            List<EchoClient.EchoReply> repliesBefore = new ArrayList<>();
+            for (EchoClient connection : idle) {
+                repliesBefore.add(connection.requestDetails());
             }
             // The flood must not evict the idle connections from the flow table. With unchanged weights, an eviction
             // would go unnoticed, because the connection's next packet would hash to the same target again. So change
             // the weights first.
-            assertThat(weir.reload(weir.text(directAndNat(site, 1, 99))).status())
+            assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99))).status())
                     .isZero();
 
-            SynFlood.Sent sent = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD, true);
+            SynFlood.Result result = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD_DURATION, true);
 
-            assertThat(weir.verdict("table_full")).isPositive();
+            assertThat(weir.packetCount("table_full")).isPositive();
             for (int i = 0; i < idle.size(); i++) {
-                assertThat(idle.get(i).seen()).as("idle flow %d", i).isEqualTo(servers.get(i));
+                assertThat(idle.get(i).requestDetails()).as("idle flow %d", i).isEqualTo(repliesBefore.get(i));
             }
             for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
-                assertThat(Crowd.ask(BUSY, () -> Conversation.tcp(site.client(), vip, Site.PORT)).values().stream()
+                assertThat(ParallelClients.countByServer(BUSY_CONNECTIONS, () -> EchoClient.tcp(site.client(), vip, Site.PORT)).values().stream()
                                 .mapToInt(count -> count)
                                 .sum())
-                        .isEqualTo(BUSY);
+                        .isEqualTo(BUSY_CONNECTIONS);
             }
-            Proof.say(
+            Measurements.report(
                     "direct return: %,d forged SYNs and ACKs, %,d found the table full; %d flows live",
-                    sent.syns(), weir.verdict("table_full"), idle.size());
-            idle.forEach(Conversation::close);
+                    result.syns(), weir.packetCount("table_full"), idle.size());
+            idle.forEach(EchoClient::close);
         }
     }
 
-    private static Desired directAndNat(Site site, int... weights) {
-        Group direct = Site.group(
+    private static Desired dsrAndNatConfig(Site site, int... weights) {
+        Group dsrGroup = Site.group(
                 number -> new Endpoint(site.serverV4(number).address(), Optional.empty(), Site.PORT), weights);
         return new Desired(
                 List.of(
-                        Site.proxy("direct", bothCables(Site.listen(Optional.of(Site.VIP_V4))), direct)
+                        Site.proxy("direct", onBothInterfaces(Site.listen(Optional.of(Site.VIP_V4))), dsrGroup)
                                 .with(ProxyOption.MODE, Mode.DSR),
                         Site.proxy("nat", Site.VIP_V6, Site.group(site::serverV6, weights))),
                 Settings.DEFAULT.withXdpMode(XdpMode.NATIVE));

@@ -34,22 +34,22 @@ import org.junit.jupiter.params.Parameter;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class TargetAddressCases {
 
-    private static final int MANY = 50;
+    private static final int CONNECTIONS = 50;
     private static final String LINK_LOCAL = "fe80::80";
-    private static final int TO_FRONT = 90;
-    private static final int TO_BACK = 91;
+    private static final int FRONT_LISTEN_PORT = 90;
+    private static final int BACK_LISTEN_PORT = 91;
 
     /**
      * The port of the second link-local server. Both servers have the same address, and packets carry no IPv6 zone. So
      * only the port lets Weir tell their replies apart.
      */
-    private static final int BEHIND_PORT = 8081;
+    private static final int BACK_SERVER_PORT = 8081;
 
     /**
      * The target addresses on the load balancer's own host. There is an IPv4 and an IPv6 address for each of three
      * interfaces: loopback, client-side and server-side.
      */
-    private static final List<String> LOCAL =
+    private static final List<String> LOCAL_ADDRESSES =
             List.of("127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "10.80.1.1", "fd80:1::1");
 
     @Parameter
@@ -65,28 +65,28 @@ abstract class TargetAddressCases {
 
     @BeforeAll
     void build() {
-        site.client().usePorts(32_768, 28_000);
-        Host behind = site.addHost("behind", "back");
-        Backend.start(behind, "behind", BEHIND_PORT);
+        site.client().setEphemeralPorts(32_768, 28_000);
+        Host backServer = site.addHost("behind", "back");
+        Backend.start(backServer, "behind", BACK_SERVER_PORT);
         site.balancer().address("front", "fe80::1/64");
         site.balancer().address("back", "fe80::1/64", "10.80.1.1/24", "fd80:1::1/64");
-        for (Host server : List.of(site.serverHost(1), behind)) {
+        for (Host server : List.of(site.serverHost(1), backServer)) {
             server.run("ip -6 addr flush dev eth0");
             server.address("eth0", LINK_LOCAL + "/64");
             server.run("ip -6 route replace default via fe80::1 dev eth0");
         }
-        LOCAL.forEach(ip -> Backend.start(site.balancer(), ip, new InetSocketAddress(ip, Site.SERVER_PORT)));
+        LOCAL_ADDRESSES.forEach(ip -> Backend.start(site.balancer(), ip, new InetSocketAddress(ip, Site.SERVER_PORT)));
     }
 
     @BeforeParameterizedClassInvocation
-    void switchTo(XdpMode mode) {
+    void switchMode(XdpMode mode) {
         List<Proxy> proxies = new ArrayList<>();
-        proxies.add(proxy(TO_FRONT, LINK_LOCAL + "%front", Site.SERVER_PORT));
-        proxies.add(proxy(TO_BACK, LINK_LOCAL + "%back", BEHIND_PORT));
-        localTargets(mode).forEach(address -> proxies.add(proxy(port(address), address, Site.SERVER_PORT)));
+        proxies.add(proxy(FRONT_LISTEN_PORT, LINK_LOCAL + "%front", Site.SERVER_PORT));
+        proxies.add(proxy(BACK_LISTEN_PORT, LINK_LOCAL + "%back", BACK_SERVER_PORT));
+        localTargets(mode).forEach(address -> proxies.add(proxy(listenPort(address), address, Site.SERVER_PORT)));
         Desired desired = new Desired(proxies, Settings.DEFAULT.withXdpMode(mode));
-        site.switchTo(mode, () -> weir.runOrReconfigure(weir.text(desired)));
-        assertThat(weir.attachedAs("front")).isEqualToIgnoringCase(mode == XdpMode.AUTO ? "tc" : mode.name());
+        site.switchMode(mode, () -> weir.runOrReconfigure(weir.configText(desired)));
+        assertThat(weir.attachMode("front")).isEqualToIgnoringCase(mode == XdpMode.AUTO ? "tc" : mode.name());
     }
 
     /**
@@ -94,7 +94,7 @@ abstract class TargetAddressCases {
      * lo, and XDP cannot redirect packets to lo.
      */
     private static List<String> localTargets(XdpMode mode) {
-        return LOCAL.stream()
+        return LOCAL_ADDRESSES.stream()
                 .filter(address -> mode == XdpMode.TC || !address.equals("::1"))
                 .toList();
     }
@@ -108,46 +108,46 @@ abstract class TargetAddressCases {
         return address.contains(":") ? Site.VIP_V6 : Site.VIP_V4;
     }
 
-    private static int port(String localTarget) {
-        return Site.PORT + LOCAL.indexOf(localTarget);
+    private static int listenPort(String localTarget) {
+        return Site.PORT + LOCAL_ADDRESSES.indexOf(localTarget);
     }
 
-    private void assertAnswers(String server, String vip, int port) {
-        assertThat(Crowd.ask(MANY, () -> Conversation.tcp(site.client(), vip, port)))
-                .containsExactly(Map.entry(server, MANY));
-        assertThat(Crowd.ask(MANY, () -> Conversation.udp(site.client(), vip, port)))
-                .containsExactly(Map.entry(server, MANY));
+    private void assertServedBy(String server, String vip, int port) {
+        assertThat(ParallelClients.countByServer(CONNECTIONS, () -> EchoClient.tcp(site.client(), vip, port)))
+                .containsExactly(Map.entry(server, CONNECTIONS));
+        assertThat(ParallelClients.countByServer(CONNECTIONS, () -> EchoClient.udp(site.client(), vip, port)))
+                .containsExactly(Map.entry(server, CONNECTIONS));
     }
 
     @Test
     void targets_on_this_host_answer_and_see_the_clients_address() throws Exception {
         for (String address : localTargets(mode)) {
-            assertAnswers(address, vip(address), port(address));
-            try (Conversation datagrams = Conversation.udp(site.client(), vip(address), port(address))) {
-                assertThat(datagrams.ask("x".repeat(8192))).isEqualTo(address);
+            assertServedBy(address, vip(address), listenPort(address));
+            try (EchoClient datagrams = EchoClient.udp(site.client(), vip(address), listenPort(address))) {
+                assertThat(datagrams.request("x".repeat(8192))).isEqualTo(address);
             }
         }
-        Proof.say(
+        Measurements.report(
                 "%s: %d TCP connections and UDP sockets each to %s on the load balancer",
-                mode, MANY, localTargets(mode));
+                mode, CONNECTIONS, localTargets(mode));
     }
 
     @Test
     void a_link_local_target_on_a_backend_interface_is_reachable() {
-        assertLinkLocalServerAnswers("behind", TO_BACK);
+        assertServedByLinkLocal("behind", BACK_LISTEN_PORT);
     }
 
     @Test
     void a_link_local_target_on_the_client_interface_is_reachable() {
-        assertLinkLocalServerAnswers("web1", TO_FRONT);
+        assertServedByLinkLocal("web1", FRONT_LISTEN_PORT);
     }
 
-    private void assertLinkLocalServerAnswers(String server, int port) {
-        long forwarded = weir.verdict("link_local");
-        long unreachable = weir.verdict("link_unreachable");
-        assertAnswers(server, Site.VIP_V6, port);
-        assertThat(weir.verdict("link_local")).isGreaterThan(forwarded);
-        assertThat(weir.verdict("link_unreachable")).isEqualTo(unreachable);
-        Proof.say("%s: %d TCP connections and UDP sockets to %s on %s", mode, MANY, LINK_LOCAL, server);
+    private void assertServedByLinkLocal(String server, int port) {
+        long forwarded = weir.packetCount("link_local");
+        long unreachable = weir.packetCount("link_unreachable");
+        assertServedBy(server, Site.VIP_V6, port);
+        assertThat(weir.packetCount("link_local")).isGreaterThan(forwarded);
+        assertThat(weir.packetCount("link_unreachable")).isEqualTo(unreachable);
+        Measurements.report("%s: %d TCP connections and UDP sockets to %s on %s", mode, CONNECTIONS, LINK_LOCAL, server);
     }
 }

@@ -14,7 +14,7 @@ final class TlsServers {
     static final int COUNT = 10;
     static final int FIRST_PORT = 8440;
 
-    private static final String NGINX = """
+    private static final String NGINX_CONFIG = """
             daemon off; master_process off; pid %1$s/tls.pid;
             events {}
             http {
@@ -28,7 +28,7 @@ final class TlsServers {
     private static final String NGINX_SERVER = """
             server { listen [::]:%d ssl http2 ipv6only=off; return 200 "t%d $ssl_server_name $remote_addr $ssl_client_s_dn\\n"; }
             """;
-    private static final String HAPROXY = """
+    private static final String HAPROXY_CONFIG = """
             global
               nbthread 1
               maxconn 100
@@ -52,17 +52,17 @@ final class TlsServers {
                 + " -addext 'subjectAltName=DNS:*.example.com' -keyout - 2>/dev/null >" + pem);
         Path nginx = lab.write(
                 "tls-nginx.conf",
-                "user root;" + NGINX.formatted(lab.file(""), pem, servers(NGINX_SERVER, 0, COUNT / 2, pem)));
+                "user root;" + NGINX_CONFIG.formatted(lab.file(""), pem, serverBlocks(NGINX_SERVER, 0, COUNT / 2, pem)));
         host.start("nginx", "-c", nginx.toString(), "-e", "stderr");
-        Path haproxy = lab.write("tls-haproxy.cfg", HAPROXY + servers(HAPROXY_SERVER, COUNT / 2, COUNT, pem));
+        Path haproxy = lab.write("tls-haproxy.cfg", HAPROXY_CONFIG + serverBlocks(HAPROXY_SERVER, COUNT / 2, COUNT, pem));
         host.start("haproxy", "-f", haproxy.toString());
         host.awaitListening(IntStream.range(FIRST_PORT, FIRST_PORT + COUNT).toArray());
         return pem;
     }
 
-    private static String servers(String form, int from, int to, Path pem) {
+    private static String serverBlocks(String template, int from, int to, Path pem) {
         return IntStream.range(from, to)
-                .mapToObj(number -> form.formatted(FIRST_PORT + number, number, pem))
+                .mapToObj(number -> template.formatted(FIRST_PORT + number, number, pem))
                 .collect(Collectors.joining());
     }
 }

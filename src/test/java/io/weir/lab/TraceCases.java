@@ -21,16 +21,16 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 abstract class TraceCases {
 
-    static final String STRANGER = "192.0.2.11";
+    static final String OTHER_CLIENT = "192.0.2.11";
 
     private final Site site;
     private final Weir weir;
-    private final Console console;
+    private final LabAdminClient console;
 
     TraceCases(Site site, Weir weir) {
         this.site = site;
         this.weir = weir;
-        this.console = new Console(site.balancer());
+        this.console = new LabAdminClient(site.balancer());
     }
 
     /** Returns the node's configuration for an XDP mode. */
@@ -42,11 +42,11 @@ abstract class TraceCases {
         Program trace = weir.trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
             site.lab()
-                    .closes(Conversation.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
-                    .seen();
+                    .autoClose(EchoClient.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
+                    .requestDetails();
         }
 
-        assertThat(trace.finish()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
+        assertThat(trace.awaitSuccess()).hasSize(6).allMatch(line -> line.contains("10.80.2.2:80"));
     }
 
     /** Also checks that Wireshark can read the trace's pcap file. */
@@ -54,16 +54,16 @@ abstract class TraceCases {
     @ValueSource(strings = {"tc", "generic", "native"})
     @Order(21)
     void a_trace_shows_each_packet_before_and_after_translation(String mode) throws IOException {
-        weir.write(configurationFor(mode));
+        weir.writeConfig(configurationFor(mode));
         console.post("reload", "");
         assertThat(console.get("interfaces").findValuesAsText("mode")).containsOnly(mode);
         Path file = site.lab().file(mode + ".pcapng");
         Program trace = weir.trace("--proxy", "web", "--client", "2001:db8::10", "-n", "3", "--pcap", file.toString());
 
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V4, 80)).ask();
-        site.lab().closes(Conversation.tcp(site.client(), Site.VIP_V6, 80)).ask();
+        site.lab().autoClose(EchoClient.tcp(site.client(), Site.VIP_V4, 80)).request();
+        site.lab().autoClose(EchoClient.tcp(site.client(), Site.VIP_V6, 80)).request();
 
-        List<String> lines = trace.finish();
+        List<String> lines = trace.awaitSuccess();
         assertThat(lines)
                 .hasSize(3)
                 .allMatch(line -> line.contains(" web ") && line.contains(" => ") && !line.contains("192.0.2"));
@@ -89,25 +89,25 @@ abstract class TraceCases {
     @Order(22)
     void only_one_trace_runs_at_a_time() {
         weir.awaitNoTrace();
-        Program first = weir.start(List.of(), "trace", "--client", STRANGER);
-        first.await(line -> line.contains("tracing"));
-        Path kept = site.lab().write("kept.pcapng", "earlier frames");
-        Program.End second = weir.command("trace", "--pcap", kept.toString());
-        assertThat(kept).hasContent("earlier frames");
+        Program first = weir.start(List.of(), "trace", "--client", OTHER_CLIENT);
+        first.awaitLine(line -> line.contains("tracing"));
+        Path existingPcap = site.lab().write("kept.pcapng", "earlier frames");
+        Program.Exit second = weir.command("trace", "--pcap", existingPcap.toString());
+        assertThat(existingPcap).hasContent("earlier frames");
         assertThat(second.errors().toString()).contains("another trace is running");
-        assertThat(Crowd.ask(200, () -> Conversation.tcp(site.client(), Site.VIP_V4, 80)))
+        assertThat(ParallelClients.countByServer(200, () -> EchoClient.tcp(site.client(), Site.VIP_V4, 80)))
                 .as("connections from an untraced client")
                 .containsOnlyKeys("web1", "web2");
 
         site.client().in(() -> {
-            try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(STRANGER, 0))) {
+            try (DatagramSocket socket = new DatagramSocket(new InetSocketAddress(OTHER_CLIENT, 0))) {
                 for (int i = 0; i < 20_000; i++) {
                     socket.send(new DatagramPacket(new byte[1], 1, new InetSocketAddress(Site.VIP_V4, 89)));
                 }
             }
             return null;
         });
-        first.await(line -> line.contains("packets were left out"));
+        first.awaitLine(line -> line.contains("packets were left out"));
         first.kill();
 
         weir.awaitNoTrace();
@@ -130,7 +130,7 @@ abstract class TraceCases {
         Program trace = weir.trace("--proxy", "brief");
         console.delete("proxies/brief");
 
-        assertThat(trace.end().errors().toString()).contains("the proxy was removed");
+        assertThat(trace.awaitExit().errors().toString()).contains("the proxy was removed");
     }
 
     @Test
@@ -141,17 +141,17 @@ abstract class TraceCases {
                 .start(
                         "bash",
                         "-c",
-                        String.join(" ", weir.words("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
+                        String.join(" ", weir.commandLine("trace", "--proxy", "first", "-n", "1", "--pcap", "-"))
                                 + " | tshark -r - -T fields -e frame.comment");
-        piped.await(line -> line.contains("tracing"));
+        piped.awaitLine(line -> line.contains("tracing"));
         // Use a fixed client port that no other test uses. The kernel might pick a port that already has a connection
         // to the same target through another listener, and Weir would then refuse this connection.
-        InetSocketAddress unused = new InetSocketAddress(Site.CLIENT_V4, 27_000);
+        InetSocketAddress freeSource = new InetSocketAddress(Site.CLIENT_V4, 27_000);
         site.lab()
-                .closes(Conversation.tcp(site.client(), unused, Site.VIP_V4, 91, 10_000))
-                .ask();
+                .autoClose(EchoClient.tcp(site.client(), freeSource, Site.VIP_V4, 91, 10_000))
+                .request();
 
-        assertThat(piped.finish())
+        assertThat(piped.awaitSuccess())
                 .satisfiesExactly(
                         in -> assertThat(in).startsWith("in: forwarded"),
                         out -> assertThat(out).startsWith("out: forwarded"));

@@ -61,8 +61,8 @@ class TwoArmTest {
     @Order(3)
     @ParameterizedClass(name = "{0}")
     @EnumSource(names = {"GENERIC", "TC"})
-    class Shapes extends ShapeCases {
-        Shapes() {
+    class Topologies extends TopologyCases {
+        Topologies() {
             super(site, weir);
         }
     }
@@ -81,9 +81,9 @@ class TwoArmTest {
     class Flood {
         @Test
         void old_and_new_connections_work_during_a_syn_flood() throws Exception {
-            site.cables().forEach(Link::withoutOffloads);
-            site.client().usePorts(4000, 28_000);
-            FloodedSite.flood(site, weir, Settings.DEFAULT, Mode.NAT, Mode.FULL_NAT);
+            site.links().forEach(Link::withoutOffloads);
+            site.client().setEphemeralPorts(4000, 28_000);
+            SynFloodCheck.flood(site, weir, Settings.DEFAULT, Mode.NAT, Mode.FULL_NAT);
         }
     }
 }

@@ -8,7 +8,7 @@ import io.weir.dataplane.PinnedDataplane;
 import io.weir.dataplane.abi.DiagnosisAbi;
 import io.weir.model.Desired;
 import io.weir.testing.BuiltProgram;
-import io.weir.testing.DirectCommands;
+import io.weir.testing.InProcessCommands;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -29,41 +29,41 @@ final class Weir {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Host host;
-    private final Path pins;
-    private final Path config;
+    private final Path pinPath;
+    private final Path configFile;
     private Optional<Program> sharedNode = Optional.empty();
 
     /** Creates a node whose BPF pin path and configuration file are derived from {@code name}, which must be unique. */
     Weir(Host host, String name) {
         this.host = host;
-        this.pins = host.lab().pins(name);
-        this.config = host.lab().file(name + ".edn");
+        this.pinPath = host.lab().pins(name);
+        this.configFile = host.lab().file(name + ".edn");
     }
 
-    Path pins() {
-        return pins;
+    Path pinPath() {
+        return pinPath;
     }
 
     /** Starts {@code weir run} with this configuration, and waits until the node forwards packets. */
     Program run(Desired desired) {
-        Program program = begin(desired);
-        program.await(line -> line.contains(" ready: "));
+        Program program = launch(desired);
+        program.awaitLine(line -> line.contains(" ready: "));
         return program;
     }
 
     /** Starts {@code weir run} and returns immediately, without checking that the start succeeds. */
-    Program begin(Desired desired) {
-        return begin(text(desired));
+    Program launch(Desired desired) {
+        return launch(configText(desired));
     }
 
     /** Replaces the configuration file. */
-    void write(String text) {
-        host.lab().write(config.getFileName().toString(), text);
+    void writeConfig(String text) {
+        host.lab().write(configFile.getFileName().toString(), text);
     }
 
     /** Formats a configuration as the text of a file, using this node's BPF pin path. */
-    String text(Desired desired) {
-        return ConfigText.of(new Desired(desired.proxies(), desired.settings().withPinPath(pins)));
+    String configText(Desired desired) {
+        return ConfigText.of(new Desired(desired.proxies(), desired.settings().withPinPath(pinPath)));
     }
 
     /** Waits for any earlier trace to end. Then starts {@code weir trace}, and waits until tracing is active. */
@@ -71,7 +71,7 @@ final class Weir {
         awaitNoTrace();
         Program trace = startCommand(
                 Stream.concat(Stream.of("trace"), Stream.of(options)).toArray(String[]::new));
-        trace.await(line -> line.contains("tracing"));
+        trace.awaitLine(line -> line.contains("tracing"));
         return trace;
     }
 
@@ -105,25 +105,25 @@ final class Weir {
     /** Reads a number from an element of one of the data path's array maps. */
     private long mapField(String map, int index, String name) {
         try {
-            return JSON.readTree(host.run("bpftool map dump pinned " + pins + "/*/" + map))
+            return JSON.readTree(host.run("bpftool map dump pinned " + pinPath + "/*/" + map))
                     .path(index)
                     .findValue(name)
                     .asLong();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     /** Writes {@code text} to the node's configuration file and runs {@code weir reload}. */
-    Program.End reload(String text) {
-        write(text);
-        return command("reload", "--pin-path", pins.toString());
+    Program.Exit reload(String text) {
+        writeConfig(text);
+        return command("reload", "--pin-path", pinPath.toString());
     }
 
     /** Writes {@code text} to the node's configuration file and reloads the node. The reload must succeed. */
     void reconfigure(String text) {
-        write(text);
-        directly(PinnedNode::reload);
+        writeConfig(text);
+        runInProcess(PinnedNode::reload);
     }
 
     /** Starts the node at the first call and reconfigures it at later calls, so that tests can share the node. */
@@ -131,8 +131,8 @@ final class Weir {
         if (sharedNode.isPresent()) {
             reconfigure(text);
         } else {
-            Program node = host.lab().keeps(begin(text));
-            node.await(line -> line.contains(" ready: "));
+            Program node = host.lab().keepOnRollback(launch(text));
+            node.awaitLine(line -> line.contains(" ready: "));
             sharedNode = Optional.of(node);
         }
     }
@@ -143,34 +143,34 @@ final class Weir {
     }
 
     /** How the data path is attached to an interface: native, generic or tc. Empty if it is not attached. */
-    String attachedAs(String device) {
-        return pinned(dataPath -> Optional.ofNullable(dataPath.read().hooks().get(device)))
+    String attachMode(String device) {
+        return readPinned(dataPath -> Optional.ofNullable(dataPath.read().hooks().get(device)))
                 .map(hook -> hook.mode().name().toLowerCase(Locale.ROOT))
                 .orElse("");
     }
 
-    Program begin(String text) {
-        write(text);
-        return start(List.of(), "run", "-c", config.toString());
+    Program launch(String text) {
+        writeConfig(text);
+        return start(List.of(), "run", "-c", configFile.toString());
     }
 
     /** Runs a weir command against this node, and returns its output. The command must succeed. */
-    List<String> ask(String command, String... options) {
-        List<String> words = new ArrayList<>(List.of(command, "--pin-path", pins.toString()));
-        words.addAll(List.of(options));
-        Program.End end = command(words.toArray(String[]::new));
-        if (end.status() != 0) {
-            throw new AssertionError("weir " + command + " failed: " + end);
+    List<String> commandOutput(String command, String... options) {
+        List<String> argv = new ArrayList<>(List.of(command, "--pin-path", pinPath.toString()));
+        argv.addAll(List.of(options));
+        Program.Exit exit = command(argv.toArray(String[]::new));
+        if (exit.status() != 0) {
+            throw new AssertionError("weir " + command + " failed: " + exit);
         }
-        return end.output();
+        return exit.output();
     }
 
     /**
      * Runs a weir command on this host, inside the test's JVM. A command with {@code -v} gets its own process instead,
      * because that option would change the log level of the whole JVM.
      */
-    Program.End command(String... arguments) {
-        return List.of(arguments).contains("-v") ? start(List.of(), arguments).end() : host.weir(arguments);
+    Program.Exit command(String... arguments) {
+        return List.of(arguments).contains("-v") ? start(List.of(), arguments).awaitExit() : host.weir(arguments);
     }
 
     /** Starts a weir command on this host, inside the test's JVM. Does not wait for the command to end. */
@@ -181,47 +181,47 @@ final class Weir {
     /** The output of {@code weir status} as JSON. */
     JsonNode status() {
         try {
-            return JSON.readTree(String.join("\n", ask("status", "--json")));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return JSON.readTree(String.join("\n", commandOutput("status", "--json")));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    /** Runs a weir command inside the test's JVM, which saves starting a process. See {@link DirectCommands}. */
-    <T> T directly(Function<PinnedNode, T> command) {
-        return DirectCommands.run(Path.of("/run/netns", host.namespace()), pins, command);
+    /** Runs a weir command inside the test's JVM, which saves starting a process. See {@link InProcessCommands}. */
+    <T> T runInProcess(Function<PinnedNode, T> command) {
+        return InProcessCommands.run(Path.of("/run/netns", host.namespace()), pinPath, command);
     }
 
     /** Returns the data path's packet counter for a reason code, such as "table_full". */
-    long verdict(String reason) {
-        return pinned(dataPath -> dataPath.counters().packetsByReason()).entrySet().stream()
+    long packetCount(String reason) {
+        return readPinned(dataPath -> dataPath.counters().packetsByReason()).entrySet().stream()
                 .filter(count -> count.getKey().text().equals(reason))
                 .mapToLong(Map.Entry::getValue)
                 .sum();
     }
 
     /** Reads one value directly from the pinned BPF maps. This is much cheaper than fetching the whole status. */
-    private <T> T pinned(Function<PinnedDataplane, T> part) {
-        return directly(_ -> {
-            try (PinnedDataplane dataPath = PinnedDataplane.open(pins).orElseThrow()) {
-                return part.apply(dataPath);
+    private <T> T readPinned(Function<PinnedDataplane, T> reader) {
+        return runInProcess(_ -> {
+            try (PinnedDataplane dataPath = PinnedDataplane.open(pinPath).orElseThrow()) {
+                return reader.apply(dataPath);
             }
         });
     }
 
     List<String> detach() {
-        return ask("detach");
+        return commandOutput("detach");
     }
 
     /** Starts weir with these arguments. {@code wrapper} is a wrapper command such as {@code setpriv}, or empty. */
-    Program start(List<String> before, String... arguments) {
-        List<String> words = new ArrayList<>(before);
-        words.addAll(words(arguments));
-        return host.start(words.toArray(String[]::new));
+    Program start(List<String> wrapper, String... arguments) {
+        List<String> argv = new ArrayList<>(wrapper);
+        argv.addAll(commandLine(arguments));
+        return host.start(argv.toArray(String[]::new));
     }
 
     /** Returns the command line that runs weir with these arguments, as a list. */
-    List<String> words(String... arguments) {
-        return BuiltProgram.words(arguments);
+    List<String> commandLine(String... arguments) {
+        return BuiltProgram.command(arguments);
     }
 }

@@ -33,7 +33,7 @@ class WithoutNftTest {
                     """).toString();
             Weir weir = new Weir(lb, "lb");
             Supplier<String> check = () ->
-                    String.join("\n", weir.start(WITHOUT_NFT, "check", file).finish());
+                    String.join("\n", weir.start(WITHOUT_NFT, "check", file).awaitSuccess());
 
             lb.run("nft 'add table ip t; add chain ip t in { type filter hook input priority 0; policy drop; };"
                     + " add chain ip t on { type filter hook forward priority 0; }'");

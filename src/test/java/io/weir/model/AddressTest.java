@@ -32,9 +32,9 @@ final class AddressTest {
         "0.0.0.0, 0.0.0.0",
         "255.255.255.255, 255.255.255.255"
     })
-    void addresses_are_formatted_according_to_rfc_5952(String text, String written) {
-        assertThat(IpAddress.parse(text)).hasToString(written);
-        assertThat(IpAddress.parse(written)).isEqualTo(IpAddress.parse(text));
+    void addresses_are_formatted_according_to_rfc_5952(String text, String canonical) {
+        assertThat(IpAddress.parse(text)).hasToString(canonical);
+        assertThat(IpAddress.parse(canonical)).isEqualTo(IpAddress.parse(text));
     }
 
     @ParameterizedTest
@@ -93,8 +93,8 @@ final class AddressTest {
         "ffff::1/0, ::/0",
         "::1, ::1/128"
     })
-    void host_bits_of_a_prefix_are_cleared(String text, String written) {
-        assertThat(Cidr.parse(text)).hasToString(written);
+    void host_bits_of_a_prefix_are_cleared(String text, String canonical) {
+        assertThat(Cidr.parse(text)).hasToString(canonical);
     }
 
     @ParameterizedTest
@@ -165,12 +165,12 @@ final class AddressTest {
         "fec0::1, plain",
         "::2, plain"
     })
-    void loopback_link_local_unspecified_and_multicast_addresses_are_recognized(String text, String purpose) {
+    void loopback_link_local_unspecified_and_multicast_addresses_are_recognized(String text, String kind) {
         IpAddress address = IpAddress.parse(text);
-        assertThat(address.isLoopback()).isEqualTo(purpose.equals("loopback"));
-        assertThat(address.isLinkLocal()).isEqualTo(purpose.equals("link-local"));
-        assertThat(address.isUnspecified()).isEqualTo(purpose.equals("unspecified"));
-        assertThat(address.isMulticast()).isEqualTo(purpose.equals("multicast"));
+        assertThat(address.isLoopback()).isEqualTo(kind.equals("loopback"));
+        assertThat(address.isLinkLocal()).isEqualTo(kind.equals("link-local"));
+        assertThat(address.isUnspecified()).isEqualTo(kind.equals("unspecified"));
+        assertThat(address.isMulticast()).isEqualTo(kind.equals("multicast"));
     }
 
     @Test

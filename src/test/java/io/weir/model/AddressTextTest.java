@@ -10,11 +10,11 @@ final class AddressTextTest {
 
     @Test
     void random_addresses_round_trip_through_text_and_bytes() {
-        Seed.times(2000, random -> readBack(groups(random), groups(random)));
+        Seed.runCases(2000, random -> assertRoundTrip(randomGroups(random), randomGroups(random)));
     }
 
     /** Four 16-bit groups, many of them zero, to exercise the "::" notation. */
-    private static long groups(Random random) {
+    private static long randomGroups(Random random) {
         long groups = 0;
         for (int i = 0; i < 4; i++) {
             int group = switch (random.nextInt(4)) {
@@ -27,7 +27,7 @@ final class AddressTextTest {
         return groups;
     }
 
-    private static void readBack(long high, long low) {
+    private static void assertRoundTrip(long high, long low) {
         IpAddress v4 = new IpAddress(IpAddress.Family.V4, 0, low & 0xffffffffL);
         IpAddress v6 = new IpAddress(IpAddress.Family.V6, high, low);
         assertThat(IpAddress.parse(v4.toString())).isEqualTo(v4);

@@ -38,19 +38,19 @@ class AlignmentTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("changes")
     void each_element_of_a_changed_list_is_mapped_to_its_index_in_the_original_list(
-            String what, List<?> before, List<?> after, int[] positions) {
-        assertThat(Alignment.of(before, after)).as(what).isEqualTo(positions);
+            String description, List<?> before, List<?> after, int[] positions) {
+        assertThat(Alignment.of(before, after)).as(description).isEqualTo(positions);
     }
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
     void alignment_finds_the_old_index_of_each_element_in_a_shuffled_list(long seed) {
         Random random = new Random(seed);
-        List<Object> all =
+        List<Object> elements =
                 new ArrayList<>(Stream.generate(Object::new).limit(20).toList());
-        List<Object> before = List.copyOf(all.subList(0, random.nextInt(20)));
-        Collections.shuffle(all, random);
-        List<Object> after = List.copyOf(all.subList(0, random.nextInt(20)));
+        List<Object> before = List.copyOf(elements.subList(0, random.nextInt(20)));
+        Collections.shuffle(elements, random);
+        List<Object> after = List.copyOf(elements.subList(0, random.nextInt(20)));
 
         int[] positions = Alignment.of(before, after);
 

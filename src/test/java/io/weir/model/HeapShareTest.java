@@ -9,23 +9,23 @@ class HeapShareTest {
 
     private static final int MIB = 1 << 20;
 
-    private final HeapShare share = new HeapShare(8 * MIB);
+    private final HeapShare budget = new HeapShare(8 * MIB);
 
     @Test
     void requests_run_in_parallel_until_the_heap_budget_is_used_up() {
-        HeapShare.Lease first = share.take(5 * MIB, Duration.ZERO).orElseThrow();
-        assertThat(share.take(3 * MIB, Duration.ZERO)).isPresent();
-        assertThat(share.take(MIB, Duration.ZERO)).isEmpty();
+        HeapShare.Lease first = budget.take(5 * MIB, Duration.ZERO).orElseThrow();
+        assertThat(budget.take(3 * MIB, Duration.ZERO)).isPresent();
+        assertThat(budget.take(MIB, Duration.ZERO)).isEmpty();
         first.close();
-        assertThat(share.take(5 * MIB, Duration.ZERO)).isPresent();
+        assertThat(budget.take(5 * MIB, Duration.ZERO)).isPresent();
     }
 
     @Test
     void a_request_larger_than_the_heap_budget_runs_alone() {
-        HeapShare.Lease small = share.take(1, Duration.ZERO).orElseThrow();
-        assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
+        HeapShare.Lease small = budget.take(1, Duration.ZERO).orElseThrow();
+        assertThat(budget.take(Long.MAX_VALUE, Duration.ZERO)).isEmpty();
         small.close();
-        assertThat(share.take(Long.MAX_VALUE, Duration.ZERO)).isPresent();
-        assertThat(share.take(1, Duration.ZERO)).isEmpty();
+        assertThat(budget.take(Long.MAX_VALUE, Duration.ZERO)).isPresent();
+        assertThat(budget.take(1, Duration.ZERO)).isEmpty();
     }
 }

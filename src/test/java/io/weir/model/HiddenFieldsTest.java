@@ -49,7 +49,7 @@ class HiddenFieldsTest {
             Map.entry(Snapshot.RouteStatus.class, List.of("ProxyParts$ProxyPlanner")),
             Map.entry(Snapshot.SniRouteStatus.class, List.of("ProxyParts$ProxyPlanner")));
 
-    private static final List<CompiledClass> WEIR = CompiledClass.ofProgram();
+    private static final List<CompiledClass> PRODUCT_CLASSES = CompiledClass.productClasses();
 
     private static final Desired WITH_HIDDEN_FIELDS = ConfigFile.parse("""
             {:proxies [{:name "web" :mode :full-nat :listen {:interfaces ["eth0"] :addresses ["192.0.2.1" "192.0.2.2"] :port 80}
@@ -60,14 +60,14 @@ class HiddenFieldsTest {
             """, "hidden.edn");
 
     private static List<String> forbiddenConstructions(List<CompiledClass> classes) {
-        List<String> found = new ArrayList<>();
+        List<String> violations = new ArrayList<>();
         CREATORS.forEach((record, creators) -> classes.stream()
-                .filter(type -> type.uses().contains(record.getName()))
+                .filter(type -> type.dependencies().contains(record.getName()))
                 .filter(type -> !type.name().equals(record.getName()) && !creators.contains(type.shortName()))
                 .forEach(type -> type.model().methods().stream()
                         .filter(method -> constructs(method, ClassDesc.of(record.getName())))
-                        .forEach(method -> found.add(type.name() + "." + method.methodName() + " creates " + record))));
-        return found;
+                        .forEach(method -> violations.add(type.name() + "." + method.methodName() + " creates " + record))));
+        return violations;
     }
 
     private static boolean constructs(MethodModel method, ClassDesc record) {
@@ -100,8 +100,8 @@ class HiddenFieldsTest {
      */
     @Test
     void only_approved_classes_construct_records_that_have_hidden_fields() {
-        assertThat(WEIR).extracting(CompiledClass::name).contains(Probe.class.getName());
-        assertThat(forbiddenConstructions(WEIR)).as("use a with method").isEmpty();
+        assertThat(PRODUCT_CLASSES).extracting(CompiledClass::name).contains(Probe.class.getName());
+        assertThat(forbiddenConstructions(PRODUCT_CLASSES)).as("use a with method").isEmpty();
     }
 
     /**
@@ -126,17 +126,17 @@ class HiddenFieldsTest {
 
         assertThat(forbiddenConstructions(List.of(CompiledClass.of(LosesFields.class))))
                 .satisfiesExactlyInAnyOrder(
-                        found -> assertThat(found).contains("byCall"),
-                        found -> assertThat(found).contains("byReference"));
+                        violation -> assertThat(violation).contains("byCall"),
+                        violation -> assertThat(violation).contains("byReference"));
     }
 
     /** Fails if a new class stores fields in an {@link AnnotatedList}, but has not been added to {@link #CREATORS}. */
     @Test
     void every_class_that_uses_an_annotated_list_is_registered_in_this_test() {
         String list = AnnotatedList.class.getName();
-        assertThat(WEIR.stream()
+        assertThat(PRODUCT_CLASSES.stream()
                         .filter(type ->
-                                type.uses().contains(list) && !type.name().equals(list))
+                                type.dependencies().contains(list) && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))

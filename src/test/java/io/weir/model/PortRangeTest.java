@@ -13,7 +13,7 @@ class PortRangeTest {
 
     @Test
     void a_port_range_splits_into_at_most_thirty_aligned_power_of_two_blocks() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             int first = random.nextInt(1, 65536);
             PortRange range = new PortRange(first, random.nextInt(first, 65536));
             List<PortRange> blocks = range.blocks();
@@ -52,9 +52,9 @@ class PortRangeTest {
         for (String text : List.of("10.0.0.1:any", "[2001:db8::1]:any", "[fe80::1%eth0]:any", "10.0.0.1:80")) {
             assertThat(Endpoint.parseTarget(text)).hasToString(text);
         }
-        Endpoint open = Endpoint.withoutPort("10.0.0.1");
-        assertThat(open).isEqualTo(Endpoint.parseTarget("10.0.0.1:any")).returns(false, Endpoint::hasPort);
-        assertThat(open.orPort(5060)).isEqualTo(Endpoint.of("10.0.0.1", 5060));
+        Endpoint portless = Endpoint.withoutPort("10.0.0.1");
+        assertThat(portless).isEqualTo(Endpoint.parseTarget("10.0.0.1:any")).returns(false, Endpoint::hasPort);
+        assertThat(portless.orPort(5060)).isEqualTo(Endpoint.of("10.0.0.1", 5060));
         assertThat(Endpoint.of("10.0.0.1", 80).orPort(5060)).isEqualTo(Endpoint.of("10.0.0.1", 80));
         assertThatThrownBy(() -> Endpoint.parse("10.0.0.1:any"))
                 .hasMessage("'10.0.0.1:any' is not a valid endpoint: write 10.0.0.1:80 or [2001:db8::1]:80");

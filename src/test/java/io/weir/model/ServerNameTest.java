@@ -35,9 +35,9 @@ class ServerNameTest {
         "😀.example, xn--e28h.example",
         "' a.example\u00a0', a.example"
     })
-    void server_names_are_normalized_to_the_form_that_tls_clients_send(String typed, String sent) {
-        assertThat(SniRoute.normalised(typed)).isEqualTo(sent);
-        assertThat(SniRoute.normalised(sent)).isEqualTo(sent);
+    void server_names_are_normalized_to_the_form_that_tls_clients_send(String input, String expected) {
+        assertThat(SniRoute.normalised(input)).isEqualTo(expected);
+        assertThat(SniRoute.normalised(expected)).isEqualTo(expected);
     }
 
     @ParameterizedTest
@@ -70,10 +70,10 @@ class ServerNameTest {
         "xn--bü.example, partly encoded",
         "aא.example, one direction"
     })
-    void an_invalid_name_is_refused_with_the_reason(String typed, String why) {
-        assertThatThrownBy(() -> SniRoute.normalised(typed))
+    void an_invalid_name_is_refused_with_the_reason(String input, String reason) {
+        assertThatThrownBy(() -> SniRoute.normalised(input))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContainingAll("'" + typed + "'", why, "write ");
+                .hasMessageContainingAll("'" + input + "'", reason, "write ");
     }
 
     @Test
@@ -89,9 +89,9 @@ class ServerNameTest {
     @Test
     void punycode_encoding_gives_the_same_result_as_the_jdk() {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
-        Seed.times(500, random -> {
+        Seed.runCases(500, random -> {
             StringBuilder name = new StringBuilder();
-            random.ints(random.nextInt(1, 13), 0, letters.length()).forEach(at -> name.append(letters.charAt(at)));
+            random.ints(random.nextInt(1, 13), 0, letters.length()).forEach(index -> name.append(letters.charAt(index)));
             assertThat(SniRoute.normalised(name.toString())).isEqualToIgnoringCase(IDN.toASCII(name.toString()));
         });
     }

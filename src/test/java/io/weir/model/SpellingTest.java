@@ -19,8 +19,8 @@ final class SpellingTest {
         "kitten, sitting, 3"
     })
     void the_edit_distance_counts_a_swap_of_adjacent_letters_as_one(String from, String to, int edits) {
-        assertThat(Spelling.edits(from, to)).isEqualTo(edits);
-        assertThat(Spelling.edits(to, from)).isEqualTo(edits);
+        assertThat(Spelling.distance(from, to)).isEqualTo(edits);
+        assertThat(Spelling.distance(to, from)).isEqualTo(edits);
     }
 
     @ParameterizedTest
@@ -31,8 +31,8 @@ final class SpellingTest {
         "PORT, port",
         "zzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzzz, port"
     })
-    void the_intended_key_is_suggested_for_a_typo(String written, String meant) {
-        assertThat(Spelling.nearest(written, List.of("port", "protocols", "connection-timeout-sec")))
-                .isEqualTo(meant);
+    void the_intended_key_is_suggested_for_a_typo(String typo, String suggestion) {
+        assertThat(Spelling.nearest(typo, List.of("port", "protocols", "connection-timeout-sec")))
+                .isEqualTo(suggestion);
     }
 }

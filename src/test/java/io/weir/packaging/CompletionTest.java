@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the package's bash completion against a script that simulates a node. */
 class CompletionTest {
 
-    private static final String HEALTH = """
+    private static final String FAKE_WEIR_SCRIPT = """
             #!/bin/sh
             [ "$2" = db ] || echo '{"proxy-name" : "web", "targets" : [{"target-id" : "10.0.0.1:80", "name" : "one"}, {"target-id" : "10.0.0.1:81", "name" : null}]}'
             [ "$2" = web ] || echo '{"proxy-name" : "db", "targets" : [{"target-id" : "[fd00::1]:5432"}]}'
@@ -36,9 +36,9 @@ class CompletionTest {
             'weir drain --'                     | options
             'weir health -c '                   | options
             """)
-    void completion_offers_names_from_the_running_node(String line, String offered) throws Exception {
+    void completion_offers_names_from_the_running_node(String line, String completions) throws Exception {
         Files.setPosixFilePermissions(
-                Files.writeString(directory.resolve("weir"), HEALTH), PosixFilePermissions.fromString("rwx------"));
+                Files.writeString(directory.resolve("weir"), FAKE_WEIR_SCRIPT), PosixFilePermissions.fromString("rwx------"));
         String script = """
                 _complete_weir() { COMPREPLY=(options); }
                 . packaging/weir.bash
@@ -50,6 +50,6 @@ class CompletionTest {
                 .redirectErrorStream(true)
                 .start();
 
-        assertThat(bash.getInputStream()).hasContent(offered);
+        assertThat(bash.getInputStream()).hasContent(completions);
     }
 }

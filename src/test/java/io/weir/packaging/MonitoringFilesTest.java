@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringFilesTest {
 
     private static final Path RULES = Path.of("packaging/prometheus/weir.rules.yml");
-    private static final Path ALARMS = Path.of("packaging/prometheus/weir.test.yml");
+    private static final Path RULE_TESTS = Path.of("packaging/prometheus/weir.test.yml");
     private static final Path DASHBOARD = Path.of("packaging/grafana/weir.json");
 
     @Test
     void every_alert_rule_is_covered_by_a_passing_promtool_test() throws IOException {
-        Run.command("promtool", "test", "rules", ALARMS.toString());
-        assertThat(found("alertname=\"(\\w+)\"", Files.readString(ALARMS)))
+        Run.command("promtool", "test", "rules", RULE_TESTS.toString());
+        assertThat(findAll("alertname=\"(\\w+)\"", Files.readString(RULE_TESTS)))
                 .as("the alerts that fire in the first test")
-                .isEqualTo(found("- alert: (\\w+)", Files.readString(RULES)));
+                .isEqualTo(findAll("- alert: (\\w+)", Files.readString(RULES)));
     }
 
     @Test
@@ -49,10 +49,10 @@ class MonitoringFilesTest {
 
     @Test
     void the_alerts_and_the_dashboard_use_only_existing_metrics() throws IOException {
-        Set<String> documented = found("`(lb_\\w+)`", Files.readString(Path.of("docs/metrics.md")));
+        Set<String> documented = findAll("`(lb_\\w+)`", Files.readString(Path.of("docs/metrics.md")));
         assertThat(documented)
-                .containsAll(found("\\b(lb_\\w+)", Files.readString(RULES)))
-                .containsAll(found("\\b(lb_\\w+)", String.join("\n", queries())));
+                .containsAll(findAll("\\b(lb_\\w+)", Files.readString(RULES)))
+                .containsAll(findAll("\\b(lb_\\w+)", String.join("\n", queries())));
     }
 
     private static List<String> queries() throws IOException {
@@ -60,7 +60,7 @@ class MonitoringFilesTest {
         return dashboard.findValuesAsText("expr");
     }
 
-    private static Set<String> found(String pattern, String text) {
+    private static Set<String> findAll(String pattern, String text) {
         return Stream.of(text)
                 .flatMap(all -> Pattern.compile(pattern).matcher(all).results())
                 .map(match -> match.group(1))

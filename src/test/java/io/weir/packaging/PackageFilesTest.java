@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class PackageFilesTest {
 
     /** A zsh script that prints what Weir's shell completion offers. It stubs out zsh's compadd and _files. */
-    private static final String SYSTEM = """
+    private static final String ZSH_SCRIPT = """
             compadd() { print -r -- ${(P)2} }
             _files() { print files }
             fpath=($1) words=(${=2}) CURRENT=$#words
@@ -31,38 +31,38 @@ class PackageFilesTest {
             """;
 
     @TempDir
-    private static Path files;
+    private static Path directory;
 
     @BeforeAll
     static void install() throws IOException {
-        List<String> words = BuiltProgram.words(files.toString(), "packaging/weir.edn");
-        words.set(words.indexOf("io.weir.Main"), "io.weir.cli.local.PackageFiles");
-        Run.command(words.toArray(String[]::new));
+        List<String> command = BuiltProgram.command(directory.toString(), "packaging/weir.edn");
+        command.set(command.indexOf("io.weir.Main"), "io.weir.cli.local.PackageFiles");
+        Run.command(command.toArray(String[]::new));
         Files.writeString(
-                files.resolve("weir.bash"),
+                directory.resolve("weir.bash"),
                 Files.readString(Path.of("packaging/weir.bash")),
                 StandardOpenOption.APPEND);
         Files.writeString(
-                files.resolve("_weir"),
+                directory.resolve("_weir"),
                 Files.readString(Path.of("packaging/weir.zsh"))
-                        .replace("/usr/share/bash-completion/completions/weir", files + "/weir.bash"));
+                        .replace("/usr/share/bash-completion/completions/weir", directory + "/weir.bash"));
     }
 
     @ParameterizedTest
     @CsvSource({"weir doc, doctor", "weir setup --vi, --vip", "weir check -c /etc/passw, files", "weir cluster d, diff"
     })
-    void completion_in_zsh_offers_commands_options_and_files(String typed, String offered) {
-        assertThat(Run.command("zsh", "-f", "-c", SYSTEM, "zsh", files.toString(), typed))
-                .isEqualTo(offered + "\n");
+    void completion_in_zsh_offers_commands_options_and_files(String line, String completions) {
+        assertThat(Run.command("zsh", "-f", "-c", ZSH_SCRIPT, "zsh", directory.toString(), line))
+                .isEqualTo(completions + "\n");
     }
 
     /** Also checks that the page weir.edn(5) does not refer to text "above" or "below". */
     @Test
     void the_manual_pages_describe_the_installed_files_and_the_configuration_keys() {
-        assertThat(files.resolve("weir.8"))
+        assertThat(directory.resolve("weir.8"))
                 .content()
                 .contains(".SH FILES", "/etc/weir/weir.edn", "127.0.0.1:8081", "/usr/share/doc/weir");
-        assertThat(files.resolve("weir.edn.5"))
+        assertThat(directory.resolve("weir.edn.5"))
                 .content()
                 .contains(":listen")
                 .doesNotContain("table above", "see above", "see below");

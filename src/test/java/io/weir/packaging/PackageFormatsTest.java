@@ -23,7 +23,7 @@ final class PackageFormatsTest {
     private static final String TARBALL = "weir-1.2.3-linux-arm64.tar.gz";
 
     /** A script that builds the packages. Its arguments are the build directory and the umask. */
-    private static final String BUILD = """
+    private static final String BUILD_SCRIPT = """
             ROOT=$PWD TARGET=$1
             export SOURCE_DATE_EPOCH=1700000000
             say() { :; }
@@ -43,21 +43,21 @@ final class PackageFormatsTest {
             """;
 
     @TempDir
-    private static Path first;
+    private static Path firstBuild;
 
     @TempDir
-    private static Path second;
+    private static Path secondBuild;
 
     @BeforeAll
     static void build() throws Exception {
-        bash(BUILD, first, "022");
-        bash(BUILD, second, "077");
+        bash(BUILD_SCRIPT, firstBuild, "022");
+        bash(BUILD_SCRIPT, secondBuild, "077");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {DEB, RPM, TARBALL})
     void a_package_does_not_depend_on_the_build_directory_or_the_umask(String file) {
-        assertThat(first.resolve(file)).hasSameBinaryContentAs(second.resolve(file));
+        assertThat(firstBuild.resolve(file)).hasSameBinaryContentAs(secondBuild.resolve(file));
     }
 
     @Test
@@ -93,7 +93,7 @@ final class PackageFormatsTest {
     void the_file_list_in_the_tarball_names_all_files_except_the_configuration() throws Exception {
         assertThat(bash(
                         "tar -xOzf \"$1\" \"$2\"/usr/lib/weir/tarball-files",
-                        first.resolve(TARBALL),
+                        firstBuild.resolve(TARBALL),
                         "weir-1.2.3-linux-arm64"))
                 .isEqualTo("""
                         /usr/lib/weir/tarball-files
@@ -108,7 +108,7 @@ final class PackageFormatsTest {
     }
 
     private static String queryRpm(String format) throws Exception {
-        return bash("rpm --dbpath \"$1.db\" --query --package \"$1\" --queryformat \"$2\"", first.resolve(RPM), format);
+        return bash("rpm --dbpath \"$1.db\" --query --package \"$1\" --queryformat \"$2\"", firstBuild.resolve(RPM), format);
     }
 
     /** Runs a script that must succeed, and returns its output. */

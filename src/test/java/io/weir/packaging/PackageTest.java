@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class PackageTest {
 
-    private static final String DEBIAN =
+    private static final String DEBIAN_ROOT_SCRIPT =
             ". src/test/machines/machines.sh; debian_root bookworm \"$PWD/target/machines/bookworm\"";
 
     @TempDir
@@ -31,10 +31,10 @@ class PackageTest {
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void the_package_works_from_installation_to_purge_on_a_fresh_debian_system() throws Exception {
         // Prepare the Debian root file system and build the package in parallel. Each of them uses only one CPU.
-        try (ExecutorService beside = Executors.newSingleThreadExecutor()) {
-            Future<String> debian = beside.submit(() -> run("bash", "-ec", DEBIAN));
+        try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+            Future<String> debianRoot = executor.submit(() -> run("bash", "-ec", DEBIAN_ROOT_SCRIPT));
             assertThat(run("./weir", "package", "--format", "deb")).contains("MiB");
-            debian.get();
+            debianRoot.get();
         }
         File[] packages = new File("target").listFiles((_, name) -> name.matches("weir_.*\\.deb"));
         assertThat(packages).hasSize(1);
@@ -45,17 +45,17 @@ class PackageTest {
     }
 
     /** Runs a command that must succeed, and returns its output. */
-    private String run(String... words) throws IOException, InterruptedException {
-        Path said = Files.createTempFile(directory, "output", "");
+    private String run(String... command) throws IOException, InterruptedException {
+        Path outputFile = Files.createTempFile(directory, "output", "");
         // Send the output to a file. A leftover child process could keep a pipe open, and reading it would never end.
-        Process process = new ProcessBuilder(words)
+        Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(said.toFile())
+                .redirectOutput(outputFile.toFile())
                 .start();
         assertThat(process.waitFor())
-                .as(() -> String.join(" ", words) + "\n" + read(said))
+                .as(() -> String.join(" ", command) + "\n" + read(outputFile))
                 .isZero();
-        return Files.readString(said);
+        return Files.readString(outputFile);
     }
 
     private static String read(Path file) {

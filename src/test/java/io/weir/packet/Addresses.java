@@ -11,7 +11,7 @@ final class Addresses {
 
     private Addresses() {}
 
-    static int number(Family family) {
+    static int familyCode(Family family) {
         return family == Family.V4 ? BaseAbi.FAMILY_V4 : BaseAbi.FAMILY_V6;
     }
 

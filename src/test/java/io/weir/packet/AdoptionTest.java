@@ -29,27 +29,27 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests flow migration: an upgrade copies flows from the old BPF maps to the new ones while traffic continues. */
 @KernelTest
-class AdoptionTest extends SurroundedTest {
+class AdoptionTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_migrated_udp_flow_can_move_away_from_an_unavailable_target(Family family) {
-        run(family, story -> {
+        run(family, script -> {
             // A migration can leave a UDP flow's timestamp at 0. In the weeks before the jiffies clock wraps around, 0
             // looks like a time in the future. Simulate this with a future timestamp. The flow must still switch to
             // another target when its own becomes unavailable.
-            long meaningless = story.path().tables().now() + 100L * Setup.HZ;
+            long futureTimestamp = script.path().tables().now() + 100L * Setup.HZ;
             assertThat(adopt(
-                            story,
+                            script,
                             UDP,
                             State.ESTABLISHED,
-                            order -> FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, meaningless)))
+                            command -> FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, futureTimestamp)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
-            story.asks(story.udp(CLIENT, VIP));
-            LeavingRows.leave(story);
-            story.later(1.1);
-            Packet datagram = story.udp(CLIENT, VIP);
-            story.client(datagram).ending(TARGET).sent(story.forwarded(datagram, OTHER_TARGET));
+            script.sendRequest(script.udp(CLIENT, VIP));
+            UnavailableTargetRows.disableTarget(script);
+            script.advanceTime(1.1);
+            Packet datagram = script.udp(CLIENT, VIP);
+            script.fromClient(datagram).ending(TARGET).sent(script.forwarded(datagram, OTHER_TARGET));
         });
     }
 
@@ -60,130 +60,130 @@ class AdoptionTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_upgrade_does_not_copy_a_flow_that_has_just_ended_in_the_new_table(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.path().tables().end(story.key(CLIENT, VIP, TCP));
+        run(family, script -> {
+            script.handshake();
+            script.path().tables().end(script.key(CLIENT, VIP, TCP));
             for (State state : List.of(State.ESTABLISHED, State.REPLACED)) {
-                assertThat(adopt(story, TCP, state, order -> {})).isEqualTo(FlowCommandAbi.ORDER_KEPT);
+                assertThat(adopt(script, TCP, state, command -> {})).isEqualTo(FlowCommandAbi.ORDER_KEPT);
             }
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            story.later(5);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            script.advanceTime(5);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, command -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_migrated_half_open_connection_completes_but_reports_no_handshake_time(Family family) {
-        run(family, story -> {
-            story.node(Setup::withEvents);
-            assertThat(adopt(story, TCP, State.SYN_SENT, order -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            story.answers(story.synAck(TARGET, CLIENT));
-            Packet ack = story.tcp(CLIENT, VIP, ACK);
-            story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
-            List<Long> micros = new ArrayList<>();
-            try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
-                ring.consume(event -> micros.add(NodeAbi.Event.HANDSHAKE.get(event)), Integer.MAX_VALUE);
+        run(family, script -> {
+            script.configure(Setup::withEvents);
+            assertThat(adopt(script, TCP, State.SYN_SENT, command -> {})).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            script.sendReply(script.synAck(TARGET, CLIENT));
+            Packet ack = script.tcp(CLIENT, VIP, ACK);
+            script.fromClient(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(script.forwarded(ack));
+            List<Long> handshakeMicros = new ArrayList<>();
+            try (RingBuffer ring = new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
+                ring.consume(event -> handshakeMicros.add(NodeAbi.Event.HANDSHAKE.get(event)), Integer.MAX_VALUE);
             }
-            assertThat(micros).containsExactly(0L);
+            assertThat(handshakeMicros).containsExactly(0L);
         });
     }
 
     @Test
     void migration_keeps_the_newer_of_two_sni_connections_from_the_same_client_port() {
-        run(Family.V4, story -> {
-            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
+        run(Family.V4, script -> {
+            assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(1, Setup.HZ / 4)))
                     .isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, Setup.HZ))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
-            assertThat(story.path().tables().count(State.ESTABLISHED)).isEqualTo(1);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(script, TCP, State.REPLACED, spliced(1, Setup.HZ))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
+            assertThat(script.path().tables().count(State.ESTABLISHED)).isEqualTo(1);
         });
     }
 
     @Test
     void an_sni_connection_is_migrated_even_if_an_ended_connection_used_the_same_port() {
-        run(Family.V4, story -> {
-            assertThat(adopt(story, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+        run(Family.V4, script -> {
+            assertThat(adopt(script, TCP, State.REPLACED, spliced(1, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, spliced(2, 0))).isEqualTo(FlowCommandAbi.ORDER_DONE);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_migrated_connection_keeps_its_translation_between_ipv4_and_ipv6(Family family) {
-        run(family, story -> {
-            Crossing connection = Crossing.start(story);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(adopt(story, TCP, State.ESTABLISHED, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
-            story.path().rereadCounters();
-            connection.answers(connection.reply(ACK));
-            connection.exchanges();
+        run(family, script -> {
+            CrossFamilyConnection connection = CrossFamilyConnection.start(script);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
+            script.path().invalidateCounters();
+            connection.sendReply(connection.reply(ACK));
+            connection.exchangeData();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_half_open_cross_family_connection_survives_a_migration(Family family) {
-        run(family, story -> {
-            Crossing connection = Crossing.start(story);
-            assertThat(adopt(story, TCP, State.SYN_SENT, crossing(story))).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            connection.completes().exchanges();
+        run(family, script -> {
+            CrossFamilyConnection connection = CrossFamilyConnection.start(script);
+            assertThat(adopt(script, TCP, State.SYN_SENT, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_DONE);
+            connection.completeHandshake().exchangeData();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void replies_of_per_datagram_flows_are_still_forwarded_after_an_upgrade(Family family) {
-        run(family, story -> {
+        run(family, script -> {
             List<Role> targets = List.of(TARGET, OTHER_TARGET);
             for (Role target : targets) {
-                assertThat(adopt(story, UDP, State.PER_DATAGRAM, order -> aim(order, target, family)))
+                assertThat(adopt(script, UDP, State.PER_DATAGRAM, command -> setTarget(command, target, family)))
                         .isEqualTo(FlowCommandAbi.ORDER_DONE);
             }
-            targets.forEach(target -> story.answers(story.udp(target, CLIENT)));
-            assertThat(story.path().tables().flowCount()).isZero();
+            targets.forEach(target -> script.sendReply(script.udp(target, CLIENT)));
+            assertThat(script.path().tables().flowCount()).isZero();
         });
     }
 
-    private static Consumer<MemorySegment> crossing(Story story) {
-        Family targets = Crossing.other(story.family());
-        int source = new SourceTable(story.path().objects()::map).number(Modes.HOST.address(targets));
-        return order -> {
-            aim(order, TARGET, targets);
-            FlowCommandAbi.FlowOrder.MODE.set(order, FlowAbi.MODE_FULL_NAT | FlowAbi.MODE_CROSS_FAMILY);
-            FlowCommandAbi.FlowOrder.SOURCE.set(order, source);
-            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(order, Modes.FIRST_PORT);
+    private static Consumer<MemorySegment> crossFamily(PacketScript script) {
+        Family targetFamily = CrossFamilyConnection.otherFamily(script.family());
+        int sourceIndex = new SourceTable(script.path().objects()::map).number(Modes.HOST.address(targetFamily));
+        return command -> {
+            setTarget(command, TARGET, targetFamily);
+            FlowCommandAbi.FlowOrder.MODE.set(command, FlowAbi.MODE_FULL_NAT | FlowAbi.MODE_CROSS_FAMILY);
+            FlowCommandAbi.FlowOrder.SOURCE.set(command, sourceIndex);
+            FlowCommandAbi.FlowOrder.SOURCE_PORT.set(command, Modes.FIRST_PORT);
         };
     }
 
-    private static void aim(MemorySegment order, Role target, Family family) {
+    private static void setTarget(MemorySegment command, Role target, Family family) {
         for (int word = 0; word < FlowCommandAbi.FlowOrder.TARGET.count(); word++) {
-            FlowCommandAbi.FlowOrder.TARGET.set(order, word, 0);
+            FlowCommandAbi.FlowOrder.TARGET.set(command, word, 0);
         }
-        Addresses.put(FlowCommandAbi.FlowOrder.TARGET, order, target.address(family));
-        FlowCommandAbi.FlowOrder.TARGET_PORT.set(order, target.port());
-        FlowCommandAbi.FlowOrder.INDEX.set(order, Setup.index(target, family));
+        Addresses.put(FlowCommandAbi.FlowOrder.TARGET, command, target.address(family));
+        FlowCommandAbi.FlowOrder.TARGET_PORT.set(command, target.port());
+        FlowCommandAbi.FlowOrder.INDEX.set(command, Setup.index(target, family));
     }
 
-    private static Consumer<MemorySegment> spliced(int offset, long age) {
-        return order -> {
-            FlowCommandAbi.FlowOrder.SCALES.set(order, 8);
-            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(order, offset);
-            FlowCommandAbi.FlowOrder.AGE.set(order, age);
+    private static Consumer<MemorySegment> spliced(int offset, long ageJiffies) {
+        return command -> {
+            FlowCommandAbi.FlowOrder.SCALES.set(command, 8);
+            FlowCommandAbi.FlowOrder.ACKNOWLEDGMENT.set(command, offset);
+            FlowCommandAbi.FlowOrder.AGE.set(command, ageJiffies);
         };
     }
 
     /** Inserts a new flow between CLIENT and TARGET as if it were copied from the previous BPF maps. */
-    private static int adopt(Story story, int protocol, State state, Consumer<MemorySegment> more) {
-        return story.path().tables().order(story.key(CLIENT, VIP, protocol), order -> {
-            aim(order, TARGET, story.family());
+    private static int adopt(PacketScript script, int protocol, State state, Consumer<MemorySegment> customizer) {
+        return script.path().tables().sendCommand(script.key(CLIENT, VIP, protocol), command -> {
+            setTarget(command, TARGET, script.family());
             for (int i = 0; i < FlowCommandAbi.FlowOrder.PROXY.count(); i++) {
-                FlowCommandAbi.FlowOrder.PROXY.set(order, i, Setup.PROXY >>> 8 * i);
+                FlowCommandAbi.FlowOrder.PROXY.set(command, i, Setup.PROXY >>> 8 * i);
             }
-            FlowCommandAbi.FlowOrder.STATE.set(order, state.ordinal());
-            FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_ADOPT);
-            more.accept(order);
+            FlowCommandAbi.FlowOrder.STATE.set(command, state.ordinal());
+            FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_ADOPT);
+            customizer.accept(command);
         });
     }
 }

@@ -3,7 +3,7 @@ package io.weir.packet;
 import static io.weir.stats.Reason.HELLO_DROPPED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.SniTables.Outcome;
 import io.weir.packet.Transport.Tcp;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,86 +28,86 @@ final class BindingRace {
     private static final int ROUNDS = 2;
 
     private static final int SEGMENTS = 4;
-    private static final int SPINS = 5000; // bounds the spin-wait, because the other thread may not be running
+    private static final int MAX_SPINS = 5000; // bounds the spin-wait, because the other thread may not be running
 
     private final DataPath path;
-    private final List<Conversation> all = new ArrayList<>();
+    private final List<SimulatedConnection> connections = new ArrayList<>();
 
     BindingRace(DataPath path) {
         this.path = path;
     }
 
     void run(Random random) {
-        byte[] hello = ClientHello.of(Tenants.NAME);
-        byte[] stream = ClientHello.join(hello, ClientHello.noise(ROUNDS * SEGMENTS));
+        byte[] hello = ClientHello.of(SniFixture.NAME);
+        byte[] stream = ClientHello.join(hello, ClientHello.randomBytes(ROUNDS * SEGMENTS));
         Counters before = path.counters();
         for (int i = 0; i < CONNECTIONS; i++) {
-            Conversation one = new Conversation(path, random, FIRST_PORT + i, stream);
+            SimulatedConnection connection = new SimulatedConnection(path, random, FIRST_PORT + i, stream);
             int acknowledged = i % 2 * 50;
-            one.settle();
-            one.send(0, acknowledged);
-            one.send(acknowledged, hello.length);
-            one.settle(Conversation.Leg.FROM_CLIENT, Conversation.Leg.TO_CLIENT, Conversation.Leg.TO_TARGET);
-            all.add(one);
+            connection.deliverAll();
+            connection.send(0, acknowledged);
+            connection.send(acknowledged, hello.length);
+            connection.deliverAll(SimulatedConnection.Leg.FROM_CLIENT, SimulatedConnection.Leg.TO_CLIENT, SimulatedConnection.Leg.TO_TARGET);
+            connections.add(connection);
         }
         for (int from = hello.length; from < stream.length; from += SEGMENTS) {
-            for (Conversation one : all) {
-                IntStream.range(from, from + SEGMENTS).forEach(at -> one.send(at, at + 1));
+            for (SimulatedConnection connection : connections) {
+                IntStream.range(from, from + SEGMENTS).forEach(offset -> connection.send(offset, offset + 1));
             }
-            round();
+            runRound();
         }
-        all.forEach(Conversation::settle);
-        assertThat(all.stream().filter(one -> one.delivered() < stream.length).count())
+        connections.forEach(SimulatedConnection::deliverAll);
+        assertThat(connections.stream().filter(connection -> connection.deliveredBytes() < stream.length).count())
                 .as("connections with missing data must not outnumber the counted drops")
                 .isLessThanOrEqualTo(path.counters().since(before).reasons().getOrDefault(HELLO_DROPPED, 0L));
-        for (Conversation one : all) {
+        for (SimulatedConnection connection : connections) {
             for (int i = 0; i < 3; i++) {
-                one.clientRepeats(stream.length + 1);
-                one.targetRepeats();
-                one.settle();
+                connection.retransmitFromClient(stream.length + 1);
+                connection.retransmitFromTarget();
+                connection.deliverAll();
             }
         }
-        assertThat(all).allMatch(Conversation::isClosed);
+        assertThat(connections).allMatch(SimulatedConnection::isClosed);
         assertThat(path.counters().since(before).flows()).isEqualTo(CONNECTIONS);
-        assertThat(path.hellos().counted()).hasSize(CONNECTIONS).containsOnly(Outcome.ROUTED);
-        assertThat(path.hellos().waiting()).isEmpty();
+        assertThat(path.hellos().takeOutcomes()).hasSize(CONNECTIONS).containsOnly(Outcome.ROUTED);
+        assertThat(path.hellos().pending()).isEmpty();
     }
 
-    private void round() {
-        AtomicInteger arrived = new AtomicInteger();
-        List<CompletableFuture<List<Conversation.Flight>>> sides =
-                List.of(side(Conversation.Leg.FROM_CLIENT, arrived), side(Conversation.Leg.FROM_TARGET, arrived));
-        for (CompletableFuture<List<Conversation.Flight>> side : sides) {
-            for (Conversation.Flight flight : side.join()) {
-                Tcp segment = Tcp.in(flight.frame());
-                all.get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT)
-                        .flights()
-                        .add(flight);
+    private void runRound() {
+        AtomicInteger barrier = new AtomicInteger();
+        List<CompletableFuture<List<SimulatedConnection.InFlightPacket>>> senders =
+                List.of(startSender(SimulatedConnection.Leg.FROM_CLIENT, barrier), startSender(SimulatedConnection.Leg.FROM_TARGET, barrier));
+        for (CompletableFuture<List<SimulatedConnection.InFlightPacket>> sender : senders) {
+            for (SimulatedConnection.InFlightPacket packet : sender.join()) {
+                Tcp segment = Tcp.parse(packet.frame());
+                connections.get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT)
+                        .inFlight()
+                        .add(packet);
             }
         }
-        all.forEach(one -> one.settle(Conversation.Leg.FED, Conversation.Leg.TO_TARGET));
+        connections.forEach(connection -> connection.deliverAll(SimulatedConnection.Leg.INJECTED, SimulatedConnection.Leg.TO_TARGET));
     }
 
-    private CompletableFuture<List<Conversation.Flight>> side(Conversation.Leg leg, AtomicInteger arrived) {
-        List<List<Conversation.Flight>> packets =
-                all.stream().map(one -> one.take(leg)).toList();
+    private CompletableFuture<List<SimulatedConnection.InFlightPacket>> startSender(SimulatedConnection.Leg leg, AtomicInteger barrier) {
+        List<List<SimulatedConnection.InFlightPacket>> packets =
+                connections.stream().map(connection -> connection.take(leg)).toList();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    List<Conversation.Flight> results = new ArrayList<>();
+                    List<SimulatedConnection.InFlightPacket> results = new ArrayList<>();
                     for (int i = 0; i < CONNECTIONS; i++) {
-                        arrived.incrementAndGet();
-                        for (int spin = 0; spin < SPINS && arrived.get() < 2 * (i + 1); spin++) {
+                        barrier.incrementAndGet();
+                        for (int spin = 0; spin < MAX_SPINS && barrier.get() < 2 * (i + 1); spin++) {
                             Thread.onSpinWait();
                         }
-                        for (Conversation.Flight flight : packets.get(i)) {
-                            all.get(i).cross(flight).ifPresent(results::add);
+                        for (SimulatedConnection.InFlightPacket packet : packets.get(i)) {
+                            connections.get(i).runDataPath(packet).ifPresent(results::add);
                         }
                     }
                     path.hellos()
-                            .fed()
-                            .forEach(frame -> results.add(new Conversation.Flight(Conversation.Leg.FED, frame)));
+                            .takeInjected()
+                            .forEach(frame -> results.add(new SimulatedConnection.InFlightPacket(SimulatedConnection.Leg.INJECTED, frame)));
                     return results;
                 },
-                work -> new Thread(work).start()); // the new thread inherits the network namespace
+                task -> new Thread(task).start()); // the new thread inherits the network namespace
     }
 }

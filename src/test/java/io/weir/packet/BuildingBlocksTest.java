@@ -61,7 +61,7 @@ class BuildingBlocksTest {
 
     @BeforeAll
     static void load() {
-        try (BpfObject object = BpfObject.open("blocks", Clang.object(PROGRAMS, "-fno-jump-tables"))) {
+        try (BpfObject object = BpfObject.open("blocks", Clang.compileBpf(PROGRAMS, "-fno-jump-tables"))) {
             object.load();
             swapEnds = object.program("swap_ends").loaded();
             changeLate = object.program("change_late").loaded();
@@ -86,8 +86,8 @@ class BuildingBlocksTest {
                 new Transport.Udp(from.port(), to.port(), true, data)
             }) {
                 Packet packet = Packet.between(family, from, to, transport);
-                Packet swapped = packet.outOf(to.address(family), to.port() + 1).toward(from);
-                assertThat(TestRun.packet(packet.frame()).on(swapEnds).packet()).isEqualTo(swapped.frame());
+                Packet swapped = packet.withSource(to.address(family), to.port() + 1).withDestination(from);
+                assertThat(TestRun.packet(packet.frame()).run(swapEnds).packet()).isEqualTo(swapped.frame());
             }
         }
     }
@@ -95,15 +95,15 @@ class BuildingBlocksTest {
     @Test
     void a_late_flow_update_is_ignored_if_another_flow_has_reused_the_table_slot() {
         for (int event = 0; event < 3; event++) {
-            assertThat(change(1, event)).isEqualTo(CHANGED);
-            assertThat(change(2, event)).isEqualTo(UNCHANGED);
+            assertThat(runLateUpdate(1, event)).isEqualTo(CHANGED);
+            assertThat(runLateUpdate(2, event)).isEqualTo(UNCHANGED);
         }
     }
 
-    private static int change(int client, int event) {
+    private static int runLateUpdate(int client, int event) {
         byte[] frame = new byte[64];
         frame[0] = (byte) client;
         frame[1] = (byte) event;
-        return TestRun.packet(frame).on(changeLate).action();
+        return TestRun.packet(frame).run(changeLate).action();
     }
 }

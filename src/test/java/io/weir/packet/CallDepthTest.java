@@ -30,7 +30,7 @@ class CallDepthTest {
     private static final int MAX_FRAMES = 6;
 
     /** Before Linux 6.9, the verifier rounds each stack frame, even an empty one, up to a multiple of this size. */
-    private static final int FRAME_UNIT = 32;
+    private static final int FRAME_ALIGNMENT = 32;
 
     private static final int FRAME_POINTER = 10;
 
@@ -49,7 +49,7 @@ class CallDepthTest {
 
         int bytes() {
             return frames.stream()
-                    .mapToInt(frame -> Math.ceilDiv(Math.max(frame.bytes(), 1), FRAME_UNIT) * FRAME_UNIT)
+                    .mapToInt(frame -> Math.ceilDiv(Math.max(frame.bytes(), 1), FRAME_ALIGNMENT) * FRAME_ALIGNMENT)
                     .sum();
         }
 
@@ -86,7 +86,7 @@ class CallDepthTest {
      */
     @Test
     void the_stack_estimate_follows_every_kind_of_call() {
-        byte[] object = Clang.object("""
+        byte[] object = Clang.compileBpf("""
                 #include <linux/bpf.h>
                 #include <bpf/bpf_helpers.h>
                 #define FILL(bytes) char room[bytes] __attribute__((aligned(8))); bpf_probe_read_kernel(room, bytes, 0)
@@ -118,12 +118,12 @@ class CallDepthTest {
     }
 
     private static Chain deepest(BpfElf elf, Function function, Comparator<Chain> order) {
-        Chain below = elf.callees(function).stream()
+        Chain calleeChain = elf.callees(function).stream()
                 .map(callee -> deepest(elf, callee, order))
                 .max(order)
                 .orElse(new Chain(List.of()));
-        Frame own = new Frame(function.name(), stackBytes(elf.instructions(function)));
-        return new Chain(Stream.concat(Stream.of(own), below.frames().stream()).toList());
+        Frame frame = new Frame(function.name(), stackBytes(elf.instructions(function)));
+        return new Chain(Stream.concat(Stream.of(frame), calleeChain.frames().stream()).toList());
     }
 
     /**
@@ -133,21 +133,21 @@ class CallDepthTest {
     private static int stackBytes(List<Instruction> code) {
         boolean[] isFramePointer = new boolean[FRAME_POINTER + 1];
         isFramePointer[FRAME_POINTER] = true;
-        int lowest = 0;
-        for (Instruction one : code) {
-            int kind = one.opcode() & 7;
-            boolean stores = kind == CLASS_STORE || kind == CLASS_STORE_REGISTER;
-            if (stores
-                    ? isFramePointer[one.destination()]
-                    : kind == CLASS_LOAD_REGISTER && isFramePointer[one.source()]) {
-                lowest = Math.min(lowest, one.offset());
-            } else if (one.opcode() == ADD_IMMEDIATE && isFramePointer[one.destination()]) {
-                lowest = Math.min(lowest, one.immediate());
+        int minOffset = 0;
+        for (Instruction instruction : code) {
+            int instructionClass = instruction.opcode() & 7;
+            boolean isStore = instructionClass == CLASS_STORE || instructionClass == CLASS_STORE_REGISTER;
+            if (isStore
+                    ? isFramePointer[instruction.destination()]
+                    : instructionClass == CLASS_LOAD_REGISTER && isFramePointer[instruction.source()]) {
+                minOffset = Math.min(minOffset, instruction.offset());
+            } else if (instruction.opcode() == ADD_IMMEDIATE && isFramePointer[instruction.destination()]) {
+                minOffset = Math.min(minOffset, instruction.immediate());
             }
-            if (!stores && kind != CLASS_JUMP && kind != CLASS_JUMP32) {
-                isFramePointer[one.destination()] = one.opcode() == MOVE_REGISTER && isFramePointer[one.source()];
+            if (!isStore && instructionClass != CLASS_JUMP && instructionClass != CLASS_JUMP32) {
+                isFramePointer[instruction.destination()] = instruction.opcode() == MOVE_REGISTER && isFramePointer[instruction.source()];
             }
         }
-        return -lowest;
+        return -minOffset;
     }
 }

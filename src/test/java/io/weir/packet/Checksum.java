@@ -41,7 +41,7 @@ public final class Checksum {
     }
 
     /** Whether the checksum is valid. Call this after summing all the data, including its checksum field. */
-    public boolean isRight() {
+    public boolean isValid() {
         return sum == 0xffff;
     }
 }

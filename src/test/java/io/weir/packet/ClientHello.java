@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** Writes ClientHellos (RFC 8446 section 4.1.2). */
 public final class ClientHello {
 
-    static final int RECORD_MOST = 1 << 14;
+    static final int MAX_RECORD_BYTES = 1 << 14;
 
     private static final int KEY_SHARE = 51;
     private static final int ENCRYPTED_HELLO = 0xfe0d;
@@ -23,13 +23,13 @@ public final class ClientHello {
 
     /** Builds a short ClientHello whose only extension is the server name. */
     public static byte[] of(String name) {
-        return records(message(name(name)), RECORD_MOST);
+        return records(message(sniExtension(name)), MAX_RECORD_BYTES);
     }
 
-    /** Builds a ClientHello of the given length. Its last extension is the server name {@link Tenants#NAME}. */
+    /** Builds a ClientHello of the given length. Its last extension is the server name {@link SniFixture#NAME}. */
     static byte[] ofLength(int bytes) {
-        int second = bytes > RECORD_MOST + 5 ? 5 : 0;
-        return records(message(filler(bytes - of(Tenants.NAME).length - 4 - second), name(Tenants.NAME)), RECORD_MOST);
+        int secondHeaderBytes = bytes > MAX_RECORD_BYTES + 5 ? 5 : 0;
+        return records(message(keyShareExtension(bytes - of(SniFixture.NAME).length - 4 - secondHeaderBytes), sniExtension(SniFixture.NAME)), MAX_RECORD_BYTES);
     }
 
     /**
@@ -37,14 +37,14 @@ public final class ClientHello {
      * a key share of the given size, and an Encrypted Client Hello (ECH). The ECH payload is a decoy: it looks like a
      * server name extension for a different SNI route.
      */
-    static byte[] ofBrowser(String name, int keyShare, Random random) {
+    static byte[] ofBrowser(String name, int keyShareBytes, Random random) {
         List<byte[]> extensions = new ArrayList<>(List.of(
                 extension(0x0a0a + 0x1010 * random.nextInt(8), new byte[0]),
                 extension(0xfafa, new byte[1]),
                 extension(43, new byte[] {4, 3, 4, 3, 3}),
-                extension(ENCRYPTED_HELLO, name(name.equals(Tenants.NAME) ? "inner.example.com" : Tenants.NAME)),
-                filler(keyShare),
-                name(name)));
+                extension(ENCRYPTED_HELLO, sniExtension(name.equals(SniFixture.NAME) ? "inner.example.com" : SniFixture.NAME)),
+                keyShareExtension(keyShareBytes),
+                sniExtension(name)));
         Collections.shuffle(extensions, random);
         return message(extensions.toArray(byte[][]::new));
     }
@@ -59,9 +59,9 @@ public final class ClientHello {
                 new byte[] {1, 0},
                 vector(join(
                         new byte[] {3, 3},
-                        noise(32),
+                        randomBytes(32),
                         new byte[] {32},
-                        noise(32),
+                        randomBytes(32),
                         vector(ciphers),
                         new byte[] {1, 0},
                         extensions.length == 0 ? new byte[0] : vector(join(extensions)))));
@@ -70,23 +70,23 @@ public final class ClientHello {
     /** Splits a message into TLS records with at most {@code size} bytes of payload each. */
     static byte[] records(byte[] message, int size) {
         ByteArrayOutputStream records = new ByteArrayOutputStream();
-        for (int at = 0; at < message.length; at += size) {
+        for (int offset = 0; offset < message.length; offset += size) {
             records.writeBytes(new byte[] {22, 3, 1});
-            records.writeBytes(vector(Arrays.copyOfRange(message, at, Math.min(message.length, at + size))));
+            records.writeBytes(vector(Arrays.copyOfRange(message, offset, Math.min(message.length, offset + size))));
         }
         return records.toByteArray();
     }
 
-    static byte[] name(String name) {
+    static byte[] sniExtension(String name) {
         return extension(0, vector(join(new byte[1], vector(name.getBytes(ISO_8859_1)))));
     }
 
-    static byte[] filler(int bytes) {
-        return extension(KEY_SHARE, noise(bytes));
+    static byte[] keyShareExtension(int bytes) {
+        return extension(KEY_SHARE, randomBytes(bytes));
     }
 
     /** Bytes without a repeating pattern, so that a misplaced byte is detected. */
-    static byte[] noise(int count) {
+    static byte[] randomBytes(int count) {
         byte[] bytes = new byte[count];
         new Random(count).nextBytes(bytes);
         return bytes;

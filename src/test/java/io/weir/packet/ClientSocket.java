@@ -10,61 +10,61 @@ import java.util.Arrays;
 import java.util.stream.Stream;
 
 /** One UDP socket of CLIENT that sends to a {@code :per-datagram} listener. */
-record ClientSocket(Story story, Mode mode) {
+record ClientSocket(PacketScript script, Mode mode) {
 
     enum Mode {
         NAT("NAT", Modes.of()),
         FULL_NAT("full NAT", FullNatRows.FULL_NAT),
-        DIRECT("direct return", DirectWay.ALL.getFirst().modes());
+        DIRECT("direct return", DsrVariant.ALL.getFirst().modes());
 
-        final String words;
+        final String description;
         final Modes modes;
 
-        Mode(String words, Modes modes) {
-            this.words = words;
+        Mode(String description, Modes modes) {
+            this.description = description;
             this.modes = modes;
         }
     }
 
-    void uses(Pooling pooling, Role... targets) {
-        PoolRows.pool(story, pooling, targets);
+    void setPool(Pooling pooling, Role... targets) {
+        PoolRows.setPool(script, pooling, targets);
     }
 
     Packet datagram() {
-        return story.udp(CLIENT, VIP, 100);
+        return script.udp(CLIENT, VIP, 100);
     }
 
     Packet forwarded(Packet packet, Role target) {
         return switch (mode) {
-            case NAT -> story.forwarded(packet, target);
-            case FULL_NAT -> Translated.usual(story).to(target).forwarded(packet);
+            case NAT -> script.forwarded(packet, target);
+            case FULL_NAT -> SnatConnection.defaults(script).withTarget(target).forwarded(packet);
             case DIRECT -> packet.routed(target.side(), target);
         };
     }
 
     /** Sends a series of datagrams, and expects them to reach the given targets in this order. */
-    void reaches(Role... targets) {
+    void assertReaches(Role... targets) {
         for (Role target : targets) {
-            story.client(datagram())
+            script.fromClient(datagram())
                     .sentTo(target, datagram(), forwarded(datagram(), target).frame());
         }
     }
 
     /** Sends a packet, and returns the target that receives it, judging by the destination MAC. Checks no counters. */
-    Role sends(Packet packet) {
+    Role send(Packet packet) {
         byte[] frame =
-                story.path().pass(story.hook(), Side.CLIENTS, packet.frame(), 0).frame();
+                script.path().process(script.hook(), Side.CLIENTS, packet.frame(), 0).frame();
         return receiver(frame);
     }
 
-    Packet answer(Role target) {
-        Packet answer = story.udp(target, CLIENT, 100);
-        return mode == Mode.NAT ? answer : Translated.usual(story).reply(answer);
+    Packet reply(Role target) {
+        Packet reply = script.udp(target, CLIENT, 100);
+        return mode == Mode.NAT ? reply : SnatConnection.defaults(script).reply(reply);
     }
 
-    void isAnsweredBy(Role... targets) {
+    void assertRepliesFrom(Role... targets) {
         for (Role target : mode == Mode.DIRECT ? new Role[0] : targets) {
-            story.target(answer(target)).sent(Translated.usual(story).returned(answer(target)));
+            script.fromTarget(reply(target)).sent(SnatConnection.defaults(script).returned(reply(target)));
         }
     }
 
@@ -72,8 +72,8 @@ record ClientSocket(Story story, Mode mode) {
      * Asserts that the flow table has {@code count} records in state PER_DATAGRAM, and no half-open or established
      * flow. With direct server return, no records are expected.
      */
-    void hasRecords(int count) {
-        DataPathTables tables = story.path().tables();
+    void assertRecordCount(int count) {
+        DataPathTables tables = script.path().tables();
         assertThat(tables.count(State.PER_DATAGRAM)).isEqualTo(mode == Mode.DIRECT ? 0 : count);
         assertThat(tables.read().halfOpen()).isEmpty();
         assertThat(tables.flowCount()).isZero();

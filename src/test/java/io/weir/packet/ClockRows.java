@@ -16,38 +16,38 @@ import java.util.List;
  */
 final class ClockRows {
 
-    private static final double AHEAD = -2;
+    private static final double SKEW_SECONDS = -2;
 
     private ClockRows() {}
 
     static List<Row> all() {
         return List.of(
-                Row.of("a UDP flow with a timestamp one tick in the future keeps its target", story -> {
-                    story.exchange();
-                    story.weights(OTHER_TARGET);
-                    story.later(AHEAD);
-                    story.asks(story.udp(CLIENT, VIP));
+                Row.of("a UDP flow with a timestamp one tick in the future keeps its target", script -> {
+                    script.establishUdp();
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(SKEW_SECONDS);
+                    script.sendRequest(script.udp(CLIENT, VIP));
                 }),
-                Row.of("a half-open UDP flow with a timestamp one tick in the future keeps its target", story -> {
-                    story.asks(story.udp(CLIENT, VIP));
-                    story.weights(OTHER_TARGET);
-                    story.later(AHEAD);
-                    story.asks(story.udp(CLIENT, VIP));
-                    assertThat(story.halfOpen(CLIENT, VIP, UDP)).isPresent();
+                Row.of("a half-open UDP flow with a timestamp one tick in the future keeps its target", script -> {
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(SKEW_SECONDS);
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    assertThat(script.halfOpen(CLIENT, VIP, UDP)).isPresent();
                 }),
-                Row.of("a retransmitted SYN keeps its target if the clock is one tick behind", story -> {
-                    Packet syn = story.syn(CLIENT, VIP);
-                    story.client(syn).counting(Counters.Count.SYNS).sent(story.forwarded(syn));
-                    story.weights(OTHER_TARGET);
-                    story.later(AHEAD);
-                    story.asks(syn);
+                Row.of("a retransmitted SYN keeps its target if the clock is one tick behind", script -> {
+                    Packet syn = script.syn(CLIENT, VIP);
+                    script.fromClient(syn).counting(Counters.Count.SYNS).sent(script.forwarded(syn));
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(SKEW_SECONDS);
+                    script.sendRequest(syn);
                 }),
-                Row.of("a SYN continues a flow whose timestamp is one tick in the future", story -> {
-                    story.handshake();
-                    story.weights(OTHER_TARGET);
-                    story.later(AHEAD);
-                    story.asks(story.syn(CLIENT, VIP));
-                    story.asks(story.tcp(CLIENT, VIP, ACK));
+                Row.of("a SYN continues a flow whose timestamp is one tick in the future", script -> {
+                    script.handshake();
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(SKEW_SECONDS);
+                    script.sendRequest(script.syn(CLIENT, VIP));
+                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                 }));
     }
 }

@@ -43,19 +43,19 @@ import org.junit.jupiter.params.provider.EnumSource;
  * finds out by sending TCP probes.
  */
 @KernelTest
-class ClosedElsewhereTest extends SurroundedTest {
+class ClosedElsewhereTest extends PacketNamespaceTest {
 
     @Test
     void peers_get_one_report_for_each_change_of_the_fin_and_rst_flags() {
-        runReplicating(Family.V4, story -> {
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, RST));
-            story.later(2);
-            story.asks(story.tcp(CLIENT, VIP, ACK));
-            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
-            assertThat(flagsOfEvents(story, NodeAbi.EVENT_CLOSE_FLAGS))
+        runReplicating(Family.V4, script -> {
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            script.advanceTime(2);
+            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+            script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
+            script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
+            script.sendReply(script.tcp(TARGET, CLIENT, FIN | ACK));
+            assertThat(flagsOfEvents(script, NodeAbi.EVENT_CLOSE_FLAGS))
                     .containsExactly(RESET, 0, CLIENT_FIN, CLIENT_FIN | TARGET_FIN);
         });
     }
@@ -69,12 +69,12 @@ class ClosedElsewhereTest extends SurroundedTest {
                 new Case(CLIENT_FIN | TARGET_FIN, State.CLOSING),
                 new Case(TARGET_FIN | RESET, State.CLOSING),
                 new Case(RESET | CLOSED_BY_TARGET, State.CLOSING))) {
-            runReplicating(Family.V4, story -> {
-                report(story, peerFlow(story), 0);
-                report(story, peerFlow(story), reported.flags());
-                assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
-                assertFlow(story, reported.state(), reported.flags());
-                assertThat(flagsOfEvents(story, NodeAbi.EVENT_CLOSE_FLAGS)).containsExactly(reported.flags());
+            runReplicating(Family.V4, script -> {
+                receivePeerReport(script, peerFlow(script), 0);
+                receivePeerReport(script, peerFlow(script), reported.flags());
+                assertThat(script.path().replicas().claim(PEER, _ -> true)).isEqualTo(1);
+                assertFlow(script, reported.state(), reported.flags());
+                assertThat(flagsOfEvents(script, NodeAbi.EVENT_CLOSE_FLAGS)).containsExactly(reported.flags());
             });
         }
     }
@@ -82,79 +82,79 @@ class ClosedElsewhereTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_connection_closes_even_if_its_two_fins_pass_through_different_nodes(Family family) {
-        runReplicating(family, story -> {
-            report(story, peerFlow(story), TARGET_FIN);
-            Packet fin = story.tcp(CLIENT, VIP, FIN | ACK);
-            story.path().pass(Hook.XDP, Side.CLIENTS, fin.frame(), 0);
-            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+        runReplicating(family, script -> {
+            receivePeerReport(script, peerFlow(script), TARGET_FIN);
+            Packet fin = script.tcp(CLIENT, VIP, FIN | ACK);
+            script.path().process(Hook.XDP, Side.CLIENTS, fin.frame(), 0);
+            assertFlow(script, State.CLOSING, CLIENT_FIN | TARGET_FIN);
         });
-        runReplicating(family, story -> {
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
+        runReplicating(family, script -> {
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
             // The node must ignore the FIN in this report. The reported flow is 100 seconds older than the local one,
             // so it is an earlier connection from the same client port.
-            report(story, peerFlow(story), TARGET_FIN);
-            assertFlow(story, State.ESTABLISHED, CLIENT_FIN);
-            report(story, PeerFlows.aged(peerFlow(story), Duration.ZERO), TARGET_FIN);
-            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+            receivePeerReport(script, peerFlow(script), TARGET_FIN);
+            assertFlow(script, State.ESTABLISHED, CLIENT_FIN);
+            receivePeerReport(script, PeerFlows.withAge(peerFlow(script), Duration.ZERO), TARGET_FIN);
+            assertFlow(script, State.CLOSING, CLIENT_FIN | TARGET_FIN);
         });
     }
 
     @Test
     void an_idle_flow_is_probed_three_times_after_a_takeover_or_a_fin() {
-        runReplicating(Family.V4, story -> {
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            report(story, peerFlow(story), 0);
-            story.path().shadows().claim(PEER, _ -> true);
-            assertThat(probesAfterSilence(story)).isEqualTo(3);
-            assertThat(probesAfterSilence(story)).isZero();
-            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            assertThat(probesAfterSilence(story)).isEqualTo(3);
+        runReplicating(Family.V4, script -> {
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            receivePeerReport(script, peerFlow(script), 0);
+            script.path().replicas().claim(PEER, _ -> true);
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
+            assertThat(probesAfterIdle(script)).isZero();
+            script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_replicated_flow_is_taken_over_and_probed_if_its_client_has_already_closed(Family family) {
-        for (int last : new int[] {RST, FIN | ACK}) {
-            runReplicating(family, story -> {
-                story.path()
-                        .pass(
+        for (int closeFlags : new int[] {RST, FIN | ACK}) {
+            runReplicating(family, script -> {
+                script.path()
+                        .process(
                                 Hook.XDP,
                                 Side.CLIENTS,
-                                story.tcp(CLIENT, VIP, last).frame(),
+                                script.tcp(CLIENT, VIP, closeFlags).frame(),
                                 0);
-                report(story, peerFlow(story), 0);
-                assertThat(story.path().shadows().size()).isZero();
-                assertThat(story.halfOpen(CLIENT, VIP, TCP)).isEmpty();
-                assertThat(probesAfterSilence(story)).isEqualTo(3);
+                receivePeerReport(script, peerFlow(script), 0);
+                assertThat(script.path().replicas().size()).isZero();
+                assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
+                assertThat(probesAfterIdle(script)).isEqualTo(3);
             });
         }
     }
 
     @Test
     void probing_of_an_idle_flow_stops_when_the_target_answers_or_the_connection_closes() {
-        runReplicating(Family.V4, story -> {
-            report(story, peerFlow(story), 0);
-            report(story, PeerFlows.flow(story.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
-            story.path().shadows().claim(PEER, _ -> true);
-            story.later(2);
-            story.answers(story.tcp(TARGET, CLIENT, ACK));
-            assertThat(probesAfterSilence(story)).isZero();
+        runReplicating(Family.V4, script -> {
+            receivePeerReport(script, peerFlow(script), 0);
+            receivePeerReport(script, PeerFlows.flow(script.family(), OTHER_CLIENT, VIP, TARGET, TCP), RESET);
+            script.path().replicas().claim(PEER, _ -> true);
+            script.advanceTime(2);
+            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+            assertThat(probesAfterIdle(script)).isZero();
         });
     }
 
     @Test
     void a_locally_opened_flow_gets_keepalive_probes_only_on_request() {
-        runReplicating(Family.V4, story -> {
-            story.handshake();
-            assertThat(probesAfterSilence(story)).isZero();
-            story.path()
+        runReplicating(Family.V4, script -> {
+            script.handshake();
+            assertThat(probesAfterIdle(script)).isZero();
+            script.path()
                     .tables()
-                    .order(
-                            story.key(CLIENT, VIP, TCP),
-                            order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_PROBE_ALL));
-            assertThat(probesAfterSilence(story)).isEqualTo(3);
+                    .sendCommand(
+                            script.key(CLIENT, VIP, TCP),
+                            command -> FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_PROBE_ALL));
+            assertThat(probesAfterIdle(script)).isEqualTo(3);
         });
     }
 
@@ -163,58 +163,58 @@ class ClosedElsewhereTest extends SurroundedTest {
     void a_connection_is_reset_if_a_peer_reports_that_it_was_deleted(Family family) {
         // Test both cases: the peer still owns the connection, or this node has just taken it over.
         for (boolean isPromoted : new boolean[] {false, true}) {
-            runReplicating(family, story -> {
-                Packet data = story.tcp(CLIENT, VIP, ACK);
-                report(story, peerFlow(story), 0);
+            runReplicating(family, script -> {
+                Packet data = script.tcp(CLIENT, VIP, ACK);
+                receivePeerReport(script, peerFlow(script), 0);
                 if (isPromoted) {
-                    story.client(data).promoting(TARGET).sent(story.forwarded(data));
+                    script.fromClient(data).promoting(TARGET).sent(script.forwarded(data));
                 }
-                story.path()
-                        .shadows()
-                        .remove(PEER, List.of(peerFlow(story).withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
-                assertThat(story.path().shadows().size()).isZero();
-                assertThat(story.path().tables().flowCount()).isEqualTo(1);
-                story.path().rereadCounters();
-                story.path().forgetSums(true);
-                story.client(data).answered(Reason.ENDED, Translated.reset(data));
+                script.path()
+                        .replicas()
+                        .remove(PEER, List.of(peerFlow(script).withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
+                assertThat(script.path().replicas().size()).isZero();
+                assertThat(script.path().tables().flowCount()).isEqualTo(1);
+                script.path().invalidateCounters();
+                script.path().disableChecksumOffload(true);
+                script.fromClient(data).replied(Reason.ENDED, SnatConnection.reset(data));
             });
         }
     }
 
     @Test
     void a_stale_report_from_a_peer_does_not_reopen_a_closed_dsr_flow() {
-        for (int close : new int[] {FIN | ACK, RST}) {
-            runReplicating(Family.V4, story -> {
-                takeOverDsrFlow(story);
-                story.path()
-                        .pass(
+        for (int closeFlags : new int[] {FIN | ACK, RST}) {
+            runReplicating(Family.V4, script -> {
+                takeOverDsrFlow(script);
+                script.path()
+                        .process(
                                 Hook.XDP,
                                 Side.CLIENTS,
-                                story.tcp(CLIENT, VIP, close).frame(),
+                                script.tcp(CLIENT, VIP, closeFlags).frame(),
                                 0);
-                story.later(10);
+                script.advanceTime(10);
 
-                report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(8)), 0);
-                assertFlow(story, State.ESTABLISHED, close == RST ? RESET : CLIENT_FIN | TARGET_FIN);
-                assertThat(story.path().shadows().size()).isZero();
+                receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(8)), 0);
+                assertFlow(script, State.ESTABLISHED, closeFlags == RST ? RESET : CLIENT_FIN | TARGET_FIN);
+                assertThat(script.path().replicas().size()).isZero();
 
-                report(story, dsrFlow(story, Duration.ofSeconds(1)), 0); // a new connection from the same port
-                assertThat(story.path().shadows().size()).isEqualTo(1);
+                receivePeerReport(script, dsrFlow(script, Duration.ofSeconds(1)), 0); // a new connection from the same port
+                assertThat(script.path().replicas().size()).isEqualTo(1);
             });
         }
     }
 
     @Test
     void a_fin_reported_by_a_peer_is_recorded_even_after_this_node_has_taken_over_the_dsr_flow() {
-        runReplicating(Family.V4, story -> {
-            takeOverDsrFlow(story);
+        runReplicating(Family.V4, script -> {
+            takeOverDsrFlow(script);
 
             // The node must ignore these FINs. The reported flow is too old to be the current connection.
-            report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
-            assertFlow(story, State.ESTABLISHED, 0);
+            receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(60)), CLIENT_FIN | TARGET_FIN);
+            assertFlow(script, State.ESTABLISHED, 0);
 
-            report(story, dsrFlow(story, PeerFlows.AGE.plusSeconds(3)), CLIENT_FIN | TARGET_FIN);
-            assertFlow(story, State.ESTABLISHED, CLIENT_FIN | TARGET_FIN);
+            receivePeerReport(script, dsrFlow(script, PeerFlows.AGE.plusSeconds(3)), CLIENT_FIN | TARGET_FIN);
+            assertFlow(script, State.ESTABLISHED, CLIENT_FIN | TARGET_FIN);
         });
     }
 
@@ -222,57 +222,57 @@ class ClosedElsewhereTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_half_closed_full_nat_flow_closes_when_a_peer_reports_the_second_fin(Family family) {
         // This node takes the flow over after the client's FIN. Then the peer reports the target's FIN.
-        runReplicating(family, story -> {
-            FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN);
+        runReplicating(family, script -> {
+            FlowRecord flow = takeOverFullNatFlow(script, CLIENT_FIN);
 
-            report(story, PeerFlows.aged(flow, PeerFlows.AGE.plusSeconds(3)), TARGET_FIN);
+            receivePeerReport(script, PeerFlows.withAge(flow, PeerFlows.AGE.plusSeconds(3)), TARGET_FIN);
 
-            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+            assertFlow(script, State.CLOSING, CLIENT_FIN | TARGET_FIN);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_stale_report_from_a_peer_does_not_reopen_a_closing_full_nat_flow(Family family) {
-        runReplicating(family, story -> {
-            FlowRecord flow = takeOverFullNatFlow(story, CLIENT_FIN | TARGET_FIN);
+        runReplicating(family, script -> {
+            FlowRecord flow = takeOverFullNatFlow(script, CLIENT_FIN | TARGET_FIN);
 
-            report(story, flow, CLIENT_FIN);
-            assertFlow(story, State.CLOSING, CLIENT_FIN | TARGET_FIN);
-            assertThat(story.path().shadows().size()).isZero();
+            receivePeerReport(script, flow, CLIENT_FIN);
+            assertFlow(script, State.CLOSING, CLIENT_FIN | TARGET_FIN);
+            assertThat(script.path().replicas().size()).isZero();
 
-            report(story, PeerFlows.aged(flow, Duration.ZERO), 0); // a new connection with the same ports
-            assertThat(story.path().shadows().size()).isEqualTo(1);
+            receivePeerReport(script, PeerFlows.withAge(flow, Duration.ZERO), 0); // a new connection with the same ports
+            assertThat(script.path().replicas().size()).isEqualTo(1);
         });
     }
 
-    private static FlowRecord takeOverFullNatFlow(Story story, int flags) {
-        story.forwardBy(Modes.of(Flag.FULL_NAT));
-        FlowRecord flow = Translated.usual(story).as(VIP, Modes.FIRST_PORT).asPeerHasIt();
-        report(story, flow, flags);
-        assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
+    private static FlowRecord takeOverFullNatFlow(PacketScript script, int flags) {
+        script.setModes(Modes.of(Flag.FULL_NAT));
+        FlowRecord flow = SnatConnection.defaults(script).withSource(VIP, Modes.FIRST_PORT).toReplica();
+        receivePeerReport(script, flow, flags);
+        assertThat(script.path().replicas().claim(PEER, _ -> true)).isEqualTo(1);
         return flow;
     }
 
-    private static void takeOverDsrFlow(Story story) {
-        report(story, dsrFlow(story, PeerFlows.AGE), 0);
-        assertThat(story.path().shadows().claim(PEER, _ -> true)).isEqualTo(1);
+    private static void takeOverDsrFlow(PacketScript script) {
+        receivePeerReport(script, dsrFlow(script, PeerFlows.AGE), 0);
+        assertThat(script.path().replicas().claim(PEER, _ -> true)).isEqualTo(1);
     }
 
-    private static FlowRecord dsrFlow(Story story, Duration age) {
-        return DirectWay.ALL.getFirst().of(PeerFlows.aged(peerFlow(story), age), TARGET);
+    private static FlowRecord dsrFlow(PacketScript script, Duration age) {
+        return DsrVariant.ALL.getFirst().applyTo(PeerFlows.withAge(peerFlow(script), age), TARGET);
     }
 
-    private static FlowRecord peerFlow(Story story) {
-        return PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, TCP);
+    private static FlowRecord peerFlow(PacketScript script) {
+        return PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, TCP);
     }
 
-    private static void report(Story story, FlowRecord flow, int flags) {
-        story.path().shadows().put(PEER, List.of(flow.withCloseFlags(new CloseFlags(flags))));
+    private static void receivePeerReport(PacketScript script, FlowRecord flow, int flags) {
+        script.path().replicas().put(PEER, List.of(flow.withCloseFlags(new CloseFlags(flags))));
     }
 
-    private static void assertFlow(Story story, State state, int flags) {
-        assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow())
+    private static void assertFlow(PacketScript script, State state, int flags) {
+        assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow())
                 .returns(state, Tables.Flow::state)
                 .returns(flags, Tables.Flow::flags);
     }
@@ -281,23 +281,23 @@ class ClosedElsewhereTest extends SurroundedTest {
      * Leaves all flows idle for five seconds, and runs the expiry timer. Returns the number of TCP probes that the
      * timer requested.
      */
-    private static int probesAfterSilence(Story story) {
-        story.later(5);
-        story.path().objects().startExpiry();
-        long before = rounds(story);
-        Await.until("expiry has passed all flows", () -> rounds(story) > before + 5);
-        return flagsOfEvents(story, NodeAbi.EVENT_PROBE_DUE).size();
+    private static int probesAfterIdle(PacketScript script) {
+        script.advanceTime(5);
+        script.path().objects().startExpiry();
+        long before = expiryRounds(script);
+        Await.until("expiry has passed all flows", () -> expiryRounds(script) > before + 5);
+        return flagsOfEvents(script, NodeAbi.EVENT_PROBE_DUE).size();
     }
 
-    private static long rounds(Story story) {
+    private static long expiryRounds(PacketScript script) {
         try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Expiry.ROUNDS.get(story.path().tables().expiry(arena));
+            return NodeAbi.Expiry.ROUNDS.get(script.path().tables().expiryState(arena));
         }
     }
 
-    private static List<Integer> flagsOfEvents(Story story, int type) {
+    private static List<Integer> flagsOfEvents(PacketScript script, int type) {
         List<Integer> flags = new ArrayList<>();
-        try (RingBuffer ring = new RingBuffer(story.path().objects().map(MapShape.EVENTS))) {
+        try (RingBuffer ring = new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
             ring.consume(
                     event -> {
                         if (NodeAbi.Event.TYPE.getInt(event) == type) {
@@ -309,13 +309,13 @@ class ClosedElsewhereTest extends SurroundedTest {
         return flags;
     }
 
-    private static void runReplicating(Family family, Consumer<Story> test) {
-        run(family, story -> {
+    private static void runReplicating(Family family, Consumer<PacketScript> test) {
+        run(family, script -> {
             try (SettingsTable settings =
-                    new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+                    new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
                 settings.writeReplicates(true);
             }
-            test.accept(story);
+            test.accept(script);
         });
     }
 }

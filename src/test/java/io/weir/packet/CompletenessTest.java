@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
  */
 class CompletenessTest {
 
-    private static final String ONLY_WHERE_PACKETS_COME_IN =
+    private static final String INGRESS_ONLY =
             "packets at egress are already routed, and only replies are translated there";
 
     /** The reason codes that no single-packet test can trigger, each with an explanation. */
-    private static final Map<Reason, String> NOWHERE = Map.of(
+    private static final Map<Reason, String> UNTESTABLE = Map.of(
             Reason.REWRITE_FAILED,
             "the parser has already validated every offset that is written",
             Reason.REDIRECT_LOST,
@@ -36,53 +36,53 @@ class CompletenessTest {
 
     /** The reason codes that cannot occur at the TC egress hook, each with an explanation. */
     private static final Map<Reason, String> NOT_AT_EGRESS = new EnumMap<>(Map.ofEntries(
-            Map.entry(Reason.NO_FLOW, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NOT_UNICAST, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.LOCAL_TARGET, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NO_NEIGHBOUR, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REPLY_NO_NEIGHBOUR, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REPLY_BY_STACK, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.OTHER_STATION, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.OTHER_MASTER, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NO_ROUTE, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.FORWARDING_OFF, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NOT_REDIRECTABLE, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.MTU_EXCEEDED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TTL_EXCEEDED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REPLY_MTU_EXCEEDED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REPLY_TTL_EXCEEDED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NO_ROOM, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.HALF_OPEN_EVICTED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.IP_OPTIONS, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.VLAN, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.LINK_LOCAL, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.LINK_UNREACHABLE, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.PICKED_UP, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REPLY_TAKEN, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.SOURCE_LIMITED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TARGET_LIMITED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.OWN_CLIENT, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NO_TARGET, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.LOOPBACK, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.PROTECTED, ONLY_WHERE_PACKETS_COME_IN),
+            Map.entry(Reason.NO_FLOW, INGRESS_ONLY),
+            Map.entry(Reason.NOT_UNICAST, INGRESS_ONLY),
+            Map.entry(Reason.LOCAL_TARGET, INGRESS_ONLY),
+            Map.entry(Reason.NO_NEIGHBOUR, INGRESS_ONLY),
+            Map.entry(Reason.REPLY_NO_NEIGHBOUR, INGRESS_ONLY),
+            Map.entry(Reason.REPLY_BY_STACK, INGRESS_ONLY),
+            Map.entry(Reason.OTHER_STATION, INGRESS_ONLY),
+            Map.entry(Reason.OTHER_MASTER, INGRESS_ONLY),
+            Map.entry(Reason.NO_ROUTE, INGRESS_ONLY),
+            Map.entry(Reason.FORWARDING_OFF, INGRESS_ONLY),
+            Map.entry(Reason.NOT_REDIRECTABLE, INGRESS_ONLY),
+            Map.entry(Reason.MTU_EXCEEDED, INGRESS_ONLY),
+            Map.entry(Reason.TTL_EXCEEDED, INGRESS_ONLY),
+            Map.entry(Reason.REPLY_MTU_EXCEEDED, INGRESS_ONLY),
+            Map.entry(Reason.REPLY_TTL_EXCEEDED, INGRESS_ONLY),
+            Map.entry(Reason.NO_ROOM, INGRESS_ONLY),
+            Map.entry(Reason.HALF_OPEN_EVICTED, INGRESS_ONLY),
+            Map.entry(Reason.IP_OPTIONS, INGRESS_ONLY),
+            Map.entry(Reason.VLAN, INGRESS_ONLY),
+            Map.entry(Reason.LINK_LOCAL, INGRESS_ONLY),
+            Map.entry(Reason.LINK_UNREACHABLE, INGRESS_ONLY),
+            Map.entry(Reason.PICKED_UP, INGRESS_ONLY),
+            Map.entry(Reason.REPLY_TAKEN, INGRESS_ONLY),
+            Map.entry(Reason.SOURCE_LIMITED, INGRESS_ONLY),
+            Map.entry(Reason.TARGET_LIMITED, INGRESS_ONLY),
+            Map.entry(Reason.OWN_CLIENT, INGRESS_ONLY),
+            Map.entry(Reason.NO_TARGET, INGRESS_ONLY),
+            Map.entry(Reason.LOOPBACK, INGRESS_ONLY),
+            Map.entry(Reason.PROTECTED, INGRESS_ONLY),
             Map.entry(
                     Reason.FRAGMENT_EARLY, "local fragments are in order, and forwarded ones were held at ingress"),
-            Map.entry(Reason.NO_SOURCE_PORT, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.SYN_CHALLENGED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.BEFORE_HANDSHAKE, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.UNROUTABLE, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TOO_BIG, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TTL_EXPIRED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.SYN_ANSWERED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.CONNECTION_UNKNOWN, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.HELLO_REJECTED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TARGET_SILENT, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.REJECTED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.DENIED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.TARGET_FULL, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.FRAGMENTED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.RETRIED, ONLY_WHERE_PACKETS_COME_IN),
-            Map.entry(Reason.NO_TARGET_OF_FAMILY, ONLY_WHERE_PACKETS_COME_IN)));
+            Map.entry(Reason.NO_SOURCE_PORT, INGRESS_ONLY),
+            Map.entry(Reason.SYN_CHALLENGED, INGRESS_ONLY),
+            Map.entry(Reason.BEFORE_HANDSHAKE, INGRESS_ONLY),
+            Map.entry(Reason.UNROUTABLE, INGRESS_ONLY),
+            Map.entry(Reason.TOO_BIG, INGRESS_ONLY),
+            Map.entry(Reason.TTL_EXPIRED, INGRESS_ONLY),
+            Map.entry(Reason.SYN_ANSWERED, INGRESS_ONLY),
+            Map.entry(Reason.CONNECTION_UNKNOWN, INGRESS_ONLY),
+            Map.entry(Reason.HELLO_REJECTED, INGRESS_ONLY),
+            Map.entry(Reason.TARGET_SILENT, INGRESS_ONLY),
+            Map.entry(Reason.REJECTED, INGRESS_ONLY),
+            Map.entry(Reason.DENIED, INGRESS_ONLY),
+            Map.entry(Reason.TARGET_FULL, INGRESS_ONLY),
+            Map.entry(Reason.FRAGMENTED, INGRESS_ONLY),
+            Map.entry(Reason.RETRIED, INGRESS_ONLY),
+            Map.entry(Reason.NO_TARGET_OF_FAMILY, INGRESS_ONLY)));
 
     @Test
     void every_reason_code_is_tested_for_every_possible_hook_and_address_family() {
@@ -101,26 +101,26 @@ class CompletenessTest {
 
     @Test
     void test_cases_expect_only_reason_codes_that_can_occur_with_their_hook_and_address_family() {
-        List<String> wrong = new ArrayList<>();
+        List<String> impossibleReasons = new ArrayList<>();
         for (Row row : Rows.all()) {
             for (Reason reason : row.reasons()) {
                 row.families()
                         .forEach(family -> row.hooks().stream()
                                 .filter(hook -> !isPossible(reason, family, hook))
                                 .forEach(
-                                        hook -> wrong.add(row.sentence() + ": " + reason + " " + family + " " + hook)));
+                                        hook -> impossibleReasons.add(row.description() + ": " + reason + " " + family + " " + hook)));
             }
         }
-        assertThat(wrong).isEmpty();
+        assertThat(impossibleReasons).isEmpty();
     }
 
     @Test
     void test_case_descriptions_are_unique() {
-        assertThat(Rows.all().stream().map(Row::sentence)).doesNotHaveDuplicates();
+        assertThat(Rows.all().stream().map(Row::description)).doesNotHaveDuplicates();
     }
 
     private static boolean isPossible(Reason reason, Family family, Hook hook) {
-        if (NOWHERE.containsKey(reason)) {
+        if (UNTESTABLE.containsKey(reason)) {
             return false;
         }
         // IPv4 has no extension headers, and no link-local targets.

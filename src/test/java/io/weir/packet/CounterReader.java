@@ -25,8 +25,8 @@ final class CounterReader {
     private final DataPathTables tables;
     private final MemorySegment[] rawCounts = new MemorySegment[TargetArrays.COUNT];
     private final SortedMap<Integer, Map<Counters.Count, Long>> targetCounts = new TreeMap<>();
-    private long knownCount;
-    private Map<String, Long> known = Map.of();
+    private long cachedTotal;
+    private Map<String, Long> cachedConnections = Map.of();
 
     CounterReader(BpfObjects objects, DataPathTables tables) {
         this.objects = objects;
@@ -36,11 +36,11 @@ final class CounterReader {
     Counters read() {
         Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
         BpfMap verdicts = objects.map(MapShape.VERDICTS);
-        Reason[] all = Reason.values();
+        Reason[] allReasons = Reason.values();
         verdicts.forEach((key, value) -> {
             long sum = sum(value, verdicts.cpuStride());
             if (sum != 0) {
-                reasons.put(all[key.get(JAVA_INT, 0)], sum);
+                reasons.put(allReasons[key.get(JAVA_INT, 0)], sum);
             }
         });
         Map<Integer, Map<Counters.Count, Long>> targets = targetCounters();
@@ -85,15 +85,15 @@ final class CounterReader {
         long count = targets.values().stream()
                 .mapToLong(counts -> counts.getOrDefault(Counters.Count.CONNECTIONS, 0L))
                 .sum();
-        if (count != knownCount) {
-            knownCount = count;
-            known = readConnections();
+        if (count != cachedTotal) {
+            cachedTotal = count;
+            cachedConnections = readConnections();
         }
-        return known;
+        return cachedConnections;
     }
 
     /** The number of active flows from a proxy to a target. */
-    long active(int proxy, int target) {
+    long activeFlows(int proxy, int target) {
         BpfMap map = objects.map(MapShape.CONNECTIONS);
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = TargetAbi.ConnectionKey.LAYOUT.allocate(arena);

@@ -53,14 +53,14 @@ public record Counters(
 
     /** Returns how much each counter has changed since {@code before}. Unchanged counters are omitted. */
     public Counters since(Counters before) {
-        Set<Integer> both = new TreeSet<>(targets.keySet());
-        both.addAll(before.targets.keySet());
+        Set<Integer> allTargets = new TreeSet<>(targets.keySet());
+        allTargets.addAll(before.targets.keySet());
         Map<Integer, Map<Count, Long>> changed = new TreeMap<>();
-        for (int target : both) {
+        for (int target : allTargets) {
             Map<Count, Long> counts = targets.getOrDefault(target, Map.of());
-            Map<Count, Long> earlier = before.targets.getOrDefault(target, Map.of());
+            Map<Count, Long> previous = before.targets.getOrDefault(target, Map.of());
             Map<Count, Long> difference =
-                    counts.equals(earlier) ? Map.of() : minus(counts, earlier, new EnumMap<>(Count.class));
+                    counts.equals(previous) ? Map.of() : minus(counts, previous, new EnumMap<>(Count.class));
             if (!difference.isEmpty()) {
                 changed.put(target, difference);
             }
@@ -72,10 +72,10 @@ public record Counters(
                 flows - before.flows);
     }
 
-    private static <K> Map<K, Long> minus(Map<K, Long> now, Map<K, Long> before, Map<K, Long> into) {
-        into.putAll(now);
-        before.forEach((key, value) -> into.merge(key, -value, Long::sum));
-        into.values().removeIf(difference -> difference == 0);
-        return into;
+    private static <K> Map<K, Long> minus(Map<K, Long> current, Map<K, Long> before, Map<K, Long> result) {
+        result.putAll(current);
+        before.forEach((key, value) -> result.merge(key, -value, Long::sum));
+        result.values().removeIf(difference -> difference == 0);
+        return result;
     }
 }

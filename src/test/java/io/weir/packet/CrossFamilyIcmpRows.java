@@ -7,7 +7,7 @@ import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.VIP;
 
 import io.weir.model.IpAddress.Family;
-import io.weir.packet.Crossing.End;
+import io.weir.packet.CrossFamilyConnection.End;
 import io.weir.packet.Transport.Icmp;
 import io.weir.stats.Reason;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ final class CrossFamilyIcmpRows {
      * A translated ICMP error quotes at most this many bytes after the original packet's IP header. The limit keeps an
      * IPv4 error within 576 bytes.
      */
-    private static final int QUOTED_BYTES = 528;
+    private static final int MAX_QUOTED_BYTES = 528;
 
     private static final int INTERNETWORK_CONTROL = 0xc0;
     private static final int NONE = -1;
@@ -55,111 +55,111 @@ final class CrossFamilyIcmpRows {
 
     private CrossFamilyIcmpRows() {}
 
-    private static Mapping maps(int type, int code, int rest, int newType, int newCode, int newRest) {
+    private static Mapping mapping(int type, int code, int rest, int newType, int newCode, int newRest) {
         return new Mapping(new Header(type, code, rest), Optional.of(new Header(newType, newCode, newRest)));
     }
 
-    private static Mapping drops(int type, int code, int rest) {
+    private static Mapping dropped(int type, int code, int rest) {
         return new Mapping(new Header(type, code, rest), Optional.empty());
     }
 
     private static List<Mapping> fromV4() {
-        List<Mapping> all = new ArrayList<>();
-        IntStream.of(0, 1, 5, 6, 7, 8, 11, 12).forEach(code -> all.add(maps(3, code, 0, 1, 0, 0)));
-        IntStream.of(9, 10, 13, 15).forEach(code -> all.add(maps(3, code, 0, 1, 1, 0)));
-        IntStream.of(14, 16, 41, 255).forEach(code -> all.add(drops(3, code, 0)));
-        all.add(maps(3, 2, 0, 4, 1, 6));
-        all.add(maps(3, 3, 0, 1, 4, 0));
-        all.add(maps(3, 4, 1400, 2, 0, 1420));
-        all.add(maps(3, 4, 1261, 2, 0, 1281));
-        IntStream.of(0, 68, 1260).forEach(mtu -> all.add(maps(3, 4, mtu, 2, 0, 1280)));
-        all.add(maps(3, 4, 34 << 16 | 1400, 2, 0, 1420)); // 34 is RFC 4884's length field, not part of the MTU
-        IntStream.of(0, 1).forEach(code -> all.add(maps(11, code, 0, 3, code, 0)));
+        List<Mapping> mappings = new ArrayList<>();
+        IntStream.of(0, 1, 5, 6, 7, 8, 11, 12).forEach(code -> mappings.add(mapping(3, code, 0, 1, 0, 0)));
+        IntStream.of(9, 10, 13, 15).forEach(code -> mappings.add(mapping(3, code, 0, 1, 1, 0)));
+        IntStream.of(14, 16, 41, 255).forEach(code -> mappings.add(dropped(3, code, 0)));
+        mappings.add(mapping(3, 2, 0, 4, 1, 6));
+        mappings.add(mapping(3, 3, 0, 1, 4, 0));
+        mappings.add(mapping(3, 4, 1400, 2, 0, 1420));
+        mappings.add(mapping(3, 4, 1261, 2, 0, 1281));
+        IntStream.of(0, 68, 1260).forEach(mtu -> mappings.add(mapping(3, 4, mtu, 2, 0, 1280)));
+        mappings.add(mapping(3, 4, 34 << 16 | 1400, 2, 0, 1420)); // 34 is RFC 4884's length field, not part of the MTU
+        IntStream.of(0, 1).forEach(code -> mappings.add(mapping(11, code, 0, 3, code, 0)));
         for (int pointer = 0; pointer < POINTERS_TO_V6.length; pointer++) {
             int mapped = POINTERS_TO_V6[pointer];
-            all.add(mapped == NONE ? drops(12, 0, pointer << 24) : maps(12, 0, pointer << 24, 4, 0, mapped));
+            mappings.add(mapped == NONE ? dropped(12, 0, pointer << 24) : mapping(12, 0, pointer << 24, 4, 0, mapped));
         }
-        all.add(maps(12, 2, 2 << 24, 4, 0, 4));
-        IntStream.of(1, 3).forEach(code -> all.add(drops(12, code, 0)));
-        return all;
+        mappings.add(mapping(12, 2, 2 << 24, 4, 0, 4));
+        IntStream.of(1, 3).forEach(code -> mappings.add(dropped(12, code, 0)));
+        return mappings;
     }
 
     private static List<Mapping> fromV6() {
-        List<Mapping> all = new ArrayList<>();
-        IntStream.of(0, 2, 3).forEach(code -> all.add(maps(1, code, 0, 3, 1, 0)));
-        all.add(maps(1, 1, 0, 3, 10, 0));
-        all.add(maps(1, 4, 0, 3, 3, 0));
-        IntStream.of(5, 6, 255).forEach(code -> all.add(drops(1, code, 0)));
-        all.add(maps(2, 0, 1400, 3, 4, 1380));
+        List<Mapping> mappings = new ArrayList<>();
+        IntStream.of(0, 2, 3).forEach(code -> mappings.add(mapping(1, code, 0, 3, 1, 0)));
+        mappings.add(mapping(1, 1, 0, 3, 10, 0));
+        mappings.add(mapping(1, 4, 0, 3, 3, 0));
+        IntStream.of(5, 6, 255).forEach(code -> mappings.add(dropped(1, code, 0)));
+        mappings.add(mapping(2, 0, 1400, 3, 4, 1380));
         // The minimum IPv6 MTU is 1280 (RFC 8201 section 4).
-        IntStream.of(0, 1279, 1280).forEach(mtu -> all.add(maps(2, 0, mtu, 3, 4, 1260)));
-        all.add(maps(2, 0, 0x10000 + 600, 3, 4, 0xffff - 20));
-        IntStream.of(0, 1).forEach(code -> all.add(maps(3, code, 0, 11, code, 0)));
+        IntStream.of(0, 1279, 1280).forEach(mtu -> mappings.add(mapping(2, 0, mtu, 3, 4, 1260)));
+        mappings.add(mapping(2, 0, 0x10000 + 600, 3, 4, 0xffff - 20));
+        IntStream.of(0, 1).forEach(code -> mappings.add(mapping(3, code, 0, 11, code, 0)));
         for (int pointer = 0; pointer <= 40; pointer++) {
             int mapped = pointer < 8 ? POINTERS_TO_V4[pointer] : pointer < 24 ? 12 : pointer < 40 ? 16 : NONE;
-            all.add(mapped == NONE ? drops(4, 0, pointer) : maps(4, 0, pointer, 12, 0, mapped << 24));
+            mappings.add(mapped == NONE ? dropped(4, 0, pointer) : mapping(4, 0, pointer, 12, 0, mapped << 24));
         }
-        all.add(maps(4, 1, 6, 3, 2, 0));
-        IntStream.of(2, 3).forEach(code -> all.add(drops(4, code, 0)));
-        return all;
+        mappings.add(mapping(4, 1, 6, 3, 2, 0));
+        IntStream.of(2, 3).forEach(code -> mappings.add(dropped(4, code, 0)));
+        return mappings;
     }
 
     static List<Row> all() {
         return List.of(
-                table("each ICMP error becomes its ICMPv6 counterpart, or is dropped", Family.V4, fromV4()),
-                table("each ICMPv6 error becomes its ICMP counterpart, or is dropped", Family.V6, fromV6()),
-                row("an error quotes as much of a datagram as fits in 576 bytes of IPv4", story -> {
-                    Crossing flow = start(story).associates();
+                mappingRow("each ICMP error becomes its ICMPv6 counterpart, or is dropped", Family.V4, fromV4()),
+                mappingRow("each ICMPv6 error becomes its ICMP counterpart, or is dropped", Family.V6, fromV6()),
+                row("an error quotes as much of a datagram as fits in 576 bytes of IPv4", script -> {
+                    CrossFamilyConnection flow = start(script).establishUdp();
                     for (End end : flow.ends()) {
                         Packet original = end.peer().packet(flow.datagram(1400));
-                        for (int quoted : new int[] {8, 9, 527, 528, 529, 1184}) {
-                            passes(end, tooBig(end, end.peer().translated(original), quoted), original, quoted);
+                        for (int quotedBytes : new int[] {8, 9, 527, 528, 529, 1184}) {
+                            assertTranslated(end, tooBig(end, end.peer().translated(original), quotedBytes), original, quotedBytes);
                         }
                     }
                 }),
-                row("an error that quotes only the ports and the sequence number is translated", story -> {
-                    for (End end : start(story).connects().ends()) {
-                        Packet original = end.peer().packet(Crossing.segment(100));
-                        passes(end, tooBig(end, end.peer().translated(original), 8), original, 8);
+                row("an error that quotes only the ports and the sequence number is translated", script -> {
+                    for (End end : start(script).connect().ends()) {
+                        Packet original = end.peer().packet(CrossFamilyConnection.segment(100));
+                        assertTranslated(end, tooBig(end, end.peer().translated(original), 8), original, 8);
                     }
                 }),
-                row("an error about the first packet reaches the client", story -> {
-                    Crossing connection = start(story).begins();
+                row("an error about the first packet reaches the client", script -> {
+                    CrossFamilyConnection connection = start(script).sendSyn();
                     Packet error =
-                            tooBig(connection.server(), connection.client().translated(connection.syn()), QUOTED_BYTES);
-                    passes(connection.server(), error, connection.syn(), QUOTED_BYTES);
+                            tooBig(connection.server(), connection.client().translated(connection.syn()), MAX_QUOTED_BYTES);
+                    assertTranslated(connection.server(), error, connection.syn(), MAX_QUOTED_BYTES);
                 }),
-                row("the MTU for an IPv4 sender also allows for a quoted fragment header", story -> {
-                    Crossing flow = start(story).associates();
+                row("the MTU for an IPv4 sender also allows for a quoted fragment header", script -> {
+                    CrossFamilyConnection flow = start(script).establishUdp();
                     End end = flow.end(Family.V6);
                     Packet original = end.peer().packet(flow.datagram(3000));
                     Packet error = error(
                             end,
                             new Header(2, 0, 1400),
-                            quote(end.peer().translatedPieces(original, 1400).getFirst(), 100));
+                            quote(end.peer().translatedFragments(original, 1400).getFirst(), 100));
                     Packet first =
-                            original.with(original.pieces(1400).getFirst().transport());
-                    end.arrives(end.sends(error), error, translated(end, new Header(3, 4, 1372), first, 100));
+                            original.with(original.fragments(1400).getFirst().transport());
+                    end.assertDelivered(end.send(error), error, translated(end, new Header(3, 4, 1372), first, 100));
                 }),
-                row("a damaged error does not get a new checksum", story -> {
-                            for (End end : start(story).connects().ends()) {
+                row("a damaged error does not get a new checksum", script -> {
+                            for (End end : start(script).connect().ends()) {
                                 byte[] frame = tooBig(
                                                 end,
-                                                end.peer().translated(end.peer().packet(Crossing.segment(100))),
+                                                end.peer().translated(end.peer().packet(CrossFamilyConnection.segment(100))),
                                                 100)
                                         .frame();
                                 frame[frame.length - 1] ^= 1;
-                                story.at(story.hook(), end.side(), frame).dropped(Reason.UNTRANSLATABLE);
+                                script.injectAt(script.hook(), end.side(), frame).dropped(Reason.UNTRANSLATABLE);
                             }
                         })
                         .counting(Reason.UNTRANSLATABLE),
-                row("an error about another connection is left to the kernel", story -> {
-                            Crossing stranger =
-                                    start(story).connects().fromPort(7).as(Modes.HOST, Modes.FIRST_PORT + 1);
-                            for (End end : stranger.ends()) {
-                                end.sends(tooBig(
+                row("an error about another connection is left to the kernel", script -> {
+                            CrossFamilyConnection otherConnection =
+                                    start(script).connect().fromPort(7).withSource(Modes.HOST, Modes.FIRST_PORT + 1);
+                            for (End end : otherConnection.ends()) {
+                                end.send(tooBig(
                                                 end,
-                                                end.peer().translated(end.peer().packet(Crossing.segment(3))),
+                                                end.peer().translated(end.peer().packet(CrossFamilyConnection.segment(3))),
                                                 100))
                                         .passed(Reason.ICMP_UNMATCHED);
                             }
@@ -167,28 +167,28 @@ final class CrossFamilyIcmpRows {
                         .counting(Reason.ICMP_UNMATCHED));
     }
 
-    private static Crossing start(Story story) {
-        story.path().forgetSums(true);
-        return Crossing.start(story);
+    private static CrossFamilyConnection start(PacketScript script) {
+        script.path().disableChecksumOffload(true);
+        return CrossFamilyConnection.start(script);
     }
 
-    private static Row table(String sentence, Family family, List<Mapping> mappings) {
-        return row(sentence, story -> {
-                    End end = start(story).connects().end(family);
-                    Packet original = end.peer().packet(Crossing.segment(31));
-                    byte[] quote = end.peer().translated(original).network();
+    private static Row mappingRow(String description, Family family, List<Mapping> mappings) {
+        return row(description, script -> {
+                    End end = start(script).connect().end(family);
+                    Packet original = end.peer().packet(CrossFamilyConnection.segment(31));
+                    byte[] quote = end.peer().translated(original).ipBytes();
                     for (Mapping mapping : mappings) {
                         Packet error = error(end, mapping.original(), quote);
                         try {
                             mapping.translated()
                                     .ifPresentOrElse(
-                                            header -> end.arrives(
-                                                    end.sends(error),
+                                            header -> end.assertDelivered(
+                                                    end.send(error),
                                                     error,
-                                                    translated(end, header, original, QUOTED_BYTES)),
-                                            () -> end.sends(error).dropped(Reason.UNTRANSLATABLE));
-                        } catch (AssertionError failed) {
-                            throw new AssertionError(mapping + ": " + failed.getMessage(), failed);
+                                                    translated(end, header, original, MAX_QUOTED_BYTES)),
+                                            () -> end.send(error).dropped(Reason.UNTRANSLATABLE));
+                        } catch (AssertionError e) {
+                            throw new AssertionError(mapping + ": " + e.getMessage(), e);
                         }
                     }
                 })
@@ -197,8 +197,8 @@ final class CrossFamilyIcmpRows {
 
     /** Returns a packet's IP headers, followed by at most {@code bytes} bytes of its IP payload. */
     private static byte[] quote(Packet packet, int bytes) {
-        byte[] whole = packet.network();
-        return Arrays.copyOf(whole, whole.length - Math.max(0, packet.transportBytes().length - bytes));
+        byte[] ipPacket = packet.ipBytes();
+        return Arrays.copyOf(ipPacket, ipPacket.length - Math.max(0, packet.transportBytes().length - bytes));
     }
 
     /** Builds an ICMP error from the router at the given end of the connection. */
@@ -211,28 +211,28 @@ final class CrossFamilyIcmpRows {
     }
 
     /** Returns an error that reports a path MTU of 1,300 bytes. */
-    static Packet tooBig(End end, Packet about, int quoted) {
+    static Packet tooBig(End end, Packet original, int quotedBytes) {
         return error(
-                end, end.family() == Family.V4 ? new Header(3, 4, 1300) : new Header(2, 0, 1300), quote(about, quoted));
+                end, end.family() == Family.V4 ? new Header(3, 4, 1300) : new Header(2, 0, 1300), quote(original, quotedBytes));
     }
 
     /**
      * Sends an ICMP error that was built by {@link #tooBig}. Asserts that the other end of the connection receives a
      * translated error that quotes {@code original}.
      */
-    static void passes(End end, Packet error, Packet original, int quoted) {
+    static void assertTranslated(End end, Packet error, Packet original, int quotedBytes) {
         Header header = end.family() == Family.V4 ? new Header(2, 0, 1320) : new Header(3, 4, 1280);
-        end.arrives(end.sends(error), error, translated(end, header, original, Math.min(quoted, QUOTED_BYTES)));
+        end.assertDelivered(end.send(error), error, translated(end, header, original, Math.min(quotedBytes, MAX_QUOTED_BYTES)));
     }
 
     /**
      * Builds the ICMP error that the sender of {@code original} should receive after IPv4/IPv6 translation. Weir builds
      * the outer IP header from scratch, so fields such as the traffic class have fixed values.
      */
-    private static Packet translated(End end, Header header, Packet original, int quoted) {
+    private static Packet translated(End end, Header header, Packet original, int quotedBytes) {
         Family family = end.peer().family();
         Icmp icmp = new Icmp(
-                family, header.type(), header.code(), header.rest(), quote(original.withIdentification(0), quoted));
-        return Translated.answer(original, icmp).withTrafficClass(family == Family.V4 ? INTERNETWORK_CONTROL : 0);
+                family, header.type(), header.code(), header.rest(), quote(original.withIdentification(0), quotedBytes));
+        return SnatConnection.replyTo(original, icmp).withTrafficClass(family == Family.V4 ? INTERNETWORK_CONTROL : 0);
     }
 }

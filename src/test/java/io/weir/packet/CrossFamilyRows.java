@@ -3,7 +3,7 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.OWN_TARGET;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
@@ -32,135 +32,135 @@ final class CrossFamilyRows {
 
     private CrossFamilyRows() {}
 
-    static Row row(String sentence, Consumer<Story> story) {
-        return Row.of("across families, " + sentence, story);
+    static Row row(String description, Consumer<PacketScript> script) {
+        return Row.of("across families, " + description, script);
     }
 
     static List<Row> all() {
         return List.of(
-                row("a TCP connection is translated from its SYN to its last FIN", story -> {
-                    Crossing connection = Crossing.start(story).connects();
-                    connection.exchanges();
-                    connection.answers(connection.reply(FIN | ACK));
-                    connection.asks(connection.request(FIN | ACK));
-                    assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow())
+                row("a TCP connection is translated from its SYN to its last FIN", script -> {
+                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                    connection.exchangeData();
+                    connection.sendReply(connection.reply(FIN | ACK));
+                    connection.sendRequest(connection.request(FIN | ACK));
+                    assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow())
                             .returns(Tables.State.CLOSING, Tables.Flow::state)
                             .returns(TARGET.address(connection.targetFamily()), Tables.Flow::address);
                 }),
-                row("datagrams of any length are translated", story -> {
-                    Crossing flow = Crossing.start(story).associates();
+                row("datagrams of any length are translated", script -> {
+                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
                     for (int bytes : new int[] {0, 1, 12, 13, 512, 1400}) {
-                        flow.ends().forEach(end -> end.passes(end.packet(flow.datagram(bytes))));
+                        flow.ends().forEach(end -> end.assertTranslated(end.packet(flow.datagram(bytes))));
                     }
                 }),
-                row("a target's refusal reaches the client", story -> {
-                    Crossing connection = Crossing.start(story).begins();
+                row("a target's refusal reaches the client", script -> {
+                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).sendSyn();
                     Packet reset = connection.reply(
-                            new Tcp(0, 0, RST | ACK, 0, Story.CLIENT_ISN + 1, new byte[0], new byte[0]));
-                    connection.answers(connection.server().sends(reset).counting(Count.HANDSHAKE_RESETS), reset);
+                            new Tcp(0, 0, RST | ACK, 0, PacketScript.CLIENT_ISN + 1, new byte[0], new byte[0]));
+                    connection.sendReply(connection.server().send(reset).counting(Count.HANDSHAKE_RESETS), reset);
                 }),
-                row("a target of the other family is not used without :cross-family", story -> {
-                            Crossing connection = Crossing.start(story, FullNatRows.FULL_NAT, TARGET);
-                            story.client(connection.syn()).dropped(Reason.NO_TARGET);
+                row("a target of the other family is not used without :cross-family", script -> {
+                            CrossFamilyConnection connection = CrossFamilyConnection.start(script, FullNatRows.FULL_NAT, TARGET);
+                            script.fromClient(connection.syn()).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                row("a target of the client's own family still gets plain full NAT", story -> {
-                    story.forwardBy(Crossing.MODES);
-                    Translated.usual(story).connects().exchanges();
+                row("a target of the client's own family still gets plain full NAT", script -> {
+                    script.setModes(CrossFamilyConnection.MODES);
+                    SnatConnection.defaults(script).connect().exchangeData();
                 }),
-                row("a connection keeps its translation after the group has changed its family", story -> {
-                    Crossing connection = Crossing.start(story).connects();
-                    story.weights(TARGET);
-                    story.forwardBy(FullNatRows.FULL_NAT);
-                    Translated plain = Translated.usual(story).fromPort(7).connects();
-                    connection.exchanges();
-                    plain.exchanges();
+                row("a connection keeps its translation after the group has changed its family", script -> {
+                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                    script.setTargets(TARGET);
+                    script.setModes(FullNatRows.FULL_NAT);
+                    SnatConnection plain = SnatConnection.defaults(script).fromPort(7).connect();
+                    connection.exchangeData();
+                    plain.exchangeData();
                 }),
                 row(
                         "the source is a listed address, or else a VIP in the target's network, or else the host's",
-                        story -> {
-                            Crossing byHost = Crossing.start(story, Crossing.MODES.withVip(VIP), TARGET)
-                                    .connects();
-                            story.forwardBy(Crossing.MODES.withVip(SERVER_ROUTER));
-                            Crossing byVip = byHost.fromPort(1).to(OTHER_TARGET).as(SERVER_ROUTER, Modes.FIRST_PORT);
-                            Crossing.sendTo(story, OTHER_TARGET);
-                            byVip.connects();
-                            story.forwardBy(Crossing.MODES
+                        script -> {
+                            CrossFamilyConnection fromHost = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES.withVip(VIP), TARGET)
+                                    .connect();
+                            script.setModes(CrossFamilyConnection.MODES.withVip(SERVER_ROUTER));
+                            CrossFamilyConnection fromVip = fromHost.fromPort(1).withTarget(OTHER_TARGET).withSource(SERVER_ROUTER, Modes.FIRST_PORT);
+                            CrossFamilyConnection.setTargets(script, OTHER_TARGET);
+                            fromVip.connect();
+                            script.setModes(CrossFamilyConnection.MODES
                                     .withVip(SERVER_ROUTER)
                                     .withSources(VIP)
                                     .withPorts(2)
                                     .withShare(1, 2));
-                            Crossing listed = byVip.fromPort(2)
-                                    .as(VIP, Modes.FIRST_PORT + 1)
-                                    .connects();
-                            List.of(byHost, byVip, listed).forEach(Crossing::exchanges);
+                            CrossFamilyConnection fromListedSource = fromVip.fromPort(2)
+                                    .withSource(VIP, Modes.FIRST_PORT + 1)
+                                    .connect();
+                            List.of(fromHost, fromVip, fromListedSource).forEach(CrossFamilyConnection::exchangeData);
                         }),
-                row("a packet from another host, or for another source address or port, is not translated", story -> {
-                            Crossing connection = Crossing.start(story).connects();
-                            connection.exchanges();
+                row("a packet from another host, or for another source address or port, is not translated", script -> {
+                            CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                            connection.exchangeData();
                             Packet reply = connection.reply(ACK);
                             Stream.of(
-                                            connection.to(OTHER_TARGET).reply(ACK),
+                                            connection.withTarget(OTHER_TARGET).reply(ACK),
                                             connection
-                                                    .as(SERVER_ROUTER, Modes.FIRST_PORT)
+                                                    .withSource(SERVER_ROUTER, Modes.FIRST_PORT)
                                                     .reply(ACK),
                                             connection
-                                                    .as(Modes.HOST, Modes.FIRST_PORT + 1)
+                                                    .withSource(Modes.HOST, Modes.FIRST_PORT + 1)
                                                     .reply(ACK),
-                                            reply.outOf(withSwappedWords(reply.source()), TARGET.port()),
-                                            Translated.usual(story).reply(ACK))
+                                            reply.withSource(withSwappedWords(reply.source()), TARGET.port()),
+                                            SnatConnection.defaults(script).reply(ACK))
                                     .forEach(other ->
-                                            story.here(Side.SERVERS, other).passed(Reason.NOT_SERVICE));
+                                            script.inject(Side.SERVERS, other).passed(Reason.NOT_SERVICE));
                         })
                         .counting(Reason.NOT_SERVICE),
-                row("a target on this host gets its packets through the loopback interface", story -> {
-                            Crossing connection = Crossing.start(story, Crossing.MODES, OWN_TARGET);
+                row("a target on this host gets its packets through the loopback interface", script -> {
+                            CrossFamilyConnection connection = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
                             Packet syn = connection.syn();
                             Step step = connection
                                     .client()
-                                    .sends(syn)
-                                    .noting(Reason.LOCAL_TARGET)
-                                    .counting(OWN_TARGET, Count.SYNS);
+                                    .send(syn)
+                                    .withReason(Reason.LOCAL_TARGET)
+                                    .counting(LOCAL_TARGET, Count.SYNS);
                             connection
                                     .client()
-                                    .arrives(
+                                    .assertDelivered(
                                             step,
                                             syn,
                                             connection
                                                     .client()
                                                     .translated(syn)
-                                                    .withHops(syn.hops())
-                                                    .with(Mac.NONE, syn.from()));
+                                                    .withTtl(syn.ttl())
+                                                    .with(Mac.NONE, syn.sourceMac()));
                         })
                         .counting(Reason.LOCAL_TARGET),
                 row(
                                 "the reply of a target on this host is left for the ingress hook of the loopback interface",
-                                story -> {
-                                    Crossing connection = Crossing.start(story, Crossing.MODES, OWN_TARGET);
-                                    story.path()
-                                            .pass(
+                                script -> {
+                                    CrossFamilyConnection connection = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
+                                    script.path()
+                                            .process(
                                                     Hook.INGRESS,
                                                     Side.CLIENTS,
                                                     connection.syn().frame(),
                                                     0);
                                     connection
                                             .server()
-                                            .sends(connection.reply(SYN | ACK))
+                                            .send(connection.reply(SYN | ACK))
                                             .passed(Reason.NOT_SERVICE);
                                 })
                         .at(Hook.EGRESS)
                         .counting(Reason.NOT_SERVICE),
-                row("a reply that the kernel has already routed in the target's family is dropped", story -> {
-                            Crossing connection = Crossing.start(story);
-                            story.path()
-                                    .pass(
+                row("a reply that the kernel has already routed in the target's family is dropped", script -> {
+                            CrossFamilyConnection connection = CrossFamilyConnection.start(script);
+                            script.path()
+                                    .process(
                                             Hook.INGRESS,
                                             Side.CLIENTS,
                                             connection.syn().frame(),
                                             0);
                             connection
                                     .server()
-                                    .sends(connection.reply(SYN | ACK))
+                                    .send(connection.reply(SYN | ACK))
                                     .dropped(Reason.UNTRANSLATABLE);
                         })
                         .at(Hook.EGRESS)

@@ -5,8 +5,8 @@ import io.weir.dataplane.abi.MapShape;
 import io.weir.dataplane.abi.NodeAbi;
 import io.weir.dataplane.flows.FlowCommands;
 import io.weir.dataplane.flows.KernelInspection;
-import io.weir.dataplane.flows.ShadowTable;
-import io.weir.dataplane.flows.ShadowTables;
+import io.weir.dataplane.flows.KernelReplicaTable;
+import io.weir.dataplane.flows.ReplicaTables;
 import io.weir.dataplane.maps.BpfObjects;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.bpf.TestRun;
@@ -15,7 +15,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Prediction;
-import io.weir.stats.diagnosis.Question;
+import io.weir.stats.diagnosis.ExplainQuery;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -28,45 +28,45 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Loads the real BPF programs, with private maps, and runs test packets through them. Nothing is attached to an
- * interface. The calling thread must be in the test's network namespace ({@link Surroundings}).
+ * interface. The calling thread must be in the test's network namespace ({@link PacketNamespace}).
  */
 public final class DataPath implements AutoCloseable {
 
     static final byte POISON = (byte) 0xa5;
 
-    private final Surroundings surroundings;
+    private final PacketNamespace namespace;
     private final BpfObjects objects;
-    private final int connections;
-    private final Installation installation;
+    private final int capacity;
+    private final SetupWriter installation;
     private final DataPathTables tables;
     private final CounterReader counters;
-    private final FlowCommands shadowCommands;
-    private final ShadowTable shadows;
+    private final FlowCommands replicaCommands;
+    private final KernelReplicaTable replicas;
     private final ProgramRunner runner;
-    private int room;
-    private Hellos hellos;
+    private int connectionLimit;
+    private SniTables hellos;
     private boolean poisoned;
     private Modes modes = Modes.NONE;
     private Pooling pooling = Pooling.NONE;
     // A cached copy of the counters, read after the last packet. Null if they must be read again.
-    private Counters last;
+    private Counters cachedCounters;
 
     /** Creates a data path whose empty flow tables have room for the given number of connections. */
-    public DataPath(Surroundings surroundings, int room) {
-        this.connections = Math.max(room, Row.ROOMY);
-        this.surroundings = surroundings;
-        this.objects = SpareObjects.take(connections);
-        this.installation = new Installation(objects, surroundings);
+    public DataPath(PacketNamespace namespace, int connectionLimit) {
+        this.capacity = Math.max(connectionLimit, Row.DEFAULT_CAPACITY);
+        this.namespace = namespace;
+        this.objects = BpfObjectCache.acquire(capacity);
+        this.installation = new SetupWriter(objects, namespace);
         this.tables = new DataPathTables(objects);
         this.counters = new CounterReader(objects, tables);
-        this.shadowCommands = new FlowCommands(objects);
-        this.shadows = ShadowTables.of(
+        this.replicaCommands = new FlowCommands(objects);
+        this.replicas = ReplicaTables.of(
                 objects,
-                shadowCommands,
+                replicaCommands,
                 Setup.HZ,
                 () -> Map.of(Setup.PROXY, Setup.PROXY_NAME, Setup.OTHER_PROXY, Setup.OTHER_PROXY_NAME));
-        this.runner = new ProgramRunner(objects, surroundings);
-        resize(room);
+        this.runner = new ProgramRunner(objects, namespace);
+        setConnectionLimit(connectionLimit);
     }
 
     /**
@@ -78,8 +78,8 @@ public final class DataPath implements AutoCloseable {
     public record Outcome(Hook.Verdict verdict, byte[] frame, Counters changed) {}
 
     /** Sets whether the programs' scratch memory is filled with junk before each packet. */
-    public void poison(boolean poisons) {
-        poisoned = poisons;
+    public void setPoisoned(boolean enabled) {
+        poisoned = enabled;
     }
 
     /** Runs the callback without filling the BPF scratch memory with junk before each packet. */
@@ -96,32 +96,32 @@ public final class DataPath implements AutoCloseable {
     /**
      * Changes the connection limit without reloading the BPF programs. Takes effect at the next {@link #install}.
      *
-     * @param limit the new limit; at most the tables' capacity, which is max(initial limit, {@link Row#ROOMY})
+     * @param limit the new limit; at most the tables' capacity, which is max(initial limit, {@link Row#DEFAULT_CAPACITY})
      */
-    public void resize(int limit) {
-        if (limit != room) {
-            room = limit;
+    public void setConnectionLimit(int limit) {
+        if (limit != connectionLimit) {
+            connectionLimit = limit;
             tables.limitTotals(limit);
         }
     }
 
     public void install(Setup setup) {
-        last = null;
-        installation.write(setup.withFull(Math.min(room, setup.full())));
+        cachedCounters = null;
+        installation.write(setup.withMaxFlows(Math.min(connectionLimit, setup.maxFlows())));
         if (!modes.equals(Modes.NONE)) {
-            modes.write(objects, surroundings);
+            modes.write(objects, namespace);
         }
         if (!pooling.equals(Pooling.NONE)) {
             pooling.write(objects);
         }
         tables.buckets(setup.buckets());
-        tables.limits(setup.limits());
+        tables.setLimits(setup.limits());
     }
 
     /** Changes the MAC address of a test host in the kernel's neighbour table. */
-    public void neighbour(Role role, Mac mac) {
+    public void setNeighbour(Role role, Mac mac) {
         for (Family family : Family.values()) {
-            surroundings.change("ip neighbour replace " + role.address(family) + " lladdr " + mac + " dev "
+            namespace.shell("ip neighbour replace " + role.address(family) + " lladdr " + mac + " dev "
                     + role.side().device() + " nud permanent");
         }
     }
@@ -131,19 +131,19 @@ public final class DataPath implements AutoCloseable {
      * written to the BPF maps.
      */
     void withLocalAddress(IpAddress address, Runnable steps) {
-        surroundings.change("ip route add local " + address + " dev lo table local");
+        namespace.shell("ip route add local " + address + " dev lo table local");
         try {
             steps.run();
         } finally {
-            surroundings.change("ip route del local " + address + " dev lo table local");
+            namespace.shell("ip route del local " + address + " dev lo table local");
         }
     }
 
     /** Empties the flow table, but does not reset the per-target counters. */
-    public void forgetFlowsAlone() {
+    public void clearFlows() {
         tables.clearFlows();
-        tables.pretend(0);
-        last = null;
+        tables.setFlowCount(0);
+        cachedCounters = null;
     }
 
     /** Runs the flow expiry timer as often as possible until the work completes. Throws if the work fails. */
@@ -152,7 +152,7 @@ public final class DataPath implements AutoCloseable {
             objects.startExpiry(); // restarting the timer makes it fire early and scan more of the flow table
             try {
                 work.get(2, TimeUnit.MILLISECONDS);
-            } catch (TimeoutException goesOn) {
+            } catch (TimeoutException stillRunning) {
                 continue;
             }
         }
@@ -163,21 +163,21 @@ public final class DataPath implements AutoCloseable {
      * Writes a configuration and the forwarding modes to the BPF maps. The modes stay in effect for later
      * configurations.
      */
-    public void install(Setup setup, Modes wanted) {
-        boolean isFirst = modes.equals(Modes.NONE) && !wanted.equals(Modes.NONE);
-        modes = wanted;
+    public void install(Setup setup, Modes newModes) {
+        boolean isFirst = modes.equals(Modes.NONE) && !newModes.equals(Modes.NONE);
+        modes = newModes;
         install(setup);
         if (isFirst) {
-            Modes.forgetPorts(objects);
+            Modes.clearPortIndex(objects);
         }
     }
 
     /** Sets the load balancing options. They take effect when the next configuration is installed. */
-    void pool(Pooling wanted) {
-        if (pooling.equals(Pooling.NONE) != wanted.equals(Pooling.NONE)) {
-            Pooling.forget(objects, wanted);
+    void setPooling(Pooling newPooling) {
+        if (pooling.equals(Pooling.NONE) != newPooling.equals(Pooling.NONE)) {
+            Pooling.clearState(objects, newPooling);
         }
-        pooling = wanted;
+        pooling = newPooling;
     }
 
     public BpfObjects objects() {
@@ -193,17 +193,17 @@ public final class DataPath implements AutoCloseable {
     }
 
     /** Returns the SNI routing part of the data path. The first call loads its BPF programs. */
-    Hellos hellos() {
+    SniTables hellos() {
         if (hellos == null) {
-            hellos = new Hellos(objects, tables, surroundings.tap());
+            hellos = new SniTables(objects, tables, namespace.tap());
         }
         return hellos;
     }
 
     /** Returns the table of replicated flows. Using it can change counters, so the cached counters are discarded. */
-    public ShadowTable shadows() {
-        last = null;
-        return shadows;
+    public KernelReplicaTable replicas() {
+        cachedCounters = null;
+        return replicas;
     }
 
     /**
@@ -217,74 +217,74 @@ public final class DataPath implements AutoCloseable {
     /**
      * Runs the data path on a frame.
      *
-     * @param segment the GSO segment size, or 0. Only TC programs see this size
+     * @param gsoSize the GSO segment size, or 0. Only TC programs see this size
      */
-    public Outcome run(Hook hook, Side side, byte[] frame, int segment) {
-        Counters before = last == null ? counters() : last;
-        Passage passage = pass(hook, side, frame, segment);
+    public Outcome run(Hook hook, Side side, byte[] frame, int gsoSize) {
+        Counters before = cachedCounters == null ? counters() : cachedCounters;
+        Result result = process(hook, side, frame, gsoSize);
         Counters after = counters();
-        last = after;
-        return new Outcome(passage.verdict(), passage.frame(), after.since(before));
+        cachedCounters = after;
+        return new Outcome(result.verdict(), result.frame(), after.since(before));
     }
 
     /** Discards the cached counters, so that earlier changes are not attributed to the next packet. */
-    void rereadCounters() {
-        last = null;
+    void invalidateCounters() {
+        cachedCounters = null;
     }
 
     /** The action that a BPF program took, and the frame as the program left it. */
-    public record Passage(Hook.Verdict verdict, byte[] frame) {}
+    public record Result(Hook.Verdict verdict, byte[] frame) {}
 
     /** Like {@link #run}, but does not read the counters. */
-    public Passage pass(Hook hook, Side side, byte[] frame, int segment) {
+    public Result process(Hook hook, Side side, byte[] frame, int gsoSize) {
         if (poisoned) {
             fillScratch();
         }
-        TestRun.Result result = hand(hook, side, frame, segment);
+        TestRun.Result result = runProgram(hook, side, frame, gsoSize);
         Hook.Verdict verdict = hook.verdict(result.action());
         if (hook != Hook.XDP || verdict != Hook.Verdict.PASSED) {
-            return new Passage(verdict, result.packet());
+            return new Result(verdict, result.packet());
         }
         if (!Arrays.equals(result.packet(), frame)) {
             throw new AssertionError("XDP modified a packet that it passed to the kernel");
         }
-        return pass(Hook.INGRESS, side, frame, segment);
+        return process(Hook.INGRESS, side, frame, gsoSize);
     }
 
     /**
      * Turns off the simulation of NIC checksum offload (CHECKSUM_COMPLETE). Tests that resize packets need this: a
      * resize leaves the offloaded checksum stale, which makes BPF_PROG_TEST_RUN fail.
      */
-    public void forgetSums(boolean forgets) {
-        runner.forgetSums(forgets);
+    public void disableChecksumOffload(boolean disabled) {
+        runner.disableChecksumOffload(disabled);
     }
 
     /**
      * Enables the queue for out-of-order IP fragments. The data path queues a fragment by redirecting it to an
      * interface. Any interface will do here, because these tests never transmit the redirected packets.
      */
-    void openLine() {
+    void enableFragmentQueue() {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
-            NodeAbi.WaitingLine.INTERFACE.set(line, surroundings.index(Side.QUIET));
-            objects.map(MapShape.WAITING_LINES).update(Installation.number(0, arena), line);
+            MemorySegment queue = NodeAbi.WaitingLine.LAYOUT.allocate(arena);
+            NodeAbi.WaitingLine.INTERFACE.set(queue, namespace.index(Side.UNATTACHED));
+            objects.map(MapShape.WAITING_LINES).update(SetupWriter.intSegment(0, arena), queue);
         }
     }
 
     /** Runs only the BPF program of this hook on a frame, and returns the raw result. Does not read the counters. */
-    public TestRun.Result hand(Hook hook, Side side, byte[] frame, int segment) {
-        last = null;
-        return runner.run(hook, side, frame, segment);
+    public TestRun.Result runProgram(Hook hook, Side side, byte[] frame, int gsoSize) {
+        cachedCounters = null;
+        return runner.run(hook, side, frame, gsoSize);
     }
 
     /** Returns the frames that the data path has injected into the client-side interface since the last call. */
     List<byte[]> injected() {
-        return surroundings.tap().take();
+        return namespace.tap().drain();
     }
 
     /** Runs the BPF program behind {@code weir explain} for a connection that arrives on the clients' interface. */
-    Prediction explain(Question question) {
-        IndexLookup nameless = new IndexLookup() {
+    Prediction explain(ExplainQuery query) {
+        IndexLookup emptyLookup = new IndexLookup() {
             @Override
             public Optional<String> proxy(int number) {
                 return Optional.empty();
@@ -297,8 +297,8 @@ public final class DataPath implements AutoCloseable {
         };
         try (FlowCommands commands = new FlowCommands(objects);
                 KernelInspection inspection =
-                        new KernelInspection(objects, commands, new Jiffies(Setup.HZ), nameless)) {
-            return inspection.predict(question, surroundings.index(Side.CLIENTS));
+                        new KernelInspection(objects, commands, new Jiffies(Setup.HZ), emptyLookup)) {
+            return inspection.predict(query, namespace.index(Side.CLIENTS));
         }
     }
 
@@ -307,8 +307,8 @@ public final class DataPath implements AutoCloseable {
     }
 
     /** The number of active flows from a proxy to a target. */
-    public long active(int proxy, int target) {
-        return counters.active(proxy, target);
+    public long activeFlows(int proxy, int target) {
+        return counters.activeFlows(proxy, target);
     }
 
     private void fillScratch() {
@@ -322,15 +322,15 @@ public final class DataPath implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = arena.allocate(scratch.valueSize(), 8);
             value.fill(POISON);
-            scratch.update(Installation.number(0, arena), value);
+            scratch.update(SetupWriter.intSegment(0, arena), value);
         }
     }
 
     @Override
     public void close() {
-        shadowCommands.close();
+        replicaCommands.close();
         tables.close();
         installation.close();
-        SpareObjects.keep(objects, connections, hellos != null);
+        BpfObjectCache.release(objects, capacity, hellos != null);
     }
 }

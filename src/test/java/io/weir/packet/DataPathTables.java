@@ -32,7 +32,7 @@ import java.util.function.Consumer;
 /** Reads and clears the tables of the data path. Can also make their entries older, to simulate passing time. */
 public final class DataPathTables implements AutoCloseable {
 
-    private static final byte[] CLOCK = Clang.object("""
+    private static final byte[] CLOCK_OBJECT = Clang.compileBpf("""
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
             SEC("tc") int clock(struct __sk_buff *context) {
@@ -46,21 +46,21 @@ public final class DataPathTables implements AutoCloseable {
      * The minimum number of flow table buckets to read. When a bucket is full, flows overflow into neighbouring
      * buckets. So they can end up in any of the first 16, even if a test configures fewer buckets.
      */
-    private static final int NEIGHBOURS = 16;
+    private static final int MIN_BUCKETS = 16;
 
-    private static final int WAY_BITS = 5;
+    private static final int SLOT_BITS = 5;
 
     /** The timestamp {@code flow.hop_checked} counts in units of this many jiffies. */
-    private static final int MOMENT = 32;
+    private static final int HOP_TICK_JIFFIES = 32;
 
     private final BpfObjects objects;
     private final BpfProgram clock;
-    private int buckets = 1;
+    private int bucketCount = 1;
     private RateLimits limits = RateLimits.NONE;
 
     DataPathTables(BpfObjects objects) {
         this.objects = objects;
-        try (BpfObject object = BpfObject.open("clock", CLOCK)) {
+        try (BpfObject object = BpfObject.open("clock", CLOCK_OBJECT)) {
             object.load();
             this.clock = object.program("clock").loaded();
         }
@@ -68,7 +68,7 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Sets the number of buckets of the flow table. */
     void buckets(int count) {
-        buckets = count;
+        bucketCount = count;
     }
 
     /**
@@ -85,7 +85,7 @@ public final class DataPathTables implements AutoCloseable {
     }
 
     /** Sets the rate limits for new connections. */
-    void limits(RateLimits limits) {
+    void setLimits(RateLimits limits) {
         this.limits = limits;
     }
 
@@ -96,14 +96,14 @@ public final class DataPathTables implements AutoCloseable {
 
     /** The kernel's jiffies with all 64 bits. */
     long jiffies() {
-        return MemorySegment.ofArray(TestRun.packet(new byte[64]).on(clock).packet())
+        return MemorySegment.ofArray(TestRun.packet(new byte[64]).run(clock).packet())
                 .get(JAVA_LONG_UNALIGNED, 0);
     }
 
     /** Reads all tables. */
     public Tables read() {
         TablesDecoder decoder = new TablesDecoder(map(MapShape.TOTALS), now());
-        records(decoder::addFlow);
+        forEachRecord(decoder::addFlow);
         map(MapShape.FRAGMENTS).forEach(decoder::addFragment);
         return decoder.tables();
     }
@@ -111,15 +111,15 @@ public final class DataPathTables implements AutoCloseable {
     /** The number of records in the given state. */
     public long count(Tables.State state) {
         long[] count = {0};
-        records(record -> count[0] += record.number(FlowAbi.Flow.STATE) == state.ordinal() ? 1 : 0);
+        forEachRecord(record -> count[0] += record.getInt(FlowAbi.Flow.STATE) == state.ordinal() ? 1 : 0);
         return count[0];
     }
 
     /** Returns the proxy ID of each flow record in the given state. A flow's packets are counted under this ID. */
     List<Integer> proxies(Tables.State state) {
         List<Integer> proxies = new ArrayList<>();
-        records(record -> {
-            if (record.number(FlowAbi.Flow.STATE) == state.ordinal()) {
+        forEachRecord(record -> {
+            if (record.getInt(FlowAbi.Flow.STATE) == state.ordinal()) {
                 proxies.add(FlowRecords.proxy(record.flow()));
             }
         });
@@ -132,75 +132,75 @@ public final class DataPathTables implements AutoCloseable {
      */
     public long flowCount() {
         try (Arena arena = Arena.ofConfined()) {
-            return NodeAbi.Expiry.FLOWS.get(expiry(arena));
+            return NodeAbi.Expiry.FLOWS.get(expiryState(arena));
         }
     }
 
     /** Makes the data path believe that it has this many flows, all TCP. Call this before the expiry timer starts. */
-    void pretend(long flows) {
+    void setFlowCount(long flows) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment expiry = expiry(arena);
+            MemorySegment expiry = expiryState(arena);
             NodeAbi.Expiry.FLOWS.set(expiry, flows);
             NodeAbi.Expiry.DATAGRAMS.set(expiry, 0);
-            map(MapShape.EXPIRY_STATE).update(Installation.number(0, arena), expiry);
+            map(MapShape.EXPIRY_STATE).update(SetupWriter.intSegment(0, arena), expiry);
         }
     }
 
     /** Reads the state of the flow expiry timer from its BPF map. */
-    public MemorySegment expiry(Arena arena) {
+    public MemorySegment expiryState(Arena arena) {
         MemorySegment value = NodeAbi.Expiry.LAYOUT.allocate(arena);
-        map(MapShape.EXPIRY_STATE).lookup(Installation.number(0, arena), value);
+        map(MapShape.EXPIRY_STATE).lookup(SetupWriter.intSegment(0, arena), value);
         return value;
     }
 
     /** Lets time pass by moving all times in the tables into the past. */
     public void age(double seconds) {
         long jiffies = (long) (seconds * Setup.HZ);
-        whileExpiryRests(() -> buckets((index, bucket) -> {
-            ways(index, bucket, record -> age(record, jiffies));
+        withExpiryPaused(() -> buckets((index, bucket) -> {
+            forEachInBucket(index, bucket, record -> age(record, jiffies));
             map(MapShape.FLOWS).put(index, bucket);
         }));
-        rewrite(map(MapShape.FRAGMENTS), fragment -> earlier(FlowAbi.Fragment.SEEN, fragment, jiffies));
+        rewrite(map(MapShape.FRAGMENTS), fragment -> backdate(FlowAbi.Fragment.SEEN, fragment, jiffies));
         rewrite(
                 map(MapShape.PERSISTENCE),
                 stored -> List.of(PoolAbi.Persistence.SINCE, PoolAbi.Persistence.EXPIRES)
-                        .forEach(time -> earlier(time, stored, jiffies)));
+                        .forEach(time -> backdate(time, stored, jiffies)));
         ageHops(jiffies);
         limits.perSource()
                 .ifPresent(rate ->
-                        rewrite(map(MapShape.SOURCE_LIMITS), fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
-        limits.perTarget().ifPresent(rate -> targetLimits(fullAt -> fuller(fullAt, jiffies * rate.perSecond())));
+                        rewrite(map(MapShape.SOURCE_LIMITS), fullAt -> refill(fullAt, jiffies * rate.perSecond())));
+        limits.perTarget().ifPresent(rate -> updateTargetLimits(fullAt -> refill(fullAt, jiffies * rate.perSecond())));
     }
 
     private static void age(StoredRecord record, long jiffies) {
         MemorySegment flow = record.flow();
-        earlier(FlowAbi.Flow.SEEN, flow, jiffies);
-        earlier(FlowAbi.Flow.CREATED, flow, jiffies);
-        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP
-                && !TablesDecoder.isHalfOpen(record.number(FlowAbi.Flow.STATE))) {
+        backdate(FlowAbi.Flow.SEEN, flow, jiffies);
+        backdate(FlowAbi.Flow.CREATED, flow, jiffies);
+        if (record.getInt(FlowAbi.Flow.PROTOCOL) == Transport.UDP
+                && !TablesDecoder.isHalfOpen(record.getInt(FlowAbi.Flow.STATE))) {
             // A UDP flow reuses the ACKNOWLEDGMENT field to store when its target's availability was last checked.
-            earlier(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
+            backdate(FlowAbi.Flow.ACKNOWLEDGMENT, flow, jiffies);
         }
-        earlier(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / MOMENT);
+        backdate(FlowAbi.Flow.HOP_CHECKED, flow, jiffies / HOP_TICK_JIFFIES);
     }
 
     /**
      * Runs a task with flow expiry paused. The task reads whole buckets of the flow table and writes them back, which
      * could otherwise revive a flow that has just expired.
      */
-    private void whileExpiryRests(Runnable work) {
+    private void withExpiryPaused(Runnable task) {
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = map(MapShape.SETTINGS).map()) {
             int before = settings.readInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset());
-            long slices = NodeAbi.Expiry.SLICES.get(expiry(arena));
+            long slices = NodeAbi.Expiry.SLICES.get(expiryState(arena));
             if (slices > 0) {
                 settings.writeInt(
                         0,
                         NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(),
                         (int) (now() + NodeAbi.EXPIRY_PAUSE_SECONDS * Setup.HZ / 2) | 1);
-                Await.until("expiry has paused", () -> NodeAbi.Expiry.SLICES.get(expiry(arena)) >= slices + 2);
+                Await.until("expiry has paused", () -> NodeAbi.Expiry.SLICES.get(expiryState(arena)) >= slices + 2);
             }
-            work.run();
+            task.run();
             settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), before);
         }
     }
@@ -217,13 +217,13 @@ public final class DataPathTables implements AutoCloseable {
                 .forEach(name -> deleteAll(map(name)));
         try (Arena arena = Arena.ofConfined()) {
             map(MapShape.SHADOW_STATE)
-                    .update(Installation.number(0, arena), FlowCommandAbi.ShadowState.LAYOUT.allocate(arena));
-            pretend(0);
-            targetLimits(fullAt -> fullAt.fill((byte) 0));
+                    .update(SetupWriter.intSegment(0, arena), FlowCommandAbi.ShadowState.LAYOUT.allocate(arena));
+            setFlowCount(0);
+            updateTargetLimits(fullAt -> fullAt.fill((byte) 0));
             map(MapShape.WAITING_LINES)
-                    .update(Installation.number(0, arena), NodeAbi.WaitingLine.LAYOUT.allocate(arena));
+                    .update(SetupWriter.intSegment(0, arena), NodeAbi.WaitingLine.LAYOUT.allocate(arena));
             BpfMap answers = map(MapShape.ANSWERS);
-            answers.update(Installation.number(0, arena), arena.allocate(answers.valueSize(), 8));
+            answers.update(SetupWriter.intSegment(0, arena), arena.allocate(answers.valueSize(), 8));
             clearFlows();
         }
     }
@@ -235,7 +235,7 @@ public final class DataPathTables implements AutoCloseable {
 
     /** Ends the flow with this client-side key, as an operator would. Returns whether the flow existed. */
     boolean end(Tables.Key key) {
-        return order(key, order -> FlowCommandAbi.FlowOrder.WORK.set(order, FlowCommandAbi.ORDER_END))
+        return sendCommand(key, command -> FlowCommandAbi.FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END))
                 == FlowCommandAbi.ORDER_DONE;
     }
 
@@ -243,23 +243,23 @@ public final class DataPathTables implements AutoCloseable {
      * Sends the data path a command for the flow with this key, and returns the result code. {@code fill} writes the
      * command's remaining fields.
      */
-    int order(Tables.Key key, Consumer<MemorySegment> fill) {
-        try (MappedArray orders = map(MapShape.FLOW_ORDERS).map()) {
-            MemorySegment order = orders.value(0).fill((byte) 0);
-            Addresses.put(FlowCommandAbi.FlowOrder.CLIENT, order, key.source());
-            Addresses.put(FlowCommandAbi.FlowOrder.VIP, order, key.destination());
-            FlowCommandAbi.FlowOrder.CLIENT_PORT.set(order, key.sourcePort());
-            FlowCommandAbi.FlowOrder.VIP_PORT.set(order, key.destinationPort());
-            FlowCommandAbi.FlowOrder.PROTOCOL.set(order, key.protocol());
-            FlowCommandAbi.FlowOrder.FAMILY.set(order, Addresses.number(key.family()));
-            fill.accept(order);
-            FlowCommandAbi.FlowOrder.WORK.set(orders.value(1), FlowCommandAbi.ORDER_NOTHING);
-            TestRun.packet(new byte[64]).on(objects.program(BpfObjects.ORDER));
-            return FlowCommandAbi.FlowOrder.RESULT.getInt(order);
+    int sendCommand(Tables.Key key, Consumer<MemorySegment> fill) {
+        try (MappedArray commands = map(MapShape.FLOW_ORDERS).map()) {
+            MemorySegment command = commands.value(0).fill((byte) 0);
+            Addresses.put(FlowCommandAbi.FlowOrder.CLIENT, command, key.source());
+            Addresses.put(FlowCommandAbi.FlowOrder.VIP, command, key.destination());
+            FlowCommandAbi.FlowOrder.CLIENT_PORT.set(command, key.sourcePort());
+            FlowCommandAbi.FlowOrder.VIP_PORT.set(command, key.destinationPort());
+            FlowCommandAbi.FlowOrder.PROTOCOL.set(command, key.protocol());
+            FlowCommandAbi.FlowOrder.FAMILY.set(command, Addresses.familyCode(key.family()));
+            fill.accept(command);
+            FlowCommandAbi.FlowOrder.WORK.set(commands.value(1), FlowCommandAbi.ORDER_NOTHING);
+            TestRun.packet(new byte[64]).run(objects.program(BpfObjects.FLOW_COMMANDS));
+            return FlowCommandAbi.FlowOrder.RESULT.getInt(command);
         }
     }
 
-    private void targetLimits(Consumer<MemorySegment> change) {
+    private void updateTargetLimits(Consumer<MemorySegment> change) {
         TargetArrays.rewrite(map(MapShape.TARGET_LIMITS), change);
     }
 
@@ -267,17 +267,17 @@ public final class DataPathTables implements AutoCloseable {
      * Refills a token bucket as if time had passed.
      *
      * @param fullAt the bucket's state, which is the time at which it will be full
-     * @param by the elapsed time to simulate
+     * @param elapsed the elapsed time to simulate
      */
-    private static void fuller(MemorySegment fullAt, long by) {
-        fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - by));
+    private static void refill(MemorySegment fullAt, long elapsed) {
+        fullAt.set(JAVA_LONG, 0, Math.max(0, fullAt.get(JAVA_LONG, 0) - elapsed));
     }
 
     private void ageHops(long jiffies) {
         BpfMap counters = map(MapShape.TARGET_COUNTERS);
         TargetArrays.rewrite(counters, value -> {
             for (long cpu = 0; cpu < Cpus.possible(); cpu++) {
-                earlier(TargetAbi.TargetCounters.HOP_CHECKED, value.asSlice(cpu * counters.cpuStride()), jiffies);
+                backdate(TargetAbi.TargetCounters.HOP_CHECKED, value.asSlice(cpu * counters.cpuStride()), jiffies);
             }
         });
     }
@@ -288,7 +288,7 @@ public final class DataPathTables implements AutoCloseable {
             MemorySegment key = arena.allocate(JAVA_INT);
             MemorySegment bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
             MemorySegment zero = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
-            for (int index = 0; index < Math.max(buckets, NEIGHBOURS); index++) {
+            for (int index = 0; index < Math.max(bucketCount, MIN_BUCKETS); index++) {
                 key.set(JAVA_INT, 0, index);
                 map(MapShape.FLOWS).lookup(key, bucket);
                 if (bucket.mismatch(zero) >= 0) {
@@ -298,22 +298,22 @@ public final class DataPathTables implements AutoCloseable {
         }
     }
 
-    private static void ways(int index, MemorySegment bucket, Consumer<StoredRecord> consumer) {
-        for (int way = 0; way < FlowAbi.FlowBucket.FLOWS.count(); way++) {
-            if (FlowAbi.Flow.STATE.get(FlowAbi.FlowBucket.FLOWS.slice(bucket, way)) != 0) {
+    private static void forEachInBucket(int index, MemorySegment bucket, Consumer<StoredRecord> consumer) {
+        for (int slot = 0; slot < FlowAbi.FlowBucket.FLOWS.count(); slot++) {
+            if (FlowAbi.Flow.STATE.get(FlowAbi.FlowBucket.FLOWS.slice(bucket, slot)) != 0) {
                 consumer.accept(new StoredRecord(
-                        index << WAY_BITS | way,
-                        FlowAbi.FlowBucket.FLOWS.slice(bucket, way),
-                        FlowAbi.FlowBucket.FLOWS.slice(bucket, way | 1)));
+                        index << SLOT_BITS | slot,
+                        FlowAbi.FlowBucket.FLOWS.slice(bucket, slot),
+                        FlowAbi.FlowBucket.FLOWS.slice(bucket, slot | 1)));
             }
         }
     }
 
-    private void records(Consumer<StoredRecord> consumer) {
-        buckets((index, bucket) -> ways(index, bucket, consumer));
+    private void forEachRecord(Consumer<StoredRecord> consumer) {
+        buckets((index, bucket) -> forEachInBucket(index, bucket, consumer));
     }
 
-    private static void earlier(Field field, MemorySegment struct, long jiffies) {
+    private static void backdate(Field field, MemorySegment struct, long jiffies) {
         field.set(struct, field.get(struct) - jiffies);
     }
 
@@ -335,10 +335,10 @@ public final class DataPathTables implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment key = arena.allocate(map.keySize(), 8);
             MemorySegment next = arena.allocate(map.keySize(), 8);
-            boolean more = map.nextKey(MemorySegment.NULL, next);
-            while (more) {
+            boolean hasNext = map.nextKey(MemorySegment.NULL, next);
+            while (hasNext) {
                 // Find the next key before deleting, or the kernel would search all buckets from the start again.
-                more = map.nextKey(key.copyFrom(next), next);
+                hasNext = map.nextKey(key.copyFrom(next), next);
                 map.delete(key);
             }
         }

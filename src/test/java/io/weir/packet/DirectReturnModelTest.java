@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * and tunnels change, and forged SYNs evict flows. The small flow table holds both local and replicated flows.
  */
 @KernelTest
-class DirectReturnModelTest extends SurroundedTest {
+class DirectReturnModelTest extends PacketNamespaceTest {
 
     private static final int STEPS = 5000;
     private static final int CLIENTS = 24;
@@ -39,81 +39,81 @@ class DirectReturnModelTest extends SurroundedTest {
 
     private final long seed = Seed.pick();
 
-    private record Path(DirectWay way, Role target) {}
+    private record Route(DsrVariant variant, Role target) {}
 
     /** The random steps include configuration changes and SYN floods. */
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_connection_never_changes_its_target_or_tunnel(Family family) {
-        inHistory(family, history -> {
-            IntStream.range(0, STEPS).forEach(history::step);
-            assertThat(history.path.tables().read().halfOpen().size())
+        withSimulation(family, simulation -> {
+            IntStream.range(0, STEPS).forEach(simulation::step);
+            assertThat(simulation.path.tables().read().halfOpen().size())
                     .as("forged flows that are left, with seed " + seed)
-                    .isBetween(1, history.forged / 4);
+                    .isBetween(1, simulation.forgedCount / 4);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_outer_tunnel_header_differs_between_flows_and_is_constant_within_a_flow(Family family) {
-        inHistory(
+        withSimulation(
                 family,
-                history -> DirectWay.ALL.stream()
-                        .filter(way -> way.way().isTunnel())
-                        .forEach(way -> {
-                            boolean hasNoEntropy = way.way().guePort() == 0 && way.outer(family) == Family.V4;
-                            history.path.tables().clear();
-                            history.path.install(
-                                    way.sending(Setup.usual(), family, TARGET),
+                simulation -> DsrVariant.ALL.stream()
+                        .filter(variant -> variant.directReturn().isTunnel())
+                        .forEach(variant -> {
+                            boolean hasNoEntropy = variant.directReturn().guePort() == 0 && variant.outerFamily(family) == Family.V4;
+                            simulation.path.tables().clear();
+                            simulation.path.install(
+                                    variant.withTarget(Setup.defaults(), family, TARGET),
                                     hasNoEntropy
-                                            ? way.modes().withSources(Role.OTHER_VIP, Role.ANYWHERE)
-                                            : way.modes());
-                            int at = way.way().guePort() != 0 ? 6 + way.overhead(family) : hasNoEntropy ? 26 : 14;
-                            Set<Integer> seen = new HashSet<>();
+                                            ? variant.modes().withSources(Role.OTHER_VIP, Role.NON_VIP)
+                                            : variant.modes());
+                            int entropyOffset = variant.directReturn().guePort() != 0 ? 6 + variant.overheadBytes(family) : hasNoEntropy ? 26 : 14;
+                            Set<Integer> entropyValues = new HashSet<>();
                             for (int port = 1; port <= 64; port++) {
-                                int first = ByteBuffer.wrap(history.pass(CLIENT, port, SYN))
-                                        .getInt(at);
-                                assertThat(ByteBuffer.wrap(history.pass(CLIENT, port, ACK))
-                                                .getInt(at))
+                                int first = ByteBuffer.wrap(simulation.send(CLIENT, port, SYN))
+                                        .getInt(entropyOffset);
+                                assertThat(ByteBuffer.wrap(simulation.send(CLIENT, port, ACK))
+                                                .getInt(entropyOffset))
                                         .isEqualTo(first);
-                                seen.add(first);
+                                entropyValues.add(first);
                             }
-                            assertThat(seen).as("%s", way).hasSizeBetween(hasNoEntropy ? 2 : 60, hasNoEntropy ? 2 : 64);
+                            assertThat(entropyValues).as("%s", variant).hasSizeBetween(hasNoEntropy ? 2 : 60, hasNoEntropy ? 2 : 64);
                         }));
     }
 
-    private void inHistory(Family family, Consumer<History> work) {
-        withDataPath(Row.ROOMY, path -> {
-            path.poison(true);
-            work.accept(new History(new Story(family, Hook.XDP, path), path, new Random(seed)));
+    private void withSimulation(Family family, Consumer<Simulation> test) {
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            path.setPoisoned(true);
+            test.accept(new Simulation(new PacketScript(family, Hook.XDP, path), path, new Random(seed)));
         });
     }
 
-    private final class History {
-        final Story story;
+    private final class Simulation {
+        final PacketScript script;
         final DataPath path;
         final Random random;
-        final Map<Integer, Path> connections = new HashMap<>();
-        Path configured;
-        int forged;
-        String where = "";
+        final Map<Integer, Route> connections = new HashMap<>();
+        Route configured;
+        int forgedCount;
+        String failureContext = "";
 
-        History(Story story, DataPath path, Random random) {
-            this.story = story;
+        Simulation(PacketScript script, DataPath path, Random random) {
+            this.script = script;
             this.path = path;
             this.random = random;
         }
 
         void step(int number) {
-            where = "replay with --seed " + seed + ", step " + number;
+            failureContext = "replay with --seed " + seed + ", step " + number;
             int port = 1 + random.nextInt(1 + number * CLIENTS / STEPS);
             if (number % 50 == 0) {
-                configured = any();
+                configured = randomRoute();
                 path.install(
-                        configured.way().sending(Setup.usual().withBuckets(4), story.family(), configured.target()),
-                        configured.way().modes());
+                        configured.variant().withTarget(Setup.defaults().withBuckets(4), script.family(), configured.target()),
+                        configured.variant().modes());
             } else if (random.nextBoolean()) {
-                expect(OTHER_CLIENT, ++forged, random.nextBoolean() ? SYN : ACK, configured);
+                expect(OTHER_CLIENT, ++forgedCount, random.nextBoolean() ? SYN : ACK, configured);
             } else if (connections.containsKey(port)) {
                 expect(CLIENT, port, ACK, connections.get(port));
             } else if (random.nextBoolean()) {
@@ -121,45 +121,45 @@ class DirectReturnModelTest extends SurroundedTest {
                 expect(CLIENT, port, ACK, configured);
                 connections.put(port, configured);
             } else {
-                Path peers = any();
-                var flow = peers.way().of(Translated.usual(story).fromPort(port).asPeerHasIt(), peers.target());
-                assertThat(path.shadows().put(PeerFlows.PEER, List.of(flow)).stored())
-                        .as(where)
+                Route peerRoute = randomRoute();
+                var flow = peerRoute.variant().applyTo(SnatConnection.defaults(script).fromPort(port).toReplica(), peerRoute.target());
+                assertThat(path.replicas().put(PeerFlows.PEER, List.of(flow)).stored())
+                        .as(failureContext)
                         .isEqualTo(1);
-                connections.put(port, peers);
+                connections.put(port, peerRoute);
             }
         }
 
-        Path any() {
-            return new Path(
-                    DirectWay.ALL.get(random.nextInt(DirectWay.ALL.size())),
+        Route randomRoute() {
+            return new Route(
+                    DsrVariant.ALL.get(random.nextInt(DsrVariant.ALL.size())),
                     TARGETS.get(random.nextInt(TARGETS.size())));
         }
 
         Packet packet(Role client, int port, int flags) {
-            int sequence = flags == SYN ? Story.CLIENT_ISN : Story.CLIENT_ISN + 1;
+            int sequence = flags == SYN ? PacketScript.CLIENT_ISN : PacketScript.CLIENT_ISN + 1;
             return Packet.between(
-                    story.family(),
+                    script.family(),
                     client,
                     VIP,
                     new Transport.Tcp(port, VIP.port(), flags, sequence, 0, new byte[0], new byte[3]));
         }
 
-        byte[] pass(Role client, int port, int flags) {
-            DataPath.Passage passage = path.pass(
+        byte[] send(Role client, int port, int flags) {
+            DataPath.Result result = path.process(
                     random.nextBoolean() ? Hook.XDP : Hook.INGRESS,
                     Side.CLIENTS,
                     packet(client, port, flags).frame(),
                     0);
-            assertThat(passage.verdict()).as(where).isEqualTo(Hook.Verdict.SENT);
-            return passage.frame();
+            assertThat(result.verdict()).as(failureContext).isEqualTo(Hook.Verdict.SENT);
+            return result.frame();
         }
 
-        void expect(Role client, int port, int flags, Path to) {
-            byte[] sent = pass(client, port, flags);
+        void expect(Role client, int port, int flags, Route route) {
+            byte[] sent = send(client, port, flags);
             assertThat(sent)
-                    .as("%s: %s", where, to)
-                    .isEqualTo(to.way().frame(packet(client, port, flags), to.target(), Modes.HOST, sent));
+                    .as("%s: %s", failureContext, route)
+                    .isEqualTo(route.variant().expectedFrame(packet(client, port, flags), route.target(), Modes.HOST, sent));
         }
     }
 }

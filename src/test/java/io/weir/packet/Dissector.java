@@ -16,7 +16,7 @@ public final class Dissector {
 
     private final byte[] frame;
     private final List<String> lines = new ArrayList<>();
-    private final List<String> wrong = new ArrayList<>();
+    private final List<String> badChecksums = new ArrayList<>();
 
     private Dissector(byte[] frame) {
         this.frame = frame;
@@ -24,13 +24,13 @@ public final class Dissector {
 
     /** Returns the names of the frame's incorrect checksums, or an empty list if all are correct. */
     public static List<String> wrongChecksums(byte[] frame) {
-        return dissect(frame).wrong;
+        return dissect(frame).badChecksums;
     }
 
     /** Describes a frame as text, with one line for each header. */
-    public static String text(byte[] frame) {
+    public static String describe(byte[] frame) {
         Dissector dissector = dissect(frame);
-        return String.join("\n", dissector.lines) + (dissector.wrong.isEmpty() ? "" : "\n" + dissector.wrong);
+        return String.join("\n", dissector.lines) + (dissector.badChecksums.isEmpty() ? "" : "\n" + dissector.badChecksums);
     }
 
     private static Dissector dissect(byte[] frame) {
@@ -45,16 +45,16 @@ public final class Dissector {
 
     private void ethernet() {
         lines.add("ethernet to " + mac(0) + " from " + mac(6));
-        int at = 12;
-        while (u16(at) == 0x8100 || u16(at) == 0x88a8) {
-            lines.add("vlan " + (u16(at + 2) & 0xfff));
-            at += 4;
+        int typeOffset = 12;
+        while (u16(typeOffset) == 0x8100 || u16(typeOffset) == 0x88a8) {
+            lines.add("vlan " + (u16(typeOffset + 2) & 0xfff));
+            typeOffset += 4;
         }
-        int type = u16(at);
+        int type = u16(typeOffset);
         if (type == 0x0800) {
-            ipv4(at + 2, frame.length, "");
+            ipv4(typeOffset + 2, frame.length, "");
         } else if (type == 0x86dd) {
-            ipv6(at + 2, frame.length, "");
+            ipv6(typeOffset + 2, frame.length, "");
         } else {
             lines.add("type " + Integer.toHexString(type));
         }
@@ -63,122 +63,122 @@ public final class Dissector {
     /**
      * Parses an IPv4 header. A packet that is quoted in an ICMP error may be truncated.
      *
-     * @param inside a prefix for the output: "quoted " for a quoted packet, and otherwise empty
+     * @param prefix a prefix for the output: "quoted " for a quoted packet, and otherwise empty
      */
-    private void ipv4(int at, int end, String inside) {
-        int header = (u8(at) & 15) * 4;
-        int total = u16(at + 2);
-        int offset = (u16(at + 6) & 0x1fff) * 8;
-        boolean more = (u16(at + 6) & 0x2000) != 0;
-        IpAddress source = address(at + 12, 4);
-        IpAddress destination = address(at + 16, 4);
-        lines.add(inside + "ipv4 " + source + " > " + destination + " hops " + u8(at + 8) + " id " + u16(at + 4)
-                + " bytes " + total + (header > 20 ? " options" : "")
-                + (offset > 0 || more ? " piece at " + offset : ""));
-        if (at + header <= end && !new Checksum().add(frame, at, at + header).isRight()) {
-            wrong.add(inside + "ipv4 checksum");
+    private void ipv4(int start, int end, String prefix) {
+        int headerBytes = (u8(start) & 15) * 4;
+        int totalBytes = u16(start + 2);
+        int fragmentOffset = (u16(start + 6) & 0x1fff) * 8;
+        boolean hasMoreFragments = (u16(start + 6) & 0x2000) != 0;
+        IpAddress source = address(start + 12, 4);
+        IpAddress destination = address(start + 16, 4);
+        lines.add(prefix + "ipv4 " + source + " > " + destination + " hops " + u8(start + 8) + " id " + u16(start + 4)
+                + " bytes " + totalBytes + (headerBytes > 20 ? " options" : "")
+                + (fragmentOffset > 0 || hasMoreFragments ? " piece at " + fragmentOffset : ""));
+        if (start + headerBytes <= end && !new Checksum().add(frame, start, start + headerBytes).isValid()) {
+            badChecksums.add(prefix + "ipv4 checksum");
         }
-        transport(u8(at + 9), at + header, at + total, end, source, destination, offset > 0, more, inside);
+        transport(u8(start + 9), start + headerBytes, start + totalBytes, end, source, destination, fragmentOffset > 0, hasMoreFragments, prefix);
     }
 
-    private void ipv6(int at, int end, String inside) {
-        IpAddress source = address(at + 8, 16);
-        IpAddress destination = address(at + 24, 16);
-        lines.add(inside + "ipv6 " + source + " > " + destination + " hops " + u8(at + 7) + " bytes "
-                + (40 + u16(at + 4)));
-        int until = at + 40 + u16(at + 4);
-        int next = u8(at + 6);
-        int place = at + 40;
-        boolean later = false;
-        boolean more = false;
-        while (next == 0 || next == 43 || next == 44 || next == 60) {
-            lines.add(inside + "extension " + next);
-            if (next == 44) {
-                later = (u16(place + 2) & 0xfff8) != 0;
-                more = (u16(place + 2) & 1) != 0;
+    private void ipv6(int start, int end, String prefix) {
+        IpAddress source = address(start + 8, 16);
+        IpAddress destination = address(start + 24, 16);
+        lines.add(prefix + "ipv6 " + source + " > " + destination + " hops " + u8(start + 7) + " bytes "
+                + (40 + u16(start + 4)));
+        int packetEnd = start + 40 + u16(start + 4);
+        int nextHeader = u8(start + 6);
+        int position = start + 40;
+        boolean isLaterFragment = false;
+        boolean hasMoreFragments = false;
+        while (nextHeader == 0 || nextHeader == 43 || nextHeader == 44 || nextHeader == 60) {
+            lines.add(prefix + "extension " + nextHeader);
+            if (nextHeader == 44) {
+                isLaterFragment = (u16(position + 2) & 0xfff8) != 0;
+                hasMoreFragments = (u16(position + 2) & 1) != 0;
             }
-            int length = next == 44 ? 8 : (u8(place + 1) + 1) * 8;
-            next = u8(place);
-            place += length;
+            int length = nextHeader == 44 ? 8 : (u8(position + 1) + 1) * 8;
+            nextHeader = u8(position);
+            position += length;
         }
-        transport(next, place, until, end, source, destination, later, more, inside);
+        transport(nextHeader, position, packetEnd, end, source, destination, isLaterFragment, hasMoreFragments, prefix);
     }
 
     private void transport(
             int protocol,
-            int at,
-            int until,
+            int start,
+            int packetEnd,
             int end,
             IpAddress source,
             IpAddress destination,
-            boolean later,
-            boolean more,
-            String inside) {
-        boolean whole = until <= end && !later && !more;
-        if (later) {
-            lines.add(inside + "later piece of protocol " + protocol);
+            boolean isLaterFragment,
+            boolean hasMoreFragments,
+            String prefix) {
+        boolean isComplete = packetEnd <= end && !isLaterFragment && !hasMoreFragments;
+        if (isLaterFragment) {
+            lines.add(prefix + "later piece of protocol " + protocol);
             return;
         }
         Checksum sum = new Checksum();
         if (protocol != 1) {
-            sum.addPseudoHeader(source, destination, protocol, until - at);
+            sum.addPseudoHeader(source, destination, protocol, packetEnd - start);
         }
-        boolean right = !whole || sum.add(frame, at, until).isRight();
+        boolean isValid = !isComplete || sum.add(frame, start, packetEnd).isValid();
         switch (protocol) {
             case 6 -> {
-                lines.add(inside + "tcp " + u16(at) + " > " + u16(at + 2)
-                        + (at + 14 <= end ? " flags " + u8(at + 13) : ""));
-                complain(right, inside + "tcp checksum");
+                lines.add(prefix + "tcp " + u16(start) + " > " + u16(start + 2)
+                        + (start + 14 <= end ? " flags " + u8(start + 13) : ""));
+                recordIfInvalid(isValid, prefix + "tcp checksum");
             }
             case 17 -> {
-                lines.add(inside + "udp " + u16(at) + " > " + u16(at + 2)
-                        + (u16(at + 6) == 0 ? " without checksum" : ""));
-                boolean mayHaveNone = source.family() == IpAddress.Family.V4 || u16(at + 2) == DirectWay.GUE_PORT;
-                complain(right || u16(at + 6) == 0 && mayHaveNone, inside + "udp checksum");
+                lines.add(prefix + "udp " + u16(start) + " > " + u16(start + 2)
+                        + (u16(start + 6) == 0 ? " without checksum" : ""));
+                boolean isChecksumOptional = source.family() == IpAddress.Family.V4 || u16(start + 2) == DsrVariant.GUE_PORT;
+                recordIfInvalid(isValid || u16(start + 6) == 0 && isChecksumOptional, prefix + "udp checksum");
             }
             case 1, 58 -> {
-                lines.add(inside + "icmp type " + u8(at) + " code " + u8(at + 1));
-                complain(right, inside + "icmp checksum");
-                quote(protocol, at, until, inside);
+                lines.add(prefix + "icmp type " + u8(start) + " code " + u8(start + 1));
+                recordIfInvalid(isValid, prefix + "icmp checksum");
+                quotedPacket(protocol, start, packetEnd, prefix);
             }
-            default -> lines.add(inside + "protocol " + protocol);
+            default -> lines.add(prefix + "protocol " + protocol);
         }
     }
 
-    private void quote(int protocol, int at, int until, String inside) {
-        int type = u8(at);
-        if (!inside.isEmpty()) {
+    private void quotedPacket(int protocol, int start, int packetEnd, String prefix) {
+        int type = u8(start);
+        if (!prefix.isEmpty()) {
             return;
         }
         if (protocol == 1 && (type == 3 || type == 11 || type == 12)) {
-            ipv4(at + 8, until, "quoted ");
+            ipv4(start + 8, packetEnd, "quoted ");
         } else if (protocol == 58 && type < 128) {
-            ipv6(at + 8, until, "quoted ");
+            ipv6(start + 8, packetEnd, "quoted ");
         }
     }
 
-    private void complain(boolean right, String what) {
-        if (!right) {
-            wrong.add(what);
+    private void recordIfInvalid(boolean isValid, String name) {
+        if (!isValid) {
+            badChecksums.add(name);
         }
     }
 
-    private int u8(int at) {
-        return frame[at] & 255;
+    private int u8(int offset) {
+        return frame[offset] & 255;
     }
 
-    private int u16(int at) {
-        return u8(at) << 8 | u8(at + 1);
+    private int u16(int offset) {
+        return u8(offset) << 8 | u8(offset + 1);
     }
 
-    private IpAddress address(int at, int bytes) {
-        if (at + bytes > frame.length) {
-            throw new IndexOutOfBoundsException(at);
+    private IpAddress address(int offset, int bytes) {
+        if (offset + bytes > frame.length) {
+            throw new IndexOutOfBoundsException(offset);
         }
-        return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + bytes));
+        return IpAddress.ofBytes(Arrays.copyOfRange(frame, offset, offset + bytes));
     }
 
-    private Mac mac(int at) {
-        return new Mac((long) u16(at) << 32 | (long) u16(at + 2) << 16 | u16(at + 4));
+    private Mac mac(int offset) {
+        return new Mac((long) u16(offset) << 32 | (long) u16(offset + 2) << 16 | u16(offset + 4));
     }
 }

@@ -13,19 +13,19 @@ import org.junit.jupiter.api.Test;
 
 /** Runs flow expiry as fast as possible while packets close and reopen the same flows. */
 @KernelTest
-class ExpiryRaceTest extends SurroundedTest {
+class ExpiryRaceTest extends PacketNamespaceTest {
 
     private static final int ROUNDS = 5_000;
 
     @Test
     void a_new_flow_survives_if_expiry_concurrently_frees_the_same_slot() {
-        withDataPath(Row.ROOMY, path -> {
-            path.install(Setup.usual());
-            CompletableFuture<?> churns = CompletableFuture.allOf(
-                    CompletableFuture.runAsync(() -> churn(path, Role.CLIENT), ExpiryRaceTest::start),
-                    CompletableFuture.runAsync(() -> churn(path, Role.OTHER_CLIENT), ExpiryRaceTest::start));
-            path.expireDuring(churns);
-            assertCounted(path);
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            path.install(Setup.defaults());
+            CompletableFuture<?> workers = CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> churn(path, Role.CLIENT), ExpiryRaceTest::startThread),
+                    CompletableFuture.runAsync(() -> churn(path, Role.OTHER_CLIENT), ExpiryRaceTest::startThread));
+            path.expireDuring(workers);
+            assertFlowCounts(path);
         });
     }
 
@@ -36,40 +36,40 @@ class ExpiryRaceTest extends SurroundedTest {
         byte[] ack = packet(client, Role.VIP, Transport.ACK);
         byte[] reset = packet(Role.TARGET, client, Transport.RST);
         for (int i = 0; i < ROUNDS; i++) {
-            path.hand(Hook.XDP, Side.SERVERS, reset, 0);
-            path.hand(Hook.XDP, Side.CLIENTS, syn, 0);
-            path.hand(Hook.XDP, Side.SERVERS, synAck, 0);
-            path.hand(Hook.XDP, Side.CLIENTS, ack, 0);
+            path.runProgram(Hook.XDP, Side.SERVERS, reset, 0);
+            path.runProgram(Hook.XDP, Side.CLIENTS, syn, 0);
+            path.runProgram(Hook.XDP, Side.SERVERS, synAck, 0);
+            path.runProgram(Hook.XDP, Side.CLIENTS, ack, 0);
             // Send the ACK again, in case the expiry timer held the flow's lock when the first ACK arrived.
-            path.hand(Hook.XDP, Side.CLIENTS, ack, 0);
+            path.runProgram(Hook.XDP, Side.CLIENTS, ack, 0);
         }
     }
 
     /** Runs the task on a new thread, which inherits the caller's network namespace. */
-    private static void start(Runnable work) {
-        Thread.ofPlatform().start(work);
+    private static void startThread(Runnable task) {
+        Thread.ofPlatform().start(task);
     }
 
     private static byte[] packet(Role from, Role to, int flags) {
-        boolean byTarget = from == Role.TARGET;
+        boolean isFromTarget = from == Role.TARGET;
         Transport.Tcp segment = new Transport.Tcp(
                 from.port(),
                 to.port(),
                 flags,
-                byTarget ? Story.TARGET_ISN : Story.CLIENT_ISN,
-                byTarget ? Story.CLIENT_ISN + 1 : Story.TARGET_ISN + 1,
+                isFromTarget ? PacketScript.TARGET_ISN : PacketScript.CLIENT_ISN,
+                isFromTarget ? PacketScript.CLIENT_ISN + 1 : PacketScript.TARGET_ISN + 1,
                 new byte[0],
                 new byte[0]);
         return Packet.between(Family.V4, from, to, segment).frame();
     }
 
-    private static void assertCounted(DataPath path) {
+    private static void assertFlowCounts(DataPath path) {
         Await.until(
                 "expiry has removed the last ended flows", () -> path.tables().flowCount() <= 2);
         assertThat(path.tables().flowCount()).isEqualTo(2);
         Tables tables = path.tables().read();
         List<Tables.Flow> forward =
-                tables.flows().values().stream().filter(flow -> !flow.reply()).toList();
+                tables.flows().values().stream().filter(flow -> !flow.isReply()).toList();
         assertThat(forward).hasSize(2).extracting(Tables.Flow::state).containsOnly(State.ESTABLISHED);
         assertThat(tables.flows()).hasSize(4);
         assertThat(tables.halfOpen()).isEmpty();

@@ -1,10 +1,10 @@
 package io.weir.packet;
 
 import static io.weir.packet.ExpiryTimer.await;
-import static io.weir.packet.ExpiryTimer.expired;
-import static io.weir.packet.ExpiryTimer.passAll;
-import static io.weir.packet.ExpiryTimer.rest;
-import static io.weir.packet.ExpiryTimer.slices;
+import static io.weir.packet.ExpiryTimer.expiredCount;
+import static io.weir.packet.ExpiryTimer.awaitFullScan;
+import static io.weir.packet.ExpiryTimer.pauseExpiry;
+import static io.weir.packet.ExpiryTimer.sliceCount;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
@@ -32,104 +32,104 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests how the BPF timer removes and counts expired flows. Each test has its own data path and timer. */
 @KernelTest
-class ExpiryTest extends SurroundedTest {
+class ExpiryTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void an_expired_flow_is_removed_in_both_directions(Family family) {
-        run(family, story -> {
-            story.node(Setup::withTotals);
-            story.handshake();
-            story.answers(story.tcp(TARGET, CLIENT, ACK));
-            story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            Counters before = story.path().counters();
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().flowCount() == 0);
-            Tables tables = story.path().tables().read();
+        run(family, script -> {
+            script.configure(Setup::withTotals);
+            script.handshake();
+            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
+            Counters before = script.path().counters();
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().flowCount() == 0);
+            Tables tables = script.path().tables().read();
             assertThat(tables.flows()).isEmpty();
             assertThat(tables.totals()).isEmpty();
-            assertThat(story.path().counters().since(before).targets())
+            assertThat(script.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            assertThat(expired(story)).isEqualTo(1);
+            assertThat(expiredCount(script)).isEqualTo(1);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_does_not_expire_while_one_side_sends(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            story.answers(story.tcp(TARGET, CLIENT, ACK));
-            story.path().objects().startExpiry();
-            passAll(story);
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
-            assertThat(story.flow(TARGET, CLIENT, TCP)).isPresent();
-            assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isEmpty();
+        run(family, script -> {
+            script.handshake();
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
+            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+            script.path().objects().startExpiry();
+            awaitFullScan(script);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
+            assertThat(script.flow(TARGET, CLIENT, TCP)).isPresent();
+            assertThat(script.flow(OTHER_CLIENT, VIP, TCP)).isEmpty();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_packet_from_the_target_reactivates_a_flow_after_its_idle_timeout(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(Setup.ESTABLISHED_SECONDS + 1);
+        run(family, script -> {
+            script.handshake();
+            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
             int target = Setup.index(TARGET, family);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().active(Setup.PROXY, target) == 0);
-            assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SILENT);
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            story.answers(story.tcp(TARGET, CLIENT, ACK));
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
-            assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
-            story.asks(story.tcp(CLIENT, VIP, ACK));
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().activeFlows(Setup.PROXY, target) == 0);
+            assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SILENT);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(1);
+            assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
+            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
         });
     }
 
     @Test
     void direct_server_return_keeps_a_closed_flow_so_that_late_packets_reach_the_same_target() {
-        run(Family.V4, story -> {
-            story.forwardBy(Modes.of(Flag.DSR));
-            Stream.of(story.syn(CLIENT, VIP), story.tcp(CLIENT, VIP, ACK), story.tcp(CLIENT, VIP, FIN | ACK))
-                    .forEach(packet -> story.path().pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0));
+        run(Family.V4, script -> {
+            script.setModes(Modes.of(Flag.DSR));
+            Stream.of(script.syn(CLIENT, VIP), script.tcp(CLIENT, VIP, ACK), script.tcp(CLIENT, VIP, FIN | ACK))
+                    .forEach(packet -> script.path().process(Hook.XDP, Side.CLIENTS, packet.frame(), 0));
             int target = Setup.index(TARGET, Family.V4);
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().active(Setup.PROXY, target) == 0);
-            passAll(story);
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(1);
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().activeFlows(Setup.PROXY, target) == 0);
+            awaitFullScan(script);
 
-            story.weights(OTHER_TARGET);
-            Packet late = story.tcp(CLIENT, VIP, ACK);
-            assertThat(story.path()
-                            .pass(Hook.XDP, Side.CLIENTS, late.frame(), 0)
+            script.setTargets(OTHER_TARGET);
+            Packet lateAck = script.tcp(CLIENT, VIP, ACK);
+            assertThat(script.path()
+                            .process(Hook.XDP, Side.CLIENTS, lateAck.frame(), 0)
                             .frame())
-                    .isEqualTo(late.routed(TARGET.side(), TARGET).frame());
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
+                    .isEqualTo(lateAck.routed(TARGET.side(), TARGET).frame());
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(1);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_udp_packet_after_the_idle_timeout_starts_a_new_flow_to_the_same_target(Family family) {
-        run(family, story -> {
-            story.node(setup -> setup.withTotals().withEvents());
-            story.exchange();
-            story.later(Setup.UDP_SECONDS + 1);
+        run(family, script -> {
+            script.configure(setup -> setup.withTotals().withEvents());
+            script.establishUdp();
+            script.advanceTime(Setup.UDP_SECONDS + 1);
             int target = Setup.index(TARGET, family);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().read().totals().isEmpty());
-            assertThat(story.path().active(Setup.PROXY, target)).isZero();
-            assertThat(story.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.SILENT);
-            story.weights(OTHER_TARGET);
-            Packet datagram = story.udp(CLIENT, VIP);
-            story.path().pass(Hook.XDP, Side.CLIENTS, datagram.frame(), 0);
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
-            assertThat(story.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
-            assertThat(story.path().counters().targets().get(target).get(Count.CONNECTIONS))
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().read().totals().isEmpty());
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isZero();
+            assertThat(script.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.SILENT);
+            script.setTargets(OTHER_TARGET);
+            Packet datagram = script.udp(CLIENT, VIP);
+            script.path().process(Hook.XDP, Side.CLIENTS, datagram.frame(), 0);
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(1);
+            assertThat(script.flow(CLIENT, VIP, UDP).orElseThrow().state()).isEqualTo(State.ESTABLISHED);
+            assertThat(script.path().counters().targets().get(target).get(Count.CONNECTIONS))
                     .isEqualTo(2);
         });
     }
@@ -137,31 +137,31 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_past_its_idle_timeout_is_removed_when_its_target_sends_an_rst(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(Setup.ESTABLISHED_SECONDS + 1);
+        run(family, script -> {
+            script.handshake();
+            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
             int target = Setup.index(TARGET, family);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().active(Setup.PROXY, target) == 0);
-            story.answers(story.tcp(TARGET, CLIENT, RST));
-            assertThat(story.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.CLOSING);
-            story.later(Setup.CLOSING_SECONDS + 1);
-            await(story, () -> story.path().tables().flowCount() == 0);
-            assertThat(story.path().active(Setup.PROXY, target)).isZero();
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().activeFlows(Setup.PROXY, target) == 0);
+            script.sendReply(script.tcp(TARGET, CLIENT, RST));
+            assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.CLOSING);
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            await(script, () -> script.path().tables().flowCount() == 0);
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isZero();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void after_a_client_rst_a_flow_counts_as_active_only_until_the_closing_timeout(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, RST));
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
-            story.asks(story.tcp(CLIENT, VIP, ACK)); // the client continues, as if the RST had been forged
-            assertThat(story.path().active(Setup.PROXY, Setup.index(TARGET, family)))
+        run(family, script -> {
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
+            script.sendRequest(script.tcp(CLIENT, VIP, ACK)); // the client continues, as if the RST had been forged
+            assertThat(script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)))
                     .isEqualTo(1);
         });
     }
@@ -169,24 +169,24 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_past_their_idle_timeout_are_evicted_when_the_table_fills(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(Setup.ESTABLISHED_SECONDS + 1);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().active(Setup.PROXY, Setup.index(TARGET, family)) == 0);
-            Packet syn = story.syn(OTHER_CLIENT, VIP);
+        run(family, script -> {
+            script.handshake();
+            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)) == 0);
+            Packet syn = script.syn(OTHER_CLIENT, VIP);
             // This SYN ends no connection. ending(TARGET) accounts for the connection that timed out above, because
             // each step must list all counter changes since the previous step.
-            story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
-            Packet synAck = story.synAck(TARGET, OTHER_CLIENT);
-            story.target(synAck).sent(story.returned(synAck, VIP, OTHER_CLIENT));
-            Packet ack = story.tcp(OTHER_CLIENT, VIP, ACK);
-            story.client(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(story.forwarded(ack));
-            assertThat(story.path().tables().flowCount()).isEqualTo(2);
-            story.node(setup -> setup.withHighWatermark(3));
-            await(story, () -> story.path().tables().flowCount() == 1);
-            assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
-            assertThat(story.path().active(Setup.PROXY, Setup.index(TARGET, family)))
+            script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
+            Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
+            script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
+            Packet ack = script.tcp(OTHER_CLIENT, VIP, ACK);
+            script.fromClient(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(script.forwarded(ack));
+            assertThat(script.path().tables().flowCount()).isEqualTo(2);
+            script.configure(setup -> setup.withHighWatermark(3));
+            await(script, () -> script.path().tables().flowCount() == 1);
+            assertThat(script.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
+            assertThat(script.path().activeFlows(Setup.PROXY, Setup.index(TARGET, family)))
                     .isEqualTo(1);
         });
     }
@@ -196,25 +196,25 @@ class ExpiryTest extends SurroundedTest {
     void flows_that_the_target_has_reset_expire_early(Family family) {
         // The target resets two flows. One of the clients then reconnects from the same port. Each reset flow must be
         // counted as ended only once.
-        run(family, story -> {
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
-            story.later(2);
-            story.target(reset).sent(story.returned(reset, VIP, OTHER_CLIENT));
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.handshake();
-            story.target(story.tcp(TARGET, CLIENT, RST))
+        run(family, script -> {
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            Packet reset = script.tcp(TARGET, OTHER_CLIENT, RST);
+            script.advanceTime(2);
+            script.fromTarget(reset).sent(script.returned(reset, VIP, OTHER_CLIENT));
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.handshake();
+            script.fromTarget(script.tcp(TARGET, CLIENT, RST))
                     .counting(Count.EARLY_RESETS)
-                    .sent(story.returned(story.tcp(TARGET, CLIENT, RST)));
-            Packet syn = story.syn(CLIENT, VIP);
-            story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
-            Counters before = story.path().counters();
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().flowCount() == 0);
-            assertThat(story.path().tables().read().flows()).isEmpty();
-            assertThat(story.path().counters().since(before).targets())
+                    .sent(script.returned(script.tcp(TARGET, CLIENT, RST)));
+            Packet syn = script.syn(CLIENT, VIP);
+            script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
+            Counters before = script.path().counters();
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().flowCount() == 0);
+            assertThat(script.path().tables().read().flows()).isEmpty();
+            assertThat(script.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.ACTIVE, -1L)));
-            assertThat(story.halfOpen(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SYN_SENT);
+            assertThat(script.halfOpen(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SYN_SENT);
         });
     }
 
@@ -225,143 +225,143 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_age_of_a_long_lived_connection_does_not_wrap_around(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.path().objects().startExpiry();
+        run(family, script -> {
+            script.handshake();
+            script.path().objects().startExpiry();
             for (int i = 0; i < 4; i++) {
                 // Pause the expiry timer. Otherwise the timer could mark the flow as idle just as the packet arrives,
                 // and the counter of active flows would be wrong for a moment.
-                rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
-                story.later(Setup.TCP_MEMORY_SECONDS - 100);
-                story.asks(story.tcp(CLIENT, VIP, ACK));
-                rest(story, 0);
-                passAll(story);
+                pauseExpiry(script, NodeAbi.EXPIRY_PAUSE_SECONDS);
+                script.advanceTime(Setup.TCP_RETENTION_SECONDS - 100);
+                script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                pauseExpiry(script, 0);
+                awaitFullScan(script);
             }
             // Check that the flow's age has not wrapped around, which would make this old flow look new. Weir counts a
             // target's RST as a failure only on a flow that is less than a second old. So this RST must not be counted.
-            story.answers(story.tcp(TARGET, CLIENT, RST));
+            script.sendReply(script.tcp(TARGET, CLIENT, RST));
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_client_rst_does_not_shorten_the_timeout_of_its_flow(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, RST));
-            story.later(Setup.ESTABLISHED_SECONDS - 20);
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            Packet reset = story.tcp(TARGET, OTHER_CLIENT, RST);
-            story.target(reset).counting(Count.EARLY_RESETS).sent(story.returned(reset, VIP, OTHER_CLIENT));
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.path().objects().startExpiry();
-            passAll(story);
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
+        run(family, script -> {
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            script.advanceTime(Setup.ESTABLISHED_SECONDS - 20);
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            Packet reset = script.tcp(TARGET, OTHER_CLIENT, RST);
+            script.fromTarget(reset).counting(Count.EARLY_RESETS).sent(script.returned(reset, VIP, OTHER_CLIENT));
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.path().objects().startExpiry();
+            awaitFullScan(script);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void paused_expiry_removes_nothing_until_it_is_resumed(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS);
-            story.path().objects().startExpiry();
-            long slices = slices(story);
-            await(story, () -> slices(story) > slices + 2);
-            assertThat(story.path().tables().flowCount()).isEqualTo(1);
-            rest(story, 0);
-            await(story, () -> story.path().tables().flowCount() == 0);
+        run(family, script -> {
+            script.handshake();
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
+            pauseExpiry(script, NodeAbi.EXPIRY_PAUSE_SECONDS);
+            script.path().objects().startExpiry();
+            long slices = sliceCount(script);
+            await(script, () -> sliceCount(script) > slices + 2);
+            assertThat(script.path().tables().flowCount()).isEqualTo(1);
+            pauseExpiry(script, 0);
+            await(script, () -> script.path().tables().flowCount() == 0);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void the_flow_expiry_timer_cannot_be_paused_for_more_than_a_minute(Family family) {
-        run(family, story -> {
-            story.handshake();
-            story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            rest(story, NodeAbi.EXPIRY_PAUSE_SECONDS + 10);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().flowCount() == 0);
+        run(family, script -> {
+            script.handshake();
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
+            pauseExpiry(script, NodeAbi.EXPIRY_PAUSE_SECONDS + 10);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().flowCount() == 0);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_flow_expires_early_after_a_client_rst_if_the_flow_table_is_nearly_full(Family family) {
-        run(family, story -> {
-            story.node(setup -> setup.withHighWatermark(2));
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, RST));
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().flowCount() == 1);
-            assertThat(story.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
+        run(family, script -> {
+            script.configure(setup -> setup.withHighWatermark(2));
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().flowCount() == 1);
+            assertThat(script.flow(OTHER_CLIENT, VIP, TCP)).isPresent();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void udp_flows_do_not_push_tcp_connections_out_of_a_nearly_full_table(Family family) {
-        run(family, story -> {
-            story.node(setup -> setup.withHighWatermark(3));
-            story.exchange();
-            story.handshake();
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            story.asks(story.tcp(CLIENT, VIP, RST)); // the flow must survive this RST, which could be forged
-            story.later(Setup.CLOSING_SECONDS + 1);
-            story.path().objects().startExpiry();
+        run(family, script -> {
+            script.configure(setup -> setup.withHighWatermark(3));
+            script.establishUdp();
+            script.handshake();
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            script.sendRequest(script.tcp(CLIENT, VIP, RST)); // the flow must survive this RST, which could be forged
+            script.advanceTime(Setup.CLOSING_SECONDS + 1);
+            script.path().objects().startExpiry();
             await(
-                    story,
-                    () -> story.flow(CLIENT, VIP, TCP)
+                    script,
+                    () -> script.flow(CLIENT, VIP, TCP)
                             .filter(flow -> flow.state() == State.SILENT)
                             .isPresent());
-            passAll(story);
-            assertThat(story.flow(CLIENT, VIP, TCP)).isPresent();
-            assertThat(story.path().tables().flowCount()).isEqualTo(3);
+            awaitFullScan(script);
+            assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
+            assertThat(script.path().tables().flowCount()).isEqualTo(3);
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void incomplete_handshakes_count_as_failures_of_their_target(Family family) {
-        run(family, story -> {
-            Packet syn = story.syn(CLIENT, VIP);
-            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-            story.asks(story.udp(OTHER_CLIENT, VIP)); // an unanswered datagram must not count as a failure
-            story.later(Setup.UDP_SECONDS + 1);
-            Packet young = story.syn(OTHER_CLIENT, VIP);
-            story.client(young).counting(Count.SYNS).sent(story.forwarded(young));
-            Counters before = story.path().counters();
-            story.path().objects().startExpiry();
-            await(story, () -> !story.path().counters().since(before).targets().isEmpty());
-            passAll(story); // another expiry scan must not count the timed-out handshake again
-            assertThat(story.path().counters().since(before).targets())
+        run(family, script -> {
+            Packet syn = script.syn(CLIENT, VIP);
+            script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+            script.sendRequest(script.udp(OTHER_CLIENT, VIP)); // an unanswered datagram must not count as a failure
+            script.advanceTime(Setup.UDP_SECONDS + 1);
+            Packet recentSyn = script.syn(OTHER_CLIENT, VIP);
+            script.fromClient(recentSyn).counting(Count.SYNS).sent(script.forwarded(recentSyn));
+            Counters before = script.path().counters();
+            script.path().objects().startExpiry();
+            await(script, () -> !script.path().counters().since(before).targets().isEmpty());
+            awaitFullScan(script); // another expiry scan must not count the timed-out handshake again
+            assertThat(script.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.HANDSHAKE_TIMEOUTS, 1L)));
-            assertThat(story.halfOpen(OTHER_CLIENT, VIP, TCP)).isPresent();
+            assertThat(script.halfOpen(OTHER_CLIENT, VIP, TCP)).isPresent();
         });
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_syn_ack_on_the_wrong_interface_does_not_count_as_a_handshake_timeout(Family family) {
-        run(family, story -> {
-            HandshakeRows.unproven(story);
-            story.later(Setup.SYN_SECONDS + 1);
-            Packet syn = story.syn(OTHER_CLIENT, VIP);
-            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-            story.later(Setup.SYN_SECONDS + 1);
-            Counters before = story.path().counters();
-            story.path().objects().startExpiry();
-            await(story, () -> !story.path().counters().since(before).targets().isEmpty());
-            assertThat(story.halfOpen(CLIENT, VIP, TCP)).isPresent();
-            story.later(Setup.ESTABLISHED_SECONDS + 1);
-            passAll(story);
-            assertThat(story.path().counters().since(before).targets())
+        run(family, script -> {
+            HandshakeRows.startUnverifiedHandshake(script);
+            script.advanceTime(Setup.SYN_SECONDS + 1);
+            Packet syn = script.syn(OTHER_CLIENT, VIP);
+            script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+            script.advanceTime(Setup.SYN_SECONDS + 1);
+            Counters before = script.path().counters();
+            script.path().objects().startExpiry();
+            await(script, () -> !script.path().counters().since(before).targets().isEmpty());
+            assertThat(script.halfOpen(CLIENT, VIP, TCP)).isPresent();
+            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
+            awaitFullScan(script);
+            assertThat(script.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.HANDSHAKE_TIMEOUTS, 1L)));
         });
     }
@@ -369,26 +369,26 @@ class ExpiryTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void flows_are_counted_per_proxy_and_target_until_they_end(Family family) {
-        run(family, story -> {
+        run(family, script -> {
             int target = Setup.index(TARGET, family);
-            story.node(setup -> setup.with(Setup.vip(OTHER_VIP, family, Setup.OTHER_PROXY, Setup.GROUP)));
-            story.handshake();
-            story.handshake(OTHER_CLIENT, VIP, TARGET);
-            Packet datagram = story.udp(CLIENT, OTHER_VIP);
-            story.asks(datagram);
-            story.later(1.1);
-            story.client(datagram).confirming(TARGET, Setup.OTHER_PROXY).sent(story.forwarded(datagram));
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(2);
-            assertThat(story.path().active(Setup.OTHER_PROXY, target)).isEqualTo(1);
-            story.answers(story.tcp(TARGET, CLIENT, RST));
-            Packet syn = story.syn(CLIENT, VIP); // reuses the port of the flow that the target has just reset
-            story.client(syn).ending(TARGET).counting(Count.SYNS).sent(story.forwarded(syn));
-            assertThat(story.path().active(Setup.PROXY, target)).isEqualTo(1);
-            story.later(Setup.TCP_MEMORY_SECONDS + 1);
-            story.path().objects().startExpiry();
-            await(story, () -> story.path().tables().flowCount() == 0);
-            assertThat(story.path().active(Setup.PROXY, target)).isZero();
-            assertThat(story.path().active(Setup.OTHER_PROXY, target)).isZero();
+            script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, family, Setup.OTHER_PROXY, Setup.GROUP)));
+            script.handshake();
+            script.handshake(OTHER_CLIENT, VIP, TARGET);
+            Packet datagram = script.udp(CLIENT, OTHER_VIP);
+            script.sendRequest(datagram);
+            script.advanceTime(1.1);
+            script.fromClient(datagram).confirming(TARGET, Setup.OTHER_PROXY).sent(script.forwarded(datagram));
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(2);
+            assertThat(script.path().activeFlows(Setup.OTHER_PROXY, target)).isEqualTo(1);
+            script.sendReply(script.tcp(TARGET, CLIENT, RST));
+            Packet syn = script.syn(CLIENT, VIP); // reuses the port of the flow that the target has just reset
+            script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isEqualTo(1);
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS + 1);
+            script.path().objects().startExpiry();
+            await(script, () -> script.path().tables().flowCount() == 0);
+            assertThat(script.path().activeFlows(Setup.PROXY, target)).isZero();
+            assertThat(script.path().activeFlows(Setup.OTHER_PROXY, target)).isZero();
         });
     }
 }

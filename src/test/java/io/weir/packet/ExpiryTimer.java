@@ -17,37 +17,37 @@ final class ExpiryTimer {
     private ExpiryTimer() {}
 
     /** Pauses expiry for the given number of seconds. */
-    static void rest(Story story, int seconds) {
+    static void pauseExpiry(PacketScript script, int seconds) {
         try (MappedArray settings =
-                story.path().objects().map(MapShape.SETTINGS).map()) {
-            long until = story.path().tables().now() + (long) seconds * Setup.HZ;
-            settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), (int) until);
+                script.path().objects().map(MapShape.SETTINGS).map()) {
+            long untilJiffies = script.path().tables().now() + (long) seconds * Setup.HZ;
+            settings.writeInt(0, NodeAbi.Settings.EXPIRY_PAUSED_UNTIL.offset(), (int) untilJiffies);
         }
     }
 
-    static void await(Story story, BooleanSupplier condition) {
+    static void await(PacketScript script, BooleanSupplier condition) {
         assertThatCode(() -> Await.until("expiry has run", condition))
-                .as(() -> "expiry ran " + slices(story) + " times")
+                .as(() -> "expiry ran " + sliceCount(script) + " times")
                 .doesNotThrowAnyException();
     }
 
     /** Waits until expiry has scanned all flows once more. */
-    static void passAll(Story story) {
-        long rounds = state(story, "rounds");
-        await(story, () -> state(story, "rounds") > rounds + 1);
+    static void awaitFullScan(PacketScript script) {
+        long rounds = readField(script, "rounds");
+        await(script, () -> readField(script, "rounds") > rounds + 1);
     }
 
-    static long slices(Story story) {
-        return state(story, "slices");
+    static long sliceCount(PacketScript script) {
+        return readField(script, "slices");
     }
 
-    static long expired(Story story) {
-        return state(story, "expired");
+    static long expiredCount(PacketScript script) {
+        return readField(script, "expired");
     }
 
-    private static long state(Story story, String field) {
+    private static long readField(PacketScript script, String field) {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment expiry = story.path().tables().expiry(arena);
+            MemorySegment expiry = script.path().tables().expiryState(arena);
             return NodeAbi.Expiry.LAYOUT.field(field).get(expiry);
         }
     }

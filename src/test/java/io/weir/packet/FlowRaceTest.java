@@ -35,10 +35,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  * target or be partly rewritten.
  */
 @KernelTest
-class FlowRaceTest extends SurroundedTest {
+class FlowRaceTest extends PacketNamespaceTest {
 
     private static final int PACKETS = 150_000;
-    private static final int ROUNDS = Seed.thinned(2000);
+    private static final int ROUNDS = Seed.scaledCount(2000);
     private static final Duration TIMEOUT = Duration.ofMillis(2);
 
     /** Maps each client to its target. No two clients share a target. */
@@ -50,25 +50,25 @@ class FlowRaceTest extends SurroundedTest {
     private final long seed = Seed.pick();
 
     /** An input frame and the expected output frame. */
-    private record Passage(Side side, byte[] frame, byte[] sent) {}
+    private record PacketCase(Side side, byte[] frame, byte[] expected) {}
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void packets_racing_on_two_cpus_are_fully_rewritten_and_go_to_the_right_target(Family family) {
         System.out.println("flow race: seed " + seed);
-        withDataPath(Row.ROOMY, path -> {
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
             path.install(setup(family));
-            List<List<Passage>> connections = new ArrayList<>();
-            for (int port = 1; port <= ports(family); port++) {
+            List<List<PacketCase>> connections = new ArrayList<>();
+            for (int port = 1; port <= portsPerClient(family); port++) {
                 for (Role client : TARGETS.keySet()) {
                     connections.add(connection(family, client, port));
                 }
             }
             AtomicLong sent = new AtomicLong();
-            CompletableFuture<?> packets = CompletableFuture.allOf(
-                    CompletableFuture.runAsync(() -> send(path, connections, 1, sent), FlowRaceTest::start),
-                    CompletableFuture.runAsync(() -> send(path, connections, 2, sent), FlowRaceTest::start));
-            path.expireDuring(packets);
+            CompletableFuture<?> senders = CompletableFuture.allOf(
+                    CompletableFuture.runAsync(() -> send(path, connections, 1, sent), FlowRaceTest::startThread),
+                    CompletableFuture.runAsync(() -> send(path, connections, 2, sent), FlowRaceTest::startThread));
+            path.expireDuring(senders);
             assertThat(sent.get()).isGreaterThan(PACKETS / 20);
         });
     }
@@ -76,15 +76,15 @@ class FlowRaceTest extends SurroundedTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void concurrent_handshakes_do_not_evict_each_other_from_a_bucket_with_free_slots(Family family) {
-        int each = family == Family.V4 ? 15 : 7;
-        assertThat(roundsByHandshakes(family, each, each)).isEqualTo(Map.of(2L * each, ROUNDS));
+        int synsPerThread = family == Family.V4 ? 15 : 7;
+        assertThat(halfOpenHistogram(family, synsPerThread, synsPerThread)).isEqualTo(Map.of(2L * synsPerThread, ROUNDS));
     }
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_syn_and_its_duplicate_on_another_cpu_create_only_one_half_open_flow(Family family) {
-        int each = family == Family.V4 ? 15 : 7;
-        assertThat(roundsByHandshakes(family, each, 0)).isEqualTo(Map.of((long) each, ROUNDS));
+        int synsPerThread = family == Family.V4 ? 15 : 7;
+        assertThat(halfOpenHistogram(family, synsPerThread, 0)).isEqualTo(Map.of((long) synsPerThread, ROUNDS));
     }
 
     @ParameterizedTest
@@ -94,27 +94,27 @@ class FlowRaceTest extends SurroundedTest {
                 family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
         List<byte[]> frames = IntStream.rangeClosed(1, 7)
                 .mapToObj(
-                        port -> request.outOf(Role.CLIENT.address(family), port).frame())
+                        port -> request.withSource(Role.CLIENT.address(family), port).frame())
                 .toList();
-        withDataPath(Row.ROOMY, path -> {
-            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
-                path.install(Setup.usual().withBuckets(1));
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.defaults().withBuckets(1));
                 for (int round = 0; round < ROUNDS; round++) {
-                    path.forgetFlowsAlone();
+                    path.clearFlows();
                     for (int port = 1; port <= frames.size(); port++) {
-                        Transport.Udp answer = new Transport.Udp(Role.TARGET.port(), port, true, new byte[20]);
-                        path.hand(Hook.XDP, Side.CLIENTS, frames.get(port - 1), 0);
-                        path.hand(
+                        Transport.Udp reply = new Transport.Udp(Role.TARGET.port(), port, true, new byte[20]);
+                        path.runProgram(Hook.XDP, Side.CLIENTS, frames.get(port - 1), 0);
+                        path.runProgram(
                                 Hook.XDP,
                                 Side.SERVERS,
-                                Packet.between(family, Role.TARGET, Role.CLIENT, answer)
+                                Packet.between(family, Role.TARGET, Role.CLIENT, reply)
                                         .frame(),
                                 0);
                     }
-                    AtomicInteger ready = new AtomicInteger();
-                    Future<?> other = second.submit(() -> sendTogether(path, frames, ready));
-                    sendTogether(path, frames, ready);
-                    other.get();
+                    AtomicInteger barrier = new AtomicInteger();
+                    Future<?> otherSender = executor.submit(() -> sendInLockstep(path, frames, barrier));
+                    sendInLockstep(path, frames, barrier);
+                    otherSender.get();
                     assertThat(path.tables().count(Tables.State.ESTABLISHED)).isEqualTo(frames.size());
                     assertThat(path.tables().count(Tables.State.UDP_NEW)).isZero();
                 }
@@ -124,34 +124,34 @@ class FlowRaceTest extends SurroundedTest {
 
     @ParameterizedTest
     @ValueSource(ints = {FIN | ACK, RST})
-    void a_fin_or_rst_is_recorded_even_while_another_cpu_completes_the_handshake(int close) {
+    void a_fin_or_rst_is_recorded_even_while_another_cpu_completes_the_handshake(int closeFlags) {
         List<byte[]> syns = requests(SYN);
         List<byte[]> acks = requests(ACK);
-        List<byte[]> closes = requests(close);
-        withDataPath(Row.ROOMY, path -> {
-            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
-                path.install(Setup.usual().withBuckets(1));
-                long confirmed = 0;
+        List<byte[]> closes = requests(closeFlags);
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.defaults().withBuckets(1));
+                long established = 0;
                 for (int round = 0; round < ROUNDS; round++) {
-                    path.forgetFlowsAlone();
+                    path.clearFlows();
                     for (int port = 1; port <= syns.size(); port++) {
                         Packet synAck =
                                 packet(Family.V4, Role.TARGET, Role.TARGET.port(), Role.CLIENT, port, SYN | ACK);
-                        path.hand(Hook.XDP, Side.CLIENTS, syns.get(port - 1), 0);
-                        path.hand(Hook.XDP, Side.SERVERS, synAck.frame(), 0);
+                        path.runProgram(Hook.XDP, Side.CLIENTS, syns.get(port - 1), 0);
+                        path.runProgram(Hook.XDP, Side.SERVERS, synAck.frame(), 0);
                     }
-                    AtomicInteger ready = new AtomicInteger();
-                    Future<?> other = second.submit(() -> sendTogether(path, closes, ready));
-                    sendTogether(path, acks, ready);
-                    other.get();
+                    AtomicInteger barrier = new AtomicInteger();
+                    Future<?> otherSender = executor.submit(() -> sendInLockstep(path, closes, barrier));
+                    sendInLockstep(path, acks, barrier);
+                    otherSender.get();
 
-                    confirmed += path.tables().count(Tables.State.ESTABLISHED);
+                    established += path.tables().count(Tables.State.ESTABLISHED);
                     assertThat(path.tables().read().flows().values())
-                            .filteredOn(flow -> !flow.reply())
+                            .filteredOn(flow -> !flow.isReply())
                             .allMatch(
-                                    flow -> flow.flags() == (close == RST ? CloseFlags.RESET : CloseFlags.CLIENT_FIN));
+                                    flow -> flow.flags() == (closeFlags == RST ? CloseFlags.RESET : CloseFlags.CLIENT_FIN));
                 }
-                assertThat(confirmed).isPositive();
+                assertThat(established).isPositive();
             }
         });
     }
@@ -167,66 +167,66 @@ class FlowRaceTest extends SurroundedTest {
     /**
      * Runs many rounds in which two threads send SYNs into one empty bucket of the flow table.
      *
-     * @param apart the offset between the two threads' client ports; with 0, both send the same SYNs
+     * @param portOffset the offset between the two threads' client ports; with 0, both send the same SYNs
      * @return a histogram of the number of half-open flows after each round
      */
-    private static Map<Long, Integer> roundsByHandshakes(Family family, int each, int apart) {
-        Map<Long, Integer> rounds = new TreeMap<>();
-        withDataPath(Row.ROOMY, path -> {
-            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
-                path.install(Setup.usual().withBuckets(1));
+    private static Map<Long, Integer> halfOpenHistogram(Family family, int synsPerThread, int portOffset) {
+        Map<Long, Integer> histogram = new TreeMap<>();
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.defaults().withBuckets(1));
                 for (int round = 0; round < ROUNDS; round++) {
                     path.tables().clearFlows();
-                    AtomicInteger ready = new AtomicInteger();
-                    int port = 1 + round * 2 * each;
-                    Future<?> other = second.submit(() -> begin(path, family, port + apart, each, ready));
-                    begin(path, family, port, each, ready);
-                    other.get();
-                    rounds.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);
+                    AtomicInteger barrier = new AtomicInteger();
+                    int port = 1 + round * 2 * synsPerThread;
+                    Future<?> otherSender = executor.submit(() -> sendSyns(path, family, port + portOffset, synsPerThread, barrier));
+                    sendSyns(path, family, port, synsPerThread, barrier);
+                    otherSender.get();
+                    histogram.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);
                 }
                 assertThat(path.counters().reasons()).doesNotContainKey(Reason.HALF_OPEN_EVICTED);
             }
         });
-        return rounds;
+        return histogram;
     }
 
     /** Sends one SYN from each of {@code ports} consecutive client ports, starting at {@code port}. */
-    private static void begin(DataPath path, Family family, int port, int ports, AtomicInteger ready) {
+    private static void sendSyns(DataPath path, Family family, int port, int ports, AtomicInteger barrier) {
         List<byte[]> syns = IntStream.range(port, port + ports)
-                .mapToObj(from -> packet(family, Role.CLIENT, from, Role.VIP, Role.VIP.port(), SYN)
+                .mapToObj(sourcePort -> packet(family, Role.CLIENT, sourcePort, Role.VIP, Role.VIP.port(), SYN)
                         .frame())
                 .toList();
-        sendTogether(path, syns, ready);
+        sendInLockstep(path, syns, barrier);
     }
 
     /** Sends the frames in lockstep with a second thread, to provoke races between two CPUs. */
-    private static void sendTogether(DataPath path, List<byte[]> frames, AtomicInteger ready) {
+    private static void sendInLockstep(DataPath path, List<byte[]> frames, AtomicInteger barrier) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int i = 0; i < frames.size(); i++) {
-            ready.incrementAndGet();
-            while (ready.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
+            barrier.incrementAndGet();
+            while (barrier.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
                 Thread.onSpinWait();
             }
-            path.hand(Hook.XDP, Side.CLIENTS, frames.get(i), 0);
+            path.runProgram(Hook.XDP, Side.CLIENTS, frames.get(i), 0);
         }
     }
 
     /** Starts a thread, which inherits the network namespace. */
-    private static void start(Runnable work) {
-        Thread.ofPlatform().start(work);
+    private static void startThread(Runnable task) {
+        Thread.ofPlatform().start(task);
     }
 
     /** The number of source ports that each client must use to keep all buckets of the flow table full. */
-    private static int ports(Family family) {
+    private static int portsPerClient(Family family) {
         return 32 * (family == Family.V4 ? 30 : 15) / TARGETS.size();
     }
 
     private static Setup setup(Family family) {
-        Setup setup = Setup.usual().withBuckets(1);
+        Setup setup = Setup.defaults().withBuckets(1);
         int group = Setup.OTHER_GROUP;
         for (Map.Entry<Role, Role> client : TARGETS.entrySet()) {
             group++;
-            setup = setup.sending(group, client.getValue())
+            setup = setup.withTargets(group, client.getValue())
                     .with(new Setup.SourceRoute(
                             Setup.PROXY, client.getKey().address(family), family.bits(), group, false));
         }
@@ -234,56 +234,56 @@ class FlowRaceTest extends SurroundedTest {
     }
 
     /** Builds the packets of one TCP connection. Each packet is paired with the frame that Weir should forward. */
-    private static List<Passage> connection(Family family, Role client, int port) {
+    private static List<PacketCase> connection(Family family, Role client, int port) {
         Role target = TARGETS.get(client);
-        List<Passage> passages = new ArrayList<>();
+        List<PacketCase> cases = new ArrayList<>();
         for (int flags : new int[] {SYN, ACK, ACK, ACK}) {
             Packet packet = packet(family, client, port, Role.VIP, Role.VIP.port(), flags);
-            passages.add(new Passage(
+            cases.add(new PacketCase(
                     Side.CLIENTS,
                     packet.frame(),
-                    packet.toward(target).routed(Side.SERVERS, target).frame()));
+                    packet.withDestination(target).routed(Side.SERVERS, target).frame()));
         }
         for (int flags : new int[] {SYN | ACK, ACK, ACK, RST}) {
             Packet packet = packet(family, target, target.port(), client, port, flags);
-            passages.add(new Passage(
+            cases.add(new PacketCase(
                     Side.SERVERS,
                     packet.frame(),
-                    packet.outOf(Role.VIP).routed(Side.CLIENTS, client).frame()));
+                    packet.withSource(Role.VIP).routed(Side.CLIENTS, client).frame()));
         }
-        return passages;
+        return cases;
     }
 
     private static Packet packet(Family family, Role from, int fromPort, Role to, int toPort, int flags) {
-        boolean byTarget = from.isTarget();
+        boolean isFromTarget = from.isTarget();
         Transport.Tcp segment = new Transport.Tcp(
                 fromPort,
                 toPort,
                 flags,
-                byTarget ? Story.TARGET_ISN : Story.CLIENT_ISN,
-                byTarget ? Story.CLIENT_ISN + 1 : Story.TARGET_ISN + 1,
+                isFromTarget ? PacketScript.TARGET_ISN : PacketScript.CLIENT_ISN,
+                isFromTarget ? PacketScript.CLIENT_ISN + 1 : PacketScript.TARGET_ISN + 1,
                 new byte[0],
                 new byte[20]);
         return Packet.between(family, from, to, segment);
     }
 
     /** Repeatedly picks a random connection and sends eight of its packets. Checks every forwarded packet. */
-    private void send(DataPath path, List<List<Passage>> connections, int number, AtomicLong sent) {
-        Random random = Seed.random(seed + number);
+    private void send(DataPath path, List<List<PacketCase>> connections, int threadNumber, AtomicLong sent) {
+        Random random = Seed.random(seed + threadNumber);
         for (int i = 0; i < PACKETS; i += 8) {
-            List<Passage> passages = connections.get(random.nextInt(connections.size()));
+            List<PacketCase> cases = connections.get(random.nextInt(connections.size()));
             for (int step = 0; step < 8; step++) {
                 // Send the SYN, SYN-ACK and ACK first, and then random packets of the connection.
-                int which = step == 0 ? 0 : step == 1 ? 4 : step == 2 ? 1 : random.nextInt(passages.size());
-                Passage passage = passages.get(which);
-                DataPath.Passage result = path.pass(Hook.XDP, passage.side, passage.frame, 0);
+                int index = step == 0 ? 0 : step == 1 ? 4 : step == 2 ? 1 : random.nextInt(cases.size());
+                PacketCase packetCase = cases.get(index);
+                DataPath.Result result = path.process(Hook.XDP, packetCase.side, packetCase.frame, 0);
                 if (result.verdict() != Hook.Verdict.SENT) {
                     continue; // the packet's connection has ended
                 }
                 sent.incrementAndGet();
-                if (!Arrays.equals(result.frame(), passage.sent)) {
-                    assertThat(Dissector.text(result.frame())).isEqualTo(Dissector.text(passage.sent));
-                    assertThat(result.frame()).isEqualTo(passage.sent);
+                if (!Arrays.equals(result.frame(), packetCase.expected)) {
+                    assertThat(Dissector.describe(result.frame())).isEqualTo(Dissector.describe(packetCase.expected));
+                    assertThat(result.frame()).isEqualTo(packetCase.expected);
                 }
             }
         }

@@ -19,93 +19,93 @@ final class FlowRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("data goes both ways", story -> {
-                            story.handshake();
+                Row.of("data goes both ways", script -> {
+                            script.handshake();
                             for (int i = 0; i < 3; i++) {
-                                story.asks(story.tcp(CLIENT, VIP, ACK));
-                                story.answers(story.tcp(TARGET, CLIENT, ACK));
+                                script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                                script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                             }
                         })
-                        .everywhere(),
-                Row.of("an established flow keeps its target when weights change or all targets are gone", story -> {
-                    story.handshake();
-                    story.weights(OTHER_TARGET);
-                    story.asks(story.tcp(CLIENT, VIP, ACK));
-                    story.weights();
-                    story.later(2);
-                    story.asks(story.tcp(CLIENT, VIP, ACK));
-                    story.answers(story.tcp(TARGET, CLIENT, ACK));
+                        .atAllHooks(),
+                Row.of("an established flow keeps its target when weights change or all targets are gone", script -> {
+                    script.handshake();
+                    script.setTargets(OTHER_TARGET);
+                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                    script.setTargets();
+                    script.advanceTime(2);
+                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                    script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                 }),
-                Row.of("the next packet in either direction updates the timestamp after a second of silence", story -> {
-                            story.handshake();
-                            story.later(0.5);
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.later(1);
-                            assertThat(story.flow(CLIENT, VIP, TCP)
+                Row.of("the next packet in either direction updates the timestamp after a second of silence", script -> {
+                            script.handshake();
+                            script.advanceTime(0.5);
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.advanceTime(1);
+                            assertThat(script.flow(CLIENT, VIP, TCP)
                                             .orElseThrow()
-                                            .idle())
+                                            .idleSeconds())
                                     .isEqualTo(1);
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
-                            assertThat(story.flow(CLIENT, VIP, TCP)
+                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                            assertThat(script.flow(CLIENT, VIP, TCP)
                                             .orElseThrow()
-                                            .idle())
+                                            .idleSeconds())
                                     .isZero();
-                            assertThat(story.flow(TARGET, CLIENT, TCP)
+                            assertThat(script.flow(TARGET, CLIENT, TCP)
                                             .orElseThrow()
-                                            .idle())
+                                            .idleSeconds())
                                     .isZero();
                         })
-                        .everywhere(),
-                Row.of("a SYN on an established flow changes nothing", story -> {
-                    story.handshake();
-                    story.weights(OTHER_TARGET);
-                    story.asks(story.syn(CLIENT, VIP));
-                    story.later(2);
-                    story.asks(story.syn(CLIENT, VIP));
-                    assertStates(story, State.ESTABLISHED, 0);
+                        .atAllHooks(),
+                Row.of("a SYN on an established flow changes nothing", script -> {
+                    script.handshake();
+                    script.setTargets(OTHER_TARGET);
+                    script.sendRequest(script.syn(CLIENT, VIP));
+                    script.advanceTime(2);
+                    script.sendRequest(script.syn(CLIENT, VIP));
+                    assertStates(script, State.ESTABLISHED, 0);
                 }),
                 Row.of(
                         "a SYN on a timed-out flow chooses a new target, and the flow stays until the handshake completes",
-                        story -> {
-                            story.handshake();
-                            story.weights(OTHER_TARGET);
-                            story.later(Setup.ESTABLISHED_SECONDS + 1);
-                            Packet syn = story.syn(CLIENT, VIP);
-                            story.client(syn)
+                        script -> {
+                            script.handshake();
+                            script.setTargets(OTHER_TARGET);
+                            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
+                            Packet syn = script.syn(CLIENT, VIP);
+                            script.fromClient(syn)
                                     .counting(OTHER_TARGET, Count.SYNS)
-                                    .sent(story.forwarded(syn, OTHER_TARGET));
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
-                            Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
-                            story.leaves(story.target(synAck), story.returned(synAck));
-                            Packet ack = story.tcp(CLIENT, VIP, ACK);
-                            story.client(ack)
+                                    .sent(script.forwarded(syn, OTHER_TARGET));
+                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                            Packet synAck = script.synAck(OTHER_TARGET, CLIENT);
+                            script.expectSent(script.fromTarget(synAck), script.returned(synAck));
+                            Packet ack = script.tcp(CLIENT, VIP, ACK);
+                            script.fromClient(ack)
                                     .ending(TARGET)
                                     .counting(OTHER_TARGET, Count.HANDSHAKES)
                                     .confirming(OTHER_TARGET, Setup.PROXY)
-                                    .sent(story.forwarded(ack, OTHER_TARGET));
+                                    .sent(script.forwarded(ack, OTHER_TARGET));
                         }),
-                Row.of("a flow stays alive while one direction has traffic", story -> {
-                    story.handshake();
-                    story.weights(OTHER_TARGET);
-                    story.later(Setup.ESTABLISHED_SECONDS - 100);
-                    story.answers(story.tcp(TARGET, CLIENT, ACK));
-                    story.later(101);
-                    story.asks(story.syn(CLIENT, VIP));
+                Row.of("a flow stays alive while one direction has traffic", script -> {
+                    script.handshake();
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(Setup.ESTABLISHED_SECONDS - 100);
+                    script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                    script.advanceTime(101);
+                    script.sendRequest(script.syn(CLIENT, VIP));
                 }),
-                Row.of("data continues a flow that has timed out but was not removed yet", story -> {
-                    story.handshake();
-                    story.weights(OTHER_TARGET);
-                    story.later(Setup.ESTABLISHED_SECONDS + 1);
-                    story.asks(story.tcp(CLIENT, VIP, ACK));
-                    story.answers(story.tcp(TARGET, CLIENT, ACK));
+                Row.of("data continues a flow that has timed out but was not removed yet", script -> {
+                    script.handshake();
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
+                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                    script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                 }));
     }
 
     /** Checks the state of the client's flow in both directions. */
-    static void assertStates(Story story, State state, int flags) {
+    static void assertStates(PacketScript script, State state, int flags) {
         for (Tables.Flow flow : List.of(
-                story.flow(CLIENT, VIP, TCP).orElseThrow(),
-                story.flow(TARGET, CLIENT, TCP).orElseThrow())) {
+                script.flow(CLIENT, VIP, TCP).orElseThrow(),
+                script.flow(TARGET, CLIENT, TCP).orElseThrow())) {
             assertThat(flow.state()).isEqualTo(state);
             assertThat(flow.flags()).isEqualTo(flags);
         }

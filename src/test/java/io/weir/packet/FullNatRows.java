@@ -3,11 +3,11 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
-import static io.weir.packet.Role.NARROW_TARGET;
+import static io.weir.packet.Role.LOW_MTU_TARGET;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.OWN_TARGET;
-import static io.weir.packet.Role.REFUSED_TARGET;
+import static io.weir.packet.Role.LOCAL_TARGET;
+import static io.weir.packet.Role.UNREACHABLE_TARGET;
 import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
@@ -38,97 +38,97 @@ final class FullNatRows {
 
     private FullNatRows() {}
 
-    static Translated fullNat(Story story) {
-        story.forwardBy(FULL_NAT);
-        return Translated.usual(story);
+    static SnatConnection fullNat(PacketScript script) {
+        script.setModes(FULL_NAT);
+        return SnatConnection.defaults(script);
     }
 
     static List<Row> all() {
-        return Stream.of(forwarding(), modes(), errors(), peers())
+        return Stream.of(forwarding(), modes(), errors(), replication())
                 .flatMap(List::stream)
                 .toList();
     }
 
     private static List<Row> forwarding() {
         return List.of(
-                Row.of("in full NAT the target sees this host's address, and its replies reach the client", story -> {
-                    Translated connection = fullNat(story).of(FAR_CLIENT).connects();
-                    connection.exchanges();
-                    connection.exchanges(); // uses the fast path, because the next hops are cached
-                    connection.answers(connection.reply(FIN | ACK));
-                    connection.asks(connection.request(FIN | ACK));
+                Row.of("in full NAT the target sees this host's address, and its replies reach the client", script -> {
+                    SnatConnection connection = fullNat(script).withClient(FAR_CLIENT).connect();
+                    connection.exchangeData();
+                    connection.exchangeData(); // uses the fast path, because the next hops are cached
+                    connection.sendReply(connection.reply(FIN | ACK));
+                    connection.sendRequest(connection.request(FIN | ACK));
                 }),
-                Row.of("full NAT translates the source of datagrams and their fragments", story -> {
-                    Translated flow = fullNat(story);
-                    Packet datagram = story.udp(CLIENT, VIP, 100);
-                    flow.asks(datagram);
-                    flow.answers(flow.reply(story.udp(TARGET, CLIENT)));
-                    story.client(datagram).confirming(TARGET).sent(flow.forwarded(datagram));
-                    Packet answer = flow.reply(story.udp(TARGET, CLIENT, 100));
+                Row.of("full NAT translates the source of datagrams and their fragments", script -> {
+                    SnatConnection flow = fullNat(script);
+                    Packet datagram = script.udp(CLIENT, VIP, 100);
+                    flow.sendRequest(datagram);
+                    flow.sendReply(flow.reply(script.udp(TARGET, CLIENT)));
+                    script.fromClient(datagram).confirming(TARGET).sent(flow.forwarded(datagram));
+                    Packet reply = flow.reply(script.udp(TARGET, CLIENT, 100));
                     for (int i = 0; i < 2; i++) {
-                        story.client(datagram.pieces(64).get(i))
-                                .sent(flow.forwarded(datagram).pieces(64).get(i));
-                        story.target(answer.pieces(64).get(i))
-                                .sent(flow.returned(answer).pieces(64).get(i));
+                        script.fromClient(datagram.fragments(64).get(i))
+                                .sent(flow.forwarded(datagram).fragments(64).get(i));
+                        script.fromTarget(reply.fragments(64).get(i))
+                                .sent(flow.returned(reply).fragments(64).get(i));
                     }
                 }),
-                Row.of("a listed source address wins over the host's, also if it is the VIP", story -> {
-                    story.forwardBy(FULL_NAT.withSources(SERVER_ROUTER));
-                    Translated listed = Translated.usual(story)
-                            .as(SERVER_ROUTER, Modes.FIRST_PORT)
-                            .connects();
-                    story.forwardBy(FULL_NAT.withSources(VIP));
-                    Translated byVip =
-                            listed.of(OTHER_CLIENT).as(VIP, Modes.FIRST_PORT).connects();
-                    listed.exchanges();
-                    byVip.exchanges();
-                    byVip.exchanges();
+                Row.of("a listed source address wins over the host's, also if it is the VIP", script -> {
+                    script.setModes(FULL_NAT.withSources(SERVER_ROUTER));
+                    SnatConnection fromListedSource = SnatConnection.defaults(script)
+                            .withSource(SERVER_ROUTER, Modes.FIRST_PORT)
+                            .connect();
+                    script.setModes(FULL_NAT.withSources(VIP));
+                    SnatConnection fromVip =
+                            fromListedSource.withClient(OTHER_CLIENT).withSource(VIP, Modes.FIRST_PORT).connect();
+                    fromListedSource.exchangeData();
+                    fromVip.exchangeData();
+                    fromVip.exchangeData();
                 }),
                 Row.of(
                         "a VIP in the target's network is the source, and another such VIP has ports of its own",
-                        story -> {
-                            story.node(setup -> setup.with(
-                                            Setup.vip(OTHER_TARGET, story.family(), Setup.PROXY, Setup.GROUP))
-                                    .with(Setup.vip(THIRD_TARGET, story.family(), Setup.PROXY, Setup.GROUP)));
-                            story.forwardBy(FULL_NAT);
-                            List<Translated> both = Stream.of(OTHER_TARGET, THIRD_TARGET)
-                                    .map(vip -> new Translated(
-                                                    story, CLIENT, CLIENT.port(), vip, TARGET, vip, Modes.FIRST_PORT)
-                                            .connects())
+                        script -> {
+                            script.configure(setup -> setup.with(
+                                            Setup.vipListener(OTHER_TARGET, script.family(), Setup.PROXY, Setup.GROUP))
+                                    .with(Setup.vipListener(THIRD_TARGET, script.family(), Setup.PROXY, Setup.GROUP)));
+                            script.setModes(FULL_NAT);
+                            List<SnatConnection> connections = Stream.of(OTHER_TARGET, THIRD_TARGET)
+                                    .map(vip -> new SnatConnection(
+                                                    script, CLIENT, CLIENT.port(), vip, TARGET, vip, Modes.FIRST_PORT)
+                                            .connect())
                                     .toList();
-                            both.forEach(Translated::exchanges);
+                            connections.forEach(SnatConnection::exchangeData);
                         }),
-                Row.of("full NAT works with IP forwarding disabled", story -> {
-                    Translated connection = fullNat(story).connects();
-                    story.node(setup -> setup); // reinstalling the setup clears the cached next hops
-                    story.here(Side.QUIET, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
-                    story.here(Side.QUIET, connection.reply(ACK)).sent(connection.returned(connection.reply(ACK)));
+                Row.of("full NAT works with IP forwarding disabled", script -> {
+                    SnatConnection connection = fullNat(script).connect();
+                    script.configure(setup -> setup); // reinstalling the setup clears the cached next hops
+                    script.inject(Side.UNATTACHED, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
+                    script.inject(Side.UNATTACHED, connection.reply(ACK)).sent(connection.returned(connection.reply(ACK)));
                 }),
                 Row.of(
                                 "a target's packet for the client's own address, or for another port, is not translated",
-                                story -> {
-                                    Translated connection = fullNat(story).connects();
-                                    connection.exchanges();
-                                    story.target(story.tcp(TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
-                                    story.target(connection
-                                                    .as(Modes.HOST, Modes.FIRST_PORT + 1)
+                                script -> {
+                                    SnatConnection connection = fullNat(script).connect();
+                                    connection.exchangeData();
+                                    script.fromTarget(script.tcp(TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
+                                    script.fromTarget(connection
+                                                    .withSource(Modes.HOST, Modes.FIRST_PORT + 1)
                                                     .reply(ACK))
                                             .passed(Reason.NOT_SERVICE);
-                                    story.target(connection
-                                                    .as(SERVER_ROUTER, Modes.FIRST_PORT)
+                                    script.fromTarget(connection
+                                                    .withSource(SERVER_ROUTER, Modes.FIRST_PORT)
                                                     .reply(ACK))
                                             .passed(Reason.NOT_SERVICE);
-                                    story.target(connection.to(OTHER_TARGET).reply(ACK))
+                                    script.fromTarget(connection.withTarget(OTHER_TARGET).reply(ACK))
                                             .passed(Reason.NOT_SERVICE);
                                 })
                         .counting(Reason.NOT_SERVICE),
-                Row.of("a target on this host sees the client's address", story -> {
-                            story.forwardBy(FULL_NAT);
-                            story.weights(OWN_TARGET);
-                            Packet syn = story.syn(CLIENT, VIP);
-                            story.client(syn)
-                                    .counting(OWN_TARGET, Count.SYNS)
-                                    .rewritten(Reason.LOCAL_TARGET, syn.toward(OWN_TARGET));
+                Row.of("a target on this host sees the client's address", script -> {
+                            script.setModes(FULL_NAT);
+                            script.setTargets(LOCAL_TARGET);
+                            Packet syn = script.syn(CLIENT, VIP);
+                            script.fromClient(syn)
+                                    .counting(LOCAL_TARGET, Count.SYNS)
+                                    .rewritten(Reason.LOCAL_TARGET, syn.withDestination(LOCAL_TARGET));
                         })
                         .counting(Reason.LOCAL_TARGET));
     }
@@ -137,183 +137,183 @@ final class FullNatRows {
         return List.of(
                 Row.of(
                         "a change of the mode leaves connections as they are, and applies to the port's next one",
-                        story -> {
-                            story.handshake();
-                            Translated later = fullNat(story).of(OTHER_CLIENT).connects();
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
-                            story.forwardBy(FULL_NAT.withPorts(2).withShare(1, 2));
-                            Translated again = Translated.usual(story).as(Modes.HOST, Modes.FIRST_PORT + 1);
-                            again.begins();
-                            again.answers(again.reply(story.synAck(TARGET, CLIENT)));
-                            story.client(again.request(ACK))
+                        script -> {
+                            script.handshake();
+                            SnatConnection newer = fullNat(script).withClient(OTHER_CLIENT).connect();
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                            script.setModes(FULL_NAT.withPorts(2).withShare(1, 2));
+                            SnatConnection reconnected = SnatConnection.defaults(script).withSource(Modes.HOST, Modes.FIRST_PORT + 1);
+                            reconnected.sendSyn();
+                            reconnected.sendReply(reconnected.reply(script.synAck(TARGET, CLIENT)));
+                            script.fromClient(reconnected.request(ACK))
                                     .ending(TARGET)
                                     .counting(Count.HANDSHAKES)
                                     .confirming(TARGET)
-                                    .sent(again.forwarded(again.request(ACK)));
-                            story.forwardBy(Modes.of());
-                            later.exchanges();
-                            again.exchanges();
-                            story.handshake(FAR_CLIENT, VIP, TARGET);
+                                    .sent(reconnected.forwarded(reconnected.request(ACK)));
+                            script.setModes(Modes.of());
+                            newer.exchangeData();
+                            reconnected.exchangeData();
+                            script.handshake(FAR_CLIENT, VIP, TARGET);
                         }),
-                Row.of("hairpin translates only the target itself and its neighbours", story -> {
-                    story.forwardBy(Modes.of(Flag.HAIRPIN).withSources(VIP));
-                    story.handshake();
-                    Translated neighbour = Translated.usual(story)
-                            .of(SERVER_ROUTER)
+                Row.of("hairpin translates only the target itself and its neighbours", script -> {
+                    script.setModes(Modes.of(Flag.HAIRPIN).withSources(VIP));
+                    script.handshake();
+                    SnatConnection neighbour = SnatConnection.defaults(script)
+                            .withClient(SERVER_ROUTER)
                             .fromPort(40_000)
-                            .as(VIP, Modes.FIRST_PORT);
-                    neighbour.connects().exchanges();
-                    story.forwardBy(Modes.of(Flag.HAIRPIN));
-                    Translated itself = Translated.usual(story).of(TARGET).fromPort(40_000);
-                    itself.begins();
-                    Packet synAck = itself.reply(story.synAck(TARGET, TARGET));
+                            .withSource(VIP, Modes.FIRST_PORT);
+                    neighbour.connect().exchangeData();
+                    script.setModes(Modes.of(Flag.HAIRPIN));
+                    SnatConnection selfConnection = SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
+                    selfConnection.sendSyn();
+                    Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
                     // Correct the expected counters, so that this SYN-ACK counts as a reply. The test helper mistakes
                     // it for a request, because the client and the target have the same address here.
-                    int bytes = synAck.network().length;
-                    story.target(synAck)
+                    int bytes = synAck.ipBytes().length;
+                    script.fromTarget(synAck)
                             .counting(TARGET, Count.PACKETS_FORWARD, -1)
                             .counting(TARGET, Count.BYTES_FORWARD, -bytes)
                             .counting(TARGET, Count.PACKETS_REPLY, 1)
                             .counting(TARGET, Count.BYTES_REPLY, bytes)
-                            .sent(itself.returned(synAck));
+                            .sent(selfConnection.returned(synAck));
                 }));
     }
 
     private static List<Row> errors() {
         return List.of(
-                Row.of("ICMP errors pass full NAT both ways, and leave with this host's addresses", story -> {
-                    Translated connection = fullNat(story).connects();
+                Row.of("ICMP errors pass full NAT both ways, and leave with this host's addresses", script -> {
+                    SnatConnection connection = fullNat(script).connect();
                     Packet request = connection.request(ACK);
                     Packet reply = connection.reply(ACK);
-                    story.here(Side.SERVERS, error(story, SERVER_ROUTER, Modes.HOST, connection.translated(request)))
-                            .sent(error(story, VIP, CLIENT, request).routed(Side.CLIENTS, CLIENT));
-                    story.client(error(story, ROUTER, VIP, reply.outOf(VIP).toward(CLIENT)))
-                            .sent(error(story, Modes.HOST, TARGET, reply).routed(Side.SERVERS, TARGET));
+                    script.inject(Side.SERVERS, error(script, SERVER_ROUTER, Modes.HOST, connection.translated(request)))
+                            .sent(error(script, VIP, CLIENT, request).routed(Side.CLIENTS, CLIENT));
+                    script.fromClient(error(script, ROUTER, VIP, reply.withSource(VIP).withDestination(CLIENT)))
+                            .sent(error(script, Modes.HOST, TARGET, reply).routed(Side.SERVERS, TARGET));
                 }),
-                Row.of("no path MTU below 1,280 is reported to a target, because all clients share it", story -> {
-                            Translated connection = fullNat(story).connects();
-                            Packet quoted = connection.reply(ACK).outOf(VIP).toward(CLIENT);
+                Row.of("no path MTU below 1,280 is reported to a target, because all clients share it", script -> {
+                            SnatConnection connection = fullNat(script).connect();
+                            Packet quoted = connection.reply(ACK).withSource(VIP).withDestination(CLIENT);
                             for (int mtu : new int[] {0, 552, 1279}) {
-                                story.client(tooBig(story, ROUTER, VIP, quoted, mtu))
+                                script.fromClient(tooBig(script, ROUTER, VIP, quoted, mtu))
                                         .dropped(Reason.TOO_BIG);
                             }
                             Packet request = connection.request(ACK);
-                            story.here(
+                            script.inject(
                                             Side.SERVERS,
                                             tooBig(
-                                                    story,
+                                                    script,
                                                     SERVER_ROUTER,
                                                     Modes.HOST,
                                                     connection.translated(request),
                                                     552))
-                                    .sent(tooBig(story, VIP, CLIENT, request, 552)
+                                    .sent(tooBig(script, VIP, CLIENT, request, 552)
                                             .routed(Side.CLIENTS, CLIENT));
                         })
                         .counting(Reason.TOO_BIG),
-                Row.of("with hairpin, the minimum MTU applies only to flows with a translated source", story -> {
-                            story.forwardBy(Modes.of(Flag.HAIRPIN));
-                            story.handshake();
-                            Packet reply = story.tcp(TARGET, CLIENT, ACK);
-                            story.client(tooBig(story, ROUTER, VIP, reply.outOf(VIP), 552))
-                                    .sent(tooBig(story, ROUTER, TARGET, reply, 552)
+                Row.of("with hairpin, the minimum MTU applies only to flows with a translated source", script -> {
+                            script.setModes(Modes.of(Flag.HAIRPIN));
+                            script.handshake();
+                            Packet reply = script.tcp(TARGET, CLIENT, ACK);
+                            script.fromClient(tooBig(script, ROUTER, VIP, reply.withSource(VIP), 552))
+                                    .sent(tooBig(script, ROUTER, TARGET, reply, 552)
                                             .routed(Side.SERVERS, TARGET));
-                            Packet syn = story.syn(SERVER_ROUTER, VIP);
-                            story.client(syn)
+                            Packet syn = script.syn(SERVER_ROUTER, VIP);
+                            script.fromClient(syn)
                                     .counting(Count.SYNS)
-                                    .sent(Translated.usual(story).forwarded(syn));
-                            story.client(tooBig(story, SERVER_ROUTER, VIP, story.synAck(VIP, SERVER_ROUTER), 552))
+                                    .sent(SnatConnection.defaults(script).forwarded(syn));
+                            script.fromClient(tooBig(script, SERVER_ROUTER, VIP, script.synAck(VIP, SERVER_ROUTER), 552))
                                     .dropped(Reason.TOO_BIG);
                         })
                         .counting(Reason.TOO_BIG),
-                Row.of("the sender of an oversized packet gets an ICMP error from the data path", story -> {
-                            fullNat(story);
-                            story.weights(NARROW_TARGET);
-                            Packet large = story.udp(CLIENT, VIP, 1440);
-                            told(story, large, NARROW_TARGET)
-                                    .answered(
-                                            Reason.TOO_BIG, icmp(large, story.v4() ? 3 : 2, story.v4() ? 4 : 0, 1400));
+                Row.of("the sender of an oversized packet gets an ICMP error from the data path", script -> {
+                            fullNat(script);
+                            script.setTargets(LOW_MTU_TARGET);
+                            Packet large = script.udp(CLIENT, VIP, 1440);
+                            sendCounted(script, large, LOW_MTU_TARGET)
+                                    .replied(
+                                            Reason.TOO_BIG, icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, 1400));
                         })
                         .counting(Reason.TOO_BIG),
-                Row.of("the sender of a packet whose TTL expires gets an ICMP error from the data path", story -> {
-                            fullNat(story);
-                            Packet old = story.udp(CLIENT, VIP).withHops(1);
-                            told(story, old, TARGET).answered(Reason.TTL_EXPIRED, icmp(old, story.v4() ? 11 : 3, 0, 0));
+                Row.of("the sender of a packet whose TTL expires gets an ICMP error from the data path", script -> {
+                            fullNat(script);
+                            Packet expiring = script.udp(CLIENT, VIP).withTtl(1);
+                            sendCounted(script, expiring, TARGET).replied(Reason.TTL_EXPIRED, icmpErrorFrame(expiring, script.isV4() ? 11 : 3, 0, 0));
                         })
                         .counting(Reason.TTL_EXPIRED),
-                Row.of("without a route that the data path can use, the packet is dropped", story -> {
-                            fullNat(story);
-                            story.weights(UNROUTED_TARGET);
-                            story.client(story.udp(CLIENT, VIP)).dropped(Reason.UNROUTABLE);
-                            story.weights(REFUSED_TARGET);
-                            told(story, story.udp(CLIENT, VIP), REFUSED_TARGET).dropped(Reason.UNROUTABLE);
+                Row.of("without a route that the data path can use, the packet is dropped", script -> {
+                            fullNat(script);
+                            script.setTargets(UNROUTED_TARGET);
+                            script.fromClient(script.udp(CLIENT, VIP)).dropped(Reason.UNROUTABLE);
+                            script.setTargets(UNREACHABLE_TARGET);
+                            sendCounted(script, script.udp(CLIENT, VIP), UNREACHABLE_TARGET).dropped(Reason.UNROUTABLE);
                         })
                         .counting(Reason.UNROUTABLE));
     }
 
-    private static List<Row> peers() {
+    private static List<Row> replication() {
         return List.of(
                 Row.of(
                                 "a replicated connection keeps its source address and port, whichever end sends first",
-                                story -> {
-                                    Translated first = fullNat(story);
-                                    Translated second = first.of(OTHER_CLIENT).as(VIP, Modes.FIRST_PORT);
-                                    assertThat(story.path()
-                                                    .shadows()
+                                script -> {
+                                    SnatConnection first = fullNat(script);
+                                    SnatConnection second = first.withClient(OTHER_CLIENT).withSource(VIP, Modes.FIRST_PORT);
+                                    assertThat(script.path()
+                                                    .replicas()
                                                     .put(
                                                             PeerFlows.PEER,
-                                                            List.of(first.asPeerHasIt(), second.asPeerHasIt()))
+                                                            List.of(first.toReplica(), second.toReplica()))
                                                     .stored())
                                             .isEqualTo(2);
-                                    story.client(first.of(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
-                                    story.client(first.request(ACK))
+                                    script.fromClient(first.withClient(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
+                                    script.fromClient(first.request(ACK))
                                             .promoting(TARGET)
                                             .sent(first.forwarded(first.request(ACK)));
-                                    story.target(second.reply(ACK))
+                                    script.fromTarget(second.reply(ACK))
                                             .promoting(TARGET)
                                             .sent(second.returned(second.reply(ACK)));
-                                    first.exchanges();
-                                    second.exchanges();
+                                    first.exchangeData();
+                                    second.exchangeData();
                                 })
                         .counting(Reason.PROMOTED, Reason.NO_SOURCE_PORT),
                 Row.of(
                                 "a new replica takes the NAT port of an older replica, but not of an established local flow",
-                                story -> {
-                                    Translated earlier = fullNat(story);
-                                    Translated later = earlier.of(OTHER_CLIENT);
-                                    story.path()
-                                            .shadows()
-                                            .put(PeerFlows.PEER, List.of(earlier.asPeerHasIt(), later.asPeerHasIt()));
-                                    assertThat(story.path().shadows().size()).isEqualTo(1);
-                                    story.target(later.reply(ACK))
+                                script -> {
+                                    SnatConnection older = fullNat(script);
+                                    SnatConnection newer = older.withClient(OTHER_CLIENT);
+                                    script.path()
+                                            .replicas()
+                                            .put(PeerFlows.PEER, List.of(older.toReplica(), newer.toReplica()));
+                                    assertThat(script.path().replicas().size()).isEqualTo(1);
+                                    script.fromTarget(newer.reply(ACK))
                                             .promoting(TARGET)
-                                            .sent(later.returned(later.reply(ACK)));
-                                    assertThat(story.path()
-                                                    .shadows()
-                                                    .put(PeerFlows.PEER, List.of(earlier.asPeerHasIt()))
+                                            .sent(newer.returned(newer.reply(ACK)));
+                                    assertThat(script.path()
+                                                    .replicas()
+                                                    .put(PeerFlows.PEER, List.of(older.toReplica()))
                                                     .refused())
                                             .hasSize(1);
-                                    later.exchanges();
+                                    newer.exchangeData();
                                 })
                         .counting(Reason.PROMOTED),
-                Row.of("without a cluster, an unknown connection is reset immediately", story -> {
-                            Packet data = fullNat(story).request(ACK);
-                            story.client(data).answered(Reason.CONNECTION_UNKNOWN, Translated.reset(data));
+                Row.of("without a cluster, an unknown connection is reset immediately", script -> {
+                            Packet data = fullNat(script).request(ACK);
+                            script.fromClient(data).replied(Reason.CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(Reason.CONNECTION_UNKNOWN),
                 Row.of(
                                 "while flows are copied from an earlier data path, neither end of an unknown one is reset",
-                                story -> {
-                                    Translated connection = fullNat(story);
+                                script -> {
+                                    SnatConnection connection = fullNat(script);
                                     try (SettingsTable settings = new SettingsTable(
-                                            story.path().objects().map(MapShape.SETTINGS))) {
+                                            script.path().objects().map(MapShape.SETTINGS))) {
                                         settings.pauseExpiry(
-                                                story.path().tables().now() - 1, new Jiffies(Setup.HZ));
+                                                script.path().tables().now() - 1, new Jiffies(Setup.HZ));
                                     }
-                                    story.client(connection.request(ACK)).dropped(Reason.FLOW_PENDING);
-                                    story.target(connection.reply(ACK)).dropped(Reason.FLOW_PENDING);
+                                    script.fromClient(connection.request(ACK)).dropped(Reason.FLOW_PENDING);
+                                    script.fromTarget(connection.reply(ACK)).dropped(Reason.FLOW_PENDING);
                                 })
-                        .everywhere()
+                        .atAllHooks()
                         .counting(Reason.FLOW_PENDING));
     }
 
@@ -321,28 +321,28 @@ final class FullNatRows {
      * Sends a client's packet and expects the target's counters to include it. The data path updates the counters
      * before it looks up the route, so a packet is counted even if it cannot be forwarded.
      */
-    static Step told(Story story, Packet packet, Role target) {
-        return story.client(packet)
+    static Step sendCounted(PacketScript script, Packet packet, Role target) {
+        return script.fromClient(packet)
                 .counting(target, Count.PACKETS_FORWARD)
-                .counting(target, Count.BYTES_FORWARD, packet.network().length);
+                .counting(target, Count.BYTES_FORWARD, packet.ipBytes().length);
     }
 
-    static Packet error(Story story, Role from, Role to, Packet quoted) {
-        return tooBig(story, from, to, quoted, 1280);
+    static Packet error(PacketScript script, Role from, Role to, Packet quoted) {
+        return tooBig(script, from, to, quoted, 1280);
     }
 
-    private static Packet tooBig(Story story, Role from, Role to, Packet quoted, int mtu) {
+    private static Packet tooBig(PacketScript script, Role from, Role to, Packet quoted, int mtu) {
         return Packet.between(
-                story.family(),
+                script.family(),
                 from,
                 to,
-                new Icmp(story.family(), story.v4() ? 3 : 2, story.v4() ? 4 : 0, mtu, quoted.network()));
+                new Icmp(script.family(), script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, mtu, quoted.ipBytes()));
     }
 
-    static byte[] icmp(Packet about, int type, int code, int rest) {
-        boolean v4 = about.family() == Family.V4;
-        byte[] quote = Arrays.copyOf(about.network(), Math.min(about.network().length, v4 ? 548 : 1232));
-        byte[] frame = Translated.answer(about, new Icmp(about.family(), type, code, rest, quote))
+    static byte[] icmpErrorFrame(Packet original, int type, int code, int rest) {
+        boolean v4 = original.family() == Family.V4;
+        byte[] quote = Arrays.copyOf(original.ipBytes(), Math.min(original.ipBytes().length, v4 ? 548 : 1232));
+        byte[] frame = SnatConnection.replyTo(original, new Icmp(original.family(), type, code, rest, quote))
                 .frame();
         if (v4) { // ICMP errors use the IP precedence "internetwork control"
             ByteBuffer header = ByteBuffer.wrap(frame).put(15, (byte) 0xc0).putShort(24, (short) 0);

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * which reads flow records without a lock. So one CPU always runs the XDP program, and the other runs either XDP or TC.
  */
 @KernelTest
-class HandshakeRaceTest extends SurroundedTest {
+class HandshakeRaceTest extends PacketNamespaceTest {
 
     private static final int ROUNDS = 400;
 
@@ -38,71 +38,71 @@ class HandshakeRaceTest extends SurroundedTest {
 
     private final long seed = Seed.pick();
 
-    /** A frame to send. If {@code together} is true, the threads wait for each other before they send it. */
-    private record Arrival(Side side, byte[] frame, boolean together) {}
+    /** A frame to send. If {@code inLockstep} is true, the threads wait for each other before they send it. */
+    private record InputFrame(Side side, byte[] frame, boolean inLockstep) {}
 
     @ParameterizedTest
     @EnumSource(Family.class)
     void a_handshake_with_duplicated_packets_establishes_one_flow_and_is_counted_once(Family family) {
         System.out.println("handshake race: seed " + seed);
-        withDataPath(Row.ROOMY, path -> {
-            try (ExecutorService second = Executors.newSingleThreadExecutor()) {
-                path.install(Setup.usual().withBuckets(1));
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.defaults().withBuckets(1));
                 Random random = Seed.random(seed);
                 for (int round = 0; round < ROUNDS; round++) {
-                    path.forgetFlowsAlone();
-                    race(path, family, random, second);
+                    path.clearFlows();
+                    race(path, family, random, executor);
                     assertThat(path.tables().count(Tables.State.ESTABLISHED)).isEqualTo(PORTS);
                     assertThat(path.tables().flowCount()).isEqualTo(PORTS);
                 }
-                long all = (long) ROUNDS * PORTS;
+                long total = (long) ROUNDS * PORTS;
                 assertThat(path.counters().targets().get(Setup.index(Role.TARGET, family)))
-                        .containsEntry(Count.SYNS, all)
-                        .containsEntry(Count.HANDSHAKES, all)
-                        .containsEntry(Count.CONNECTIONS, all)
-                        .containsEntry(Count.ACTIVE, all);
+                        .containsEntry(Count.SYNS, total)
+                        .containsEntry(Count.HANDSHAKES, total)
+                        .containsEntry(Count.CONNECTIONS, total)
+                        .containsEntry(Count.ACTIVE, total);
             }
         });
     }
 
-    private static void race(DataPath path, Family family, Random random, ExecutorService second) throws Exception {
-        List<Arrival> arrivals = new ArrayList<>();
-        int first = 20_000 + random.nextInt(20_000);
-        for (int port = first; port < first + PORTS; port++) {
+    private static void race(DataPath path, Family family, Random random, ExecutorService executor) throws Exception {
+        List<InputFrame> inputs = new ArrayList<>();
+        int firstPort = 20_000 + random.nextInt(20_000);
+        for (int port = firstPort; port < firstPort + PORTS; port++) {
             byte[] syn = request(family, port, SYN);
-            path.hand(Hook.XDP, Side.CLIENTS, syn, 0);
-            arrivals.add(new Arrival(Side.SERVERS, synAck(family, port), true));
-            arrivals.add(new Arrival(Side.CLIENTS, request(family, port, ACK), random.nextBoolean()));
+            path.runProgram(Hook.XDP, Side.CLIENTS, syn, 0);
+            inputs.add(new InputFrame(Side.SERVERS, synAck(family, port), true));
+            inputs.add(new InputFrame(Side.CLIENTS, request(family, port, ACK), random.nextBoolean()));
         }
-        AtomicInteger ready = new AtomicInteger();
+        AtomicInteger barrier = new AtomicInteger();
         Hook hook = random.nextBoolean() ? Hook.XDP : Hook.INGRESS;
-        Future<?> other = second.submit(() -> send(path, hook, arrivals, ready));
-        send(path, Hook.XDP, arrivals, ready);
-        other.get();
+        Future<?> otherSender = executor.submit(() -> send(path, hook, inputs, barrier));
+        send(path, Hook.XDP, inputs, barrier);
+        otherSender.get();
     }
 
     /** Sends the frames in lockstep with the other thread. Stops waiting for that thread after TIMEOUT. */
-    private static void send(DataPath path, Hook hook, List<Arrival> arrivals, AtomicInteger ready) {
+    private static void send(DataPath path, Hook hook, List<InputFrame> inputs, AtomicInteger barrier) {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
-        for (int i = 0; i < arrivals.size(); i++) {
-            Arrival arrival = arrivals.get(i);
-            ready.incrementAndGet();
-            while (arrival.together() && ready.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
+        for (int i = 0; i < inputs.size(); i++) {
+            InputFrame input = inputs.get(i);
+            barrier.incrementAndGet();
+            while (input.inLockstep() && barrier.get() < 2 * (i + 1) && System.nanoTime() - deadline < 0) {
                 Thread.onSpinWait();
             }
-            path.hand(hook, arrival.side(), arrival.frame(), 0);
+            path.runProgram(hook, input.side(), input.frame(), 0);
         }
     }
 
     private static byte[] request(Family family, int port, int flags) {
         Transport.Tcp segment = new Transport.Tcp(
-                port, Role.VIP.port(), flags, Story.CLIENT_ISN, Story.TARGET_ISN + 1, new byte[0], new byte[20]);
+                port, Role.VIP.port(), flags, PacketScript.CLIENT_ISN, PacketScript.TARGET_ISN + 1, new byte[0], new byte[20]);
         return Packet.between(family, Role.CLIENT, Role.VIP, segment).frame();
     }
 
     private static byte[] synAck(Family family, int port) {
         Transport.Tcp segment = new Transport.Tcp(
-                Role.TARGET.port(), port, SYN | ACK, Story.TARGET_ISN, Story.CLIENT_ISN + 1, new byte[0], new byte[20]);
+                Role.TARGET.port(), port, SYN | ACK, PacketScript.TARGET_ISN, PacketScript.CLIENT_ISN + 1, new byte[0], new byte[20]);
         return Packet.between(family, Role.TARGET, Role.CLIENT, segment).frame();
     }
 }

@@ -9,15 +9,15 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
 /** One data path with SNI routes, which all tests of a class share. */
-abstract class HelloFixture extends SurroundedTest {
+abstract class HelloFixture extends PacketNamespaceTest {
 
     static DataPath path;
-    Story story;
+    PacketScript script;
     private int connections;
 
     @BeforeAll
     static void load() {
-        path = surroundings.inside(() -> new DataPath(surroundings, Row.ROOMY));
+        path = namespace.inside(() -> new DataPath(namespace, Row.DEFAULT_CAPACITY));
     }
 
     @AfterAll
@@ -31,24 +31,24 @@ abstract class HelloFixture extends SurroundedTest {
      */
     int nextPort() {
         if (++connections % 100 == 0) {
-            assertNothingWaits();
-            path.forgetFlowsAlone();
+            assertNothingPending();
+            path.clearFlows();
         }
         return 10_000 + connections;
     }
 
-    private static void assertNothingWaits() {
-        assertThat(path.hellos().waiting()).as("hellos").isEmpty();
+    private static void assertNothingPending() {
+        assertThat(path.hellos().pending()).as("hellos").isEmpty();
         assertThat(path.tables().read().halfOpen()).as("half-open flows").isEmpty();
     }
 
-    void times(int cases, Seed.Case one) {
-        surroundings.inside(() -> {
-            story = new Story(Family.V4, Hook.XDP, path);
-            story.routeByName();
-            Seed.times(cases, one);
+    void runCases(int cases, Seed.Case testCase) {
+        namespace.inside(() -> {
+            script = new PacketScript(Family.V4, Hook.XDP, path);
+            script.enableSni();
+            Seed.runCases(cases, testCase);
             if (connections > 0) {
-                assertNothingWaits();
+                assertNothingPending();
             }
             return null;
         });

@@ -3,7 +3,7 @@ package io.weir.packet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.packet.Hellos.Outcome;
+import io.weir.packet.SniTables.Outcome;
 import io.weir.packet.Transport.Tcp;
 import io.weir.stats.Reason;
 import java.util.ArrayList;
@@ -21,54 +21,54 @@ abstract class HelloFloodCases extends HelloFixture {
     void a_syn_flood_with_forged_cookies_does_not_harm_real_connections() {
         // Real connections must survive the flood. The flood must also leave no half-open flows and no ClientHello
         // buffers behind.
-        times(1, random -> {
-            Caller established = new Caller(story);
-            Caller waiting = established.next();
-            established.connects();
-            waiting.opens();
-            Caller forger = new Caller(story);
-            for (forger.port = 30_000; forger.port < 45_000; forger.port++) {
-                forger.isn = 1_000_000 + random.nextInt(1 << 30);
-                forger.cookie = Tcp.in(pass(forger.syn())).sequence() + (1 << 30);
+        runCases(1, random -> {
+            SniConnection established = new SniConnection(script);
+            SniConnection pending = established.next();
+            established.connect();
+            pending.clientHandshake();
+            SniConnection spoofed = new SniConnection(script);
+            for (spoofed.port = 30_000; spoofed.port < 45_000; spoofed.port++) {
+                spoofed.isn = 1_000_000 + random.nextInt(1 << 30);
+                spoofed.cookie = Tcp.parse(send(spoofed.syn())).sequence() + (1 << 30);
                 // Forge only a few ACKs. Each has a 1 in 2^24 chance of containing a valid SYN cookie by accident,
                 // which would make the test fail.
-                if (forger.port % 200 < 2) {
-                    pass(forger.hello());
+                if (spoofed.port % 200 < 2) {
+                    send(spoofed.hello());
                 }
             }
-            assertThat(path.hellos().waiting()).hasSize(1);
+            assertThat(path.hellos().pending()).hasSize(1);
             assertThat(path.tables().read().halfOpen()).isEmpty();
-            established.talks();
-            waiting.calls(waiting.hello(), Outcome.ROUTED);
-            waiting.isAnswered();
+            established.exchangeData();
+            pending.expectSynToTarget(pending.hello(), Outcome.ROUTED);
+            pending.completeTargetHandshake();
         });
     }
 
     /** Also checks that the counter of evictions is correct. */
     @Test
     void the_oldest_connections_are_evicted_when_the_table_of_client_hellos_is_full() {
-        times(1, random -> {
-            int silent = 4 * Hellos.PLACES;
-            holdPlaces(10_000, silent);
-            assertThat(path.hellos().waiting()).hasSize(Hellos.PLACES);
-            Caller caller = new Caller(story);
-            assertThat(path.hellos().counted()).hasSize(silent - Hellos.PLACES).containsOnly(Outcome.EVICTED);
-            caller.getsCookie();
-            caller.calls(story.client(caller.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
-            holdPlaces(30_000, 500);
-            assertThat(path.hellos().counted()).hasSize(500);
-            caller.isAnswered();
+        runCases(1, random -> {
+            int idleCount = 4 * SniTables.CAPACITY;
+            openIdleConnections(10_000, idleCount);
+            assertThat(path.hellos().pending()).hasSize(SniTables.CAPACITY);
+            SniConnection connection = new SniConnection(script);
+            assertThat(path.hellos().takeOutcomes()).hasSize(idleCount - SniTables.CAPACITY).containsOnly(Outcome.EVICTED);
+            connection.requestCookie();
+            connection.expectSynToTarget(script.fromClient(connection.hello()).countingHello(Outcome.ROUTED).countingHello(Outcome.EVICTED));
+            openIdleConnections(30_000, 500);
+            assertThat(path.hellos().takeOutcomes()).hasSize(500);
+            connection.completeTargetHandshake();
 
             path.hellos().age(3);
-            List<Integer> woken = new ArrayList<>();
+            List<Integer> wokenPorts = new ArrayList<>();
             for (int tick = 0; tick < 20; tick++) {
                 path.hellos().tick();
-                path.hellos().fed().forEach(frame -> woken.add(Tcp.in(frame).sourcePort()));
+                path.hellos().takeInjected().forEach(frame -> wokenPorts.add(Tcp.parse(frame).sourcePort()));
             }
-            assertThat(Set.copyOf(woken))
+            assertThat(Set.copyOf(wokenPorts))
                     .as("ports woken by one second of timer ticks")
-                    .hasSize(Hellos.PLACES - 1)
-                    .hasSameSizeAs(woken);
+                    .hasSize(SniTables.CAPACITY - 1)
+                    .hasSameSizeAs(wokenPorts);
         });
     }
 
@@ -76,24 +76,24 @@ abstract class HelloFloodCases extends HelloFixture {
     void a_connection_is_reset_if_its_partial_client_hello_was_evicted() {
         // An eviction discards the part of the ClientHello that the data path has buffered. The connection survives
         // only if the client resends the whole ClientHello.
-        times(1, random -> {
-            Caller reading = new Caller(story);
-            Caller calling = reading.next();
-            Caller repeating = calling.next();
-            int end = reading.stream.length;
+        runCases(1, random -> {
+            SniConnection partial = new SniConnection(script);
+            SniConnection connecting = partial.next();
+            SniConnection retransmitting = connecting.next();
+            int end = partial.stream.length;
             // Evict one connection at a time. The data path remembers evicted connections in a small hash table, where
             // a second eviction could overwrite the entry of the first.
-            givesWayAfter(reading, 50, () -> {});
-            story.client(reading.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, reading.reset());
+            openAndEvict(partial, 50, () -> {});
+            script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 
-            givesWayAfter(calling, 50, () -> calling.calls(calling.bytes(50, end), Outcome.ROUTED));
-            story.client(calling.bytes(50, end)).answered(Reason.CONNECTION_UNKNOWN, calling.reset());
+            openAndEvict(connecting, 50, () -> connecting.expectSynToTarget(connecting.dataSegment(50, end), Outcome.ROUTED));
+            script.fromClient(connecting.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, connecting.reset());
             assertThat(path.tables().read().halfOpen()).isEmpty();
 
-            givesWayAfter(repeating, 50, () -> {});
-            repeating.calls(
-                    story.client(repeating.hello()).reading(Outcome.ROUTED).reading(Outcome.EVICTED));
-            repeating.isAnswered();
+            openAndEvict(retransmitting, 50, () -> {});
+            retransmitting.expectSynToTarget(
+                    script.fromClient(retransmitting.hello()).countingHello(Outcome.ROUTED).countingHello(Outcome.EVICTED));
+            retransmitting.completeTargetHandshake();
         });
     }
 
@@ -101,61 +101,61 @@ abstract class HelloFloodCases extends HelloFixture {
      * Opens a connection, sends part of its ClientHello, and runs the callback. Finally evicts the connection by
      * filling the table of pending ClientHellos.
      */
-    private void givesWayAfter(Caller caller, int bytes, Runnable then) {
+    private void openAndEvict(SniConnection connection, int bytes, Runnable beforeEviction) {
         path.hellos().clear();
-        caller.opens();
-        caller.isAcknowledged(caller.bytes(0, bytes), bytes);
-        then.run();
-        holdPlaces(10_000, 4 * Hellos.PLACES);
-        assertThat(path.hellos().counted()).containsOnly(Outcome.EVICTED);
+        connection.clientHandshake();
+        connection.assertAcknowledged(connection.dataSegment(0, bytes), bytes);
+        beforeEviction.run();
+        openIdleConnections(10_000, 4 * SniTables.CAPACITY);
+        assertThat(path.hellos().takeOutcomes()).containsOnly(Outcome.EVICTED);
     }
 
     @Test
     void expired_altered_and_stolen_syn_cookies_are_rejected() {
-        times(1, random -> {
-            Caller caller = new Caller(story);
-            Caller late = caller.next();
-            path.hellos().enterPeriod(100);
-            caller.getsCookie();
-            late.getsCookie();
-            path.hellos().enterPeriod(101);
-            Caller thief = late.next();
-            thief.cookie = caller.cookie;
-            pass(thief.hello());
-            thief.port = caller.port;
+        runCases(1, random -> {
+            SniConnection connection = new SniConnection(script);
+            SniConnection expired = connection.next();
+            path.hellos().setCookiePeriod(100);
+            connection.requestCookie();
+            expired.requestCookie();
+            path.hellos().setCookiePeriod(101);
+            SniConnection attacker = expired.next();
+            attacker.cookie = connection.cookie;
+            send(attacker.hello());
+            attacker.port = connection.port;
             for (int bit = 0; bit < Integer.SIZE; bit++) {
-                thief.cookie = caller.cookie ^ (1 << bit);
-                pass(thief.hello());
+                attacker.cookie = connection.cookie ^ (1 << bit);
+                send(attacker.hello());
             }
-            assertThat(path.hellos().waiting()).isEmpty();
-            caller.calls(caller.hello(), Outcome.ROUTED);
-            path.hellos().enterPeriod(102);
-            pass(late.hello());
-            assertThat(path.hellos().counted()).isEmpty();
+            assertThat(path.hellos().pending()).isEmpty();
+            connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
+            path.hellos().setCookiePeriod(102);
+            send(expired.hello());
+            assertThat(path.hellos().takeOutcomes()).isEmpty();
         });
     }
 
     @Test
     void a_syn_cookie_stays_valid_for_the_whole_client_hello_timeout() {
-        times(1, random -> {
-            Caller caller = new Caller(story);
+        runCases(1, random -> {
+            SniConnection connection = new SniConnection(script);
             path.hellos().configure(8 * 32_000, true); // timeout: 8 SYN cookie periods of 32 s each
-            path.hellos().enterPeriod(800);
-            caller.getsCookie();
-            path.hellos().enterPeriod(808);
-            caller.calls(caller.hello(), Outcome.ROUTED);
+            path.hellos().setCookiePeriod(800);
+            connection.requestCookie();
+            path.hellos().setCookiePeriod(808);
+            connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
         });
     }
 
-    private void holdPlaces(int firstPort, int count) {
-        Caller silent = new Caller(story);
-        for (silent.port = firstPort; silent.port < firstPort + count; silent.port++) {
-            silent.cookie = Tcp.in(pass(silent.syn())).sequence();
-            pass(silent.bytes(0, 0));
+    private void openIdleConnections(int firstPort, int count) {
+        SniConnection idle = new SniConnection(script);
+        for (idle.port = firstPort; idle.port < firstPort + count; idle.port++) {
+            idle.cookie = Tcp.parse(send(idle.syn())).sequence();
+            send(idle.dataSegment(0, 0));
         }
     }
 
-    private static byte[] pass(Packet packet) {
-        return path.pass(Hook.XDP, Side.CLIENTS, packet.frame(), 0).frame();
+    private static byte[] send(Packet packet) {
+        return path.process(Hook.XDP, Side.CLIENTS, packet.frame(), 0).frame();
     }
 }

@@ -11,55 +11,55 @@ import java.util.BitSet;
  */
 final class HelloModel {
 
-    private static final int GAPS = 7;
+    private static final int MAX_GAPS = 7;
 
     private final byte[] stream;
-    private BitSet kept = new BitSet();
-    private boolean begun;
-    private boolean closed;
-    private double age;
+    private BitSet buffered = new BitSet();
+    private boolean hasStarted;
+    private boolean hasFin;
+    private double ageSeconds;
 
     HelloModel(byte[] stream) {
         this.stream = stream;
     }
 
     /** Records a segment, and returns whether the data path can use it. */
-    boolean hears(int from, int length, boolean fin) {
-        begun |= from == 0;
-        if (!begun || from > Hellos.ROOM + 1) {
+    boolean receive(int from, int length, boolean fin) {
+        hasStarted |= from == 0;
+        if (!hasStarted || from > SniTables.BUFFER_BYTES + 1) {
             return false;
         }
-        closed |= fin;
-        BitSet more = (BitSet) kept.clone();
-        more.set(Math.min(from, Hellos.ROOM), Math.min(from + length, Hellos.ROOM));
+        hasFin |= fin;
+        BitSet merged = (BitSet) buffered.clone();
+        merged.set(Math.min(from, SniTables.BUFFER_BYTES), Math.min(from + length, SniTables.BUFFER_BYTES));
         int gaps = 0;
-        for (int at = more.nextSetBit(more.nextClearBit(0)); at >= 0; at = more.nextSetBit(more.nextClearBit(at))) {
+        for (int offset = merged.nextSetBit(merged.nextClearBit(0)); offset >= 0; offset = merged.nextSetBit(merged.nextClearBit(offset))) {
             gaps++;
         }
-        if (gaps <= GAPS) {
-            kept = more;
+        if (gaps <= MAX_GAPS) {
+            buffered = merged;
         }
-        return gaps <= GAPS;
+        return gaps <= MAX_GAPS;
     }
 
-    void later(double seconds) {
-        age += begun ? seconds : 0;
+    void advanceTime(double seconds) {
+        ageSeconds += hasStarted ? seconds : 0;
     }
 
     /** The number of bytes received from the start of the stream up to the first gap. */
-    int whole() {
-        return kept.nextClearBit(0);
+    int contiguousBytes() {
+        return buffered.nextClearBit(0);
     }
 
-    boolean isOverdue() {
-        return age >= (kept.isEmpty() ? 3 : 10);
+    boolean isTimedOut() {
+        return ageSeconds >= (buffered.isEmpty() ? 3 : 10);
     }
 
-    boolean mustCall() {
-        return isOverdue()
-                || (closed && whole() == stream.length)
-                || whole() == Hellos.ROOM
-                || ServerName.in(ProxyHeader.skipped(read())).isPresent();
+    boolean mustConnect() {
+        return isTimedOut()
+                || (hasFin && contiguousBytes() == stream.length)
+                || contiguousBytes() == SniTables.BUFFER_BYTES
+                || ServerName.parse(ProxyHeader.strip(receivedPrefix())).isPresent();
     }
 
     /**
@@ -68,15 +68,15 @@ final class HelloModel {
      * <p>The data path can sometimes tell from an incomplete ClientHello that no SNI route will match. The model does
      * not predict when. So if no route matches, it allows connecting at any time after the client's first byte.
      */
-    boolean mayCall() {
-        return mustCall() || (whole() > 0 && Tenants.targetOf(stream) == OTHER_TARGET);
+    boolean mayConnect() {
+        return mustConnect() || (contiguousBytes() > 0 && SniFixture.targetOf(stream) == OTHER_TARGET);
     }
 
     Role target() {
-        return Tenants.targetOf(read());
+        return SniFixture.targetOf(receivedPrefix());
     }
 
-    private byte[] read() {
-        return Arrays.copyOf(stream, whole());
+    private byte[] receivedPrefix() {
+        return Arrays.copyOf(stream, contiguousBytes());
     }
 }

@@ -15,12 +15,12 @@ public enum Hook {
     private static final int XDP_REDIRECT = 4;
     private static final int TC_REDIRECT = 7;
 
-    private final int pass;
-    private final int drop;
+    private final int passAction;
+    private final int dropAction;
 
-    Hook(int pass, int drop) {
-        this.pass = pass;
-        this.drop = drop;
+    Hook(int passAction, int dropAction) {
+        this.passAction = passAction;
+        this.dropAction = dropAction;
     }
 
     /** The action that a BPF program takes on a packet. */
@@ -33,10 +33,10 @@ public enum Hook {
 
     /** Converts the return value of a BPF program at this hook to the action that it stands for. */
     public Verdict verdict(int action) {
-        if (action == pass) {
+        if (action == passAction) {
             return Verdict.PASSED;
         }
-        if (action == drop) {
+        if (action == dropAction) {
             return Verdict.DROPPED;
         }
         if (this == XDP ? action == XDP_TX || action == XDP_REDIRECT : action == TC_REDIRECT) {

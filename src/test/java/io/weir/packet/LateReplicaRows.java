@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class LateReplicaRows {
 
     /** The offset of the field "seen" in struct failure_mark. */
-    private static final int SEEN = 4;
+    private static final int SEEN_OFFSET = 4;
 
     private LateReplicaRows() {}
 
@@ -30,43 +30,43 @@ final class LateReplicaRows {
         return Stream.of(
                         delays(),
                         withAndWithoutPeer("full NAT", FullNatRows::fullNat),
-                        withAndWithoutPeer("SNI routes", Story::routeByName),
-                        withAndWithoutPeer("a PROXY header in NAT", story -> story.forwardBy(Modes.of(Flag.PROXY_V2))),
+                        withAndWithoutPeer("SNI routes", PacketScript::enableSni),
+                        withAndWithoutPeer("a PROXY header in NAT", script -> script.setModes(Modes.of(Flag.PROXY_V2))),
                         withAndWithoutPeer(
                                 "a PROXY header in full NAT",
-                                story -> story.forwardBy(Modes.of(Flag.FULL_NAT, Flag.PROXY_V1))))
+                                script -> script.setModes(Modes.of(Flag.FULL_NAT, Flag.PROXY_V1))))
                 .flatMap(List::stream)
                 .toList();
     }
 
     private static List<Row> delays() {
         return List.of(
-                Row.of("a full NAT connection continues if its replica arrives after its first packets", story -> {
-                            Translated connection = FullNatRows.fullNat(story);
-                            joinCluster(story, 2);
+                Row.of("a full NAT connection continues if its replica arrives after its first packets", script -> {
+                            SnatConnection connection = FullNatRows.fullNat(script);
+                            joinCluster(script, 2);
                             Packet data = connection.request(ACK);
-                            story.client(data).dropped(FLOW_PENDING);
-                            ageMarks(story, 0.6);
-                            story.client(data).dropped(FLOW_PENDING);
-                            story.path().shadows().put(PeerFlows.PEER, List.of(connection.asPeerHasIt()));
-                            story.client(data).promoting(TARGET).sent(connection.forwarded(data));
-                            connection.exchanges();
+                            script.fromClient(data).dropped(FLOW_PENDING);
+                            ageMarks(script, 0.6);
+                            script.fromClient(data).dropped(FLOW_PENDING);
+                            script.path().replicas().put(PeerFlows.PEER, List.of(connection.toReplica()));
+                            script.fromClient(data).promoting(TARGET).sent(connection.forwarded(data));
+                            connection.exchangeData();
                         })
                         .counting(FLOW_PENDING, PROMOTED),
-                Row.of("an unknown connection is reset a second after its first packet, not after its last", story -> {
-                            Packet data = FullNatRows.fullNat(story).request(ACK);
-                            joinCluster(story, 2);
-                            story.client(data).dropped(FLOW_PENDING);
-                            ageMarks(story, 0.6);
-                            story.client(data).dropped(FLOW_PENDING);
-                            ageMarks(story, 0.6);
-                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                Row.of("an unknown connection is reset a second after its first packet, not after its last", script -> {
+                            Packet data = FullNatRows.fullNat(script).request(ACK);
+                            joinCluster(script, 2);
+                            script.fromClient(data).dropped(FLOW_PENDING);
+                            ageMarks(script, 0.6);
+                            script.fromClient(data).dropped(FLOW_PENDING);
+                            ageMarks(script, 0.6);
+                            script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN),
-                Row.of("an unknown connection is reset at once if other connections use all marks", story -> {
-                            Packet data = FullNatRows.fullNat(story).request(ACK);
-                            joinCluster(story, 0);
-                            story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                Row.of("an unknown connection is reset at once if other connections use all marks", script -> {
+                            Packet data = FullNatRows.fullNat(script).request(ACK);
+                            joinCluster(script, 0);
+                            script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(CONNECTION_UNKNOWN));
     }
@@ -78,53 +78,53 @@ final class LateReplicaRows {
      *
      * @param configure sets up a listener that accepts a connection only if it has seen the SYN
      */
-    private static List<Row> withAndWithoutPeer(String listener, Consumer<Story> configure) {
+    private static List<Row> withAndWithoutPeer(String listener, Consumer<PacketScript> configure) {
         return List.of(
                 Row.of(
                                 "with " + listener
                                         + ", a node that never had a peer resets an unknown connection at once",
-                                story -> {
-                                    Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
-                                    configure.accept(story);
-                                    enableReplication(story, 2);
+                                script -> {
+                                    Packet data = script.tcp(Role.CLIENT, Role.VIP, ACK);
+                                    configure.accept(script);
+                                    enableReplication(script, 2);
                                     withoutPeers(
-                                            story,
-                                            () -> story.client(data)
-                                                    .answered(CONNECTION_UNKNOWN, Translated.reset(data)));
+                                            script,
+                                            () -> script.fromClient(data)
+                                                    .replied(CONNECTION_UNKNOWN, SnatConnection.reset(data)));
                                 })
                         .counting(CONNECTION_UNKNOWN),
                 Row.of(
                                 "with " + listener
                                         + ", a node with a peer waits for the replica of an unknown connection",
-                                story -> {
-                                    Packet data = story.tcp(Role.CLIENT, Role.VIP, ACK);
-                                    configure.accept(story);
-                                    joinCluster(story, 2);
-                                    story.client(data).dropped(FLOW_PENDING);
-                                    ageMarks(story, 1);
-                                    story.client(data).answered(CONNECTION_UNKNOWN, Translated.reset(data));
+                                script -> {
+                                    Packet data = script.tcp(Role.CLIENT, Role.VIP, ACK);
+                                    configure.accept(script);
+                                    joinCluster(script, 2);
+                                    script.fromClient(data).dropped(FLOW_PENDING);
+                                    ageMarks(script, 1);
+                                    script.fromClient(data).replied(CONNECTION_UNKNOWN, SnatConnection.reset(data));
                                 })
                         .counting(FLOW_PENDING, CONNECTION_UNKNOWN));
     }
 
     /** Enables replication and registers a peer, as if that peer had just started to send its flows. */
-    private static void joinCluster(Story story, int ageSeconds) {
-        enableReplication(story, ageSeconds);
-        story.path().shadows().noteTable(PeerFlows.PEER, 1);
+    private static void joinCluster(PacketScript script, int ageSeconds) {
+        enableReplication(script, ageSeconds);
+        script.path().replicas().setTableId(PeerFlows.PEER, 1);
     }
 
     /**
      * Runs a task as if this node had no peer. An earlier test case may have registered one, because all cases share
      * one data path.
      */
-    private static void withoutPeers(Story story, Runnable work) {
-        BpfMap peers = story.path().objects().map(MapShape.SHADOW_OWNERS);
-        MemorySegment first = peers.get(1);
+    private static void withoutPeers(PacketScript script, Runnable task) {
+        BpfMap peers = script.path().objects().map(MapShape.SHADOW_OWNERS);
+        MemorySegment savedPeer = peers.get(1);
         peers.put(1, FlowCommandAbi.ShadowOwner.LAYOUT.allocate());
         try {
-            work.run();
+            task.run();
         } finally {
-            peers.put(1, first);
+            peers.put(1, savedPeer);
         }
     }
 
@@ -135,22 +135,22 @@ final class LateReplicaRows {
      * @param ageSeconds the age of the dummy entries, which expire after 1 s. At age 0, the map is full. At age 2,
      *     it is effectively empty
      */
-    private static void enableReplication(Story story, int ageSeconds) {
-        try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+    private static void enableReplication(PacketScript script, int ageSeconds) {
+        try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
             settings.writeReplicates(true);
         }
-        BpfMap marks = story.path().objects().map(MapShape.FAILURE_MARKS);
-        int seen = (int) story.path().tables().now() - ageSeconds * Setup.HZ;
+        BpfMap marks = script.path().objects().map(MapShape.FAILURE_MARKS);
+        int seenJiffies = (int) script.path().tables().now() - ageSeconds * Setup.HZ;
         for (int index = 0; index < marks.info().maxEntries(); index++) {
-            marks.put(index, MemorySegment.ofArray(new int[] {0, seen}));
+            marks.put(index, MemorySegment.ofArray(new int[] {0, seenJiffies}));
         }
     }
 
-    private static void ageMarks(Story story, double seconds) {
-        BpfMap marks = story.path().objects().map(MapShape.FAILURE_MARKS);
+    private static void ageMarks(PacketScript script, double seconds) {
+        BpfMap marks = script.path().objects().map(MapShape.FAILURE_MARKS);
         for (int index = 0; index < marks.info().maxEntries(); index++) {
             MemorySegment mark = marks.get(index);
-            mark.set(JAVA_INT, SEEN, mark.get(JAVA_INT, SEEN) - (int) (seconds * Setup.HZ));
+            mark.set(JAVA_INT, SEEN_OFFSET, mark.get(JAVA_INT, SEEN_OFFSET) - (int) (seconds * Setup.HZ));
             marks.put(index, mark);
         }
     }

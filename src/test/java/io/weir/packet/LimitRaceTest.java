@@ -17,29 +17,29 @@ import org.junit.jupiter.api.Test;
 
 /** Tests two CPUs that use the same rate limit concurrently while the kernel's clock advances. */
 @KernelTest
-class LimitRaceTest extends SurroundedTest {
+class LimitRaceTest extends PacketNamespaceTest {
 
     private static final int BURST = 100;
     private static final int CONNECTIONS = 1000;
     private static final int REPEATS = 200;
-    private static final int ONE_A_JIFFY = Setup.HZ;
+    private static final int ONE_PER_JIFFY = Setup.HZ;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final AtomicInteger opened = new AtomicInteger();
 
     @Test
     void two_CPUs_together_stay_within_one_shared_rate_limit() {
-        surroundings.inside(() -> {
-            try (DataPath path = new DataPath(surroundings, Row.ROOMY);
-                    ExecutorService second = Executors.newSingleThreadExecutor()) {
-                path.install(Setup.usual().withLimits(LimitRows.sources(ONE_A_JIFFY, BURST)));
+        namespace.inside(() -> {
+            try (DataPath path = new DataPath(namespace, Row.DEFAULT_CAPACITY);
+                    ExecutorService executor = Executors.newSingleThreadExecutor()) {
+                path.install(Setup.defaults().withLimits(RateLimitRows.perSourceLimit(ONE_PER_JIFFY, BURST)));
                 BpfProgram program = path.objects().program(BpfObjects.INGRESS);
-                long began = path.tables().jiffies();
-                Future<?> other = second.submit(() -> flood(program, 10_000));
+                long startJiffies = path.tables().jiffies();
+                Future<?> otherSender = executor.submit(() -> flood(program, 10_000));
                 flood(program, 20_000);
-                other.get();
+                otherSender.get();
                 assertThat(opened.longValue())
-                        .isLessThanOrEqualTo(BURST + path.tables().jiffies() - began);
+                        .isLessThanOrEqualTo(BURST + path.tables().jiffies() - startJiffies);
             }
             return null;
         });
@@ -47,16 +47,16 @@ class LimitRaceTest extends SurroundedTest {
 
     /** Sends one SYN from each port in turn. Each SYN is repeated until it passes the rate limit. */
     private void flood(BpfProgram program, int firstPort) {
-        int index = surroundings.index(Side.CLIENTS);
+        int ifindex = namespace.index(Side.CLIENTS);
         for (int port = firstPort; opened.get() < CONNECTIONS; port++) {
             Transport.Tcp syn = new Transport.Tcp(port, Role.VIP.port(), Transport.SYN, 1, 0, new byte[0], new byte[0]);
             byte[] frame = Packet.between(Family.V4, Role.CLIENT, Role.VIP, syn).frame();
             long deadline = System.nanoTime() + TIMEOUT.toNanos();
-            TestRun once = TestRun.skb(frame, index, index);
+            TestRun singleRun = TestRun.skb(frame, ifindex, ifindex);
             // The race needs a clock tick while both CPUs are in the BPF program. To make that likely, let each system
             // call run the program many times.
-            TestRun often = new TestRun(frame, once.context(), once.room(), REPEATS, once.flags());
-            while (Arrays.equals(often.on(program).packet(), frame)) {
+            TestRun repeatedRun = new TestRun(frame, singleRun.context(), singleRun.outputBytes(), REPEATS, singleRun.flags());
+            while (Arrays.equals(repeatedRun.run(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new AssertionError("the SYN of port " + port + " is never let through");
                 }

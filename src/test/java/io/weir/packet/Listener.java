@@ -13,7 +13,7 @@ import java.util.Set;
  * @param port the port, or the first port of a range
  * @param lastPort the last port of the range; equals {@code port} for a single port
  * @param address the VIP; without one, the listener accepts any address on its interface
- * @param pickUp whether the listener accepts connections whose handshake it has not seen
+ * @param acceptsMidStream whether the listener accepts connections whose handshake it has not seen
  * @param rejects whether clients are rejected when no target is available
  */
 public record Listener(
@@ -25,7 +25,7 @@ public record Listener(
         int proxy,
         int group,
         boolean persistent,
-        boolean pickUp,
+        boolean acceptsMidStream,
         boolean rejects) {
 
     public Listener(
@@ -36,17 +36,17 @@ public record Listener(
             int proxy,
             int group,
             boolean persistent,
-            boolean pickUp) {
-        this(address, side, port, port, protocols, proxy, group, persistent, pickUp, false);
+            boolean acceptsMidStream) {
+        this(address, side, port, port, protocols, proxy, group, persistent, acceptsMidStream, false);
     }
 
     public Listener rejecting() {
-        return new Listener(address, side, port, lastPort, protocols, proxy, group, persistent, pickUp, true);
+        return new Listener(address, side, port, lastPort, protocols, proxy, group, persistent, acceptsMidStream, true);
     }
 
     /** This listener, extended to a port range that ends at {@code last}. */
-    public Listener upTo(int last) {
-        return new Listener(address, side, port, last, protocols, proxy, group, persistent, pickUp, rejects);
+    public Listener withLastPort(int last) {
+        return new Listener(address, side, port, last, protocols, proxy, group, persistent, acceptsMidStream, rejects);
     }
 
     PortRange ports() {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import static io.weir.packet.Role.ANYWHERE;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
@@ -43,68 +43,68 @@ import org.junit.jupiter.params.provider.EnumSource;
  * separately.
  */
 @KernelTest
-class OpenConnectionsTest extends SurroundedTest {
+class OpenConnectionsTest extends PacketNamespaceTest {
 
-    private static final int INDEX = Setup.index(TARGET, Family.V4);
-    private static final Place PLACE = new Place(Setup.PROXY, INDEX);
+    private static final int TARGET_INDEX = Setup.index(TARGET, Family.V4);
+    private static final Place COUNTER_KEY = new Place(Setup.PROXY, TARGET_INDEX);
 
     @Test
     void a_connection_is_open_until_both_ends_have_closed_it() {
-        run(Family.V4, story -> {
-            story.handshake();
-            assertOpen(story, 1);
-            story.asks(story.tcp(CLIENT, VIP, FIN | ACK));
-            assertOpen(story, 1);
-            story.answers(story.tcp(TARGET, CLIENT, FIN | ACK));
-            assertOpen(story, 0);
+        run(Family.V4, script -> {
+            script.handshake();
+            assertOpen(script, 1);
+            script.sendRequest(script.tcp(CLIENT, VIP, FIN | ACK));
+            assertOpen(script, 1);
+            script.sendReply(script.tcp(TARGET, CLIENT, FIN | ACK));
+            assertOpen(script, 0);
         });
     }
 
     @Test
     void a_connection_counts_as_open_again_if_traffic_continues_after_a_client_rst() {
-        run(Family.V4, story -> {
-            story.handshake();
-            story.asks(story.tcp(CLIENT, VIP, RST));
-            assertOpen(story, 0);
-            story.later(2);
-            story.asks(story.tcp(CLIENT, VIP, ACK));
-            assertOpen(story, 1);
-            story.answers(story.tcp(TARGET, CLIENT, RST));
-            assertOpen(story, 0);
+        run(Family.V4, script -> {
+            script.handshake();
+            script.sendRequest(script.tcp(CLIENT, VIP, RST));
+            assertOpen(script, 0);
+            script.advanceTime(2);
+            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+            assertOpen(script, 1);
+            script.sendReply(script.tcp(TARGET, CLIENT, RST));
+            assertOpen(script, 0);
         });
     }
 
     @Test
     void an_idle_tcp_connection_counts_as_open_while_it_is_in_the_flow_table() {
-        run(Family.V4, story -> {
-            story.handshake();
-            awaitSilent(story, TCP, Setup.ESTABLISHED_SECONDS);
-            assertOpen(story, 1);
-            story.later(Setup.TCP_MEMORY_SECONDS);
-            Await.until("the flow is removed", () -> story.path().tables().flowCount() == 0);
-            assertOpen(story, 0);
+        run(Family.V4, script -> {
+            script.handshake();
+            awaitIdle(script, TCP, Setup.ESTABLISHED_SECONDS);
+            assertOpen(script, 1);
+            script.advanceTime(Setup.TCP_RETENTION_SECONDS);
+            Await.until("the flow is removed", () -> script.path().tables().flowCount() == 0);
+            assertOpen(script, 0);
         });
     }
 
     @Test
     void a_udp_flow_is_open_until_its_timeout() {
-        run(Family.V4, story -> {
-            story.exchange();
-            assertOpen(story, 1);
-            awaitSilent(story, UDP, Setup.UDP_SECONDS);
-            assertOpen(story, 0);
+        run(Family.V4, script -> {
+            script.establishUdp();
+            assertOpen(script, 1);
+            awaitIdle(script, UDP, Setup.UDP_SECONDS);
+            assertOpen(script, 0);
         });
     }
 
     @Test
     void with_direct_return_a_connection_is_open_until_the_client_closes_it() {
-        run(Family.V4, story -> {
-            story.forwardBy(Modes.of(Flag.DSR));
-            pass(story, Side.CLIENTS, story.syn(CLIENT, VIP));
-            pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, ACK));
-            assertOpen(story, 1);
-            pass(story, Side.CLIENTS, story.tcp(CLIENT, VIP, FIN | ACK));
-            assertOpen(story, 0);
+        run(Family.V4, script -> {
+            script.setModes(Modes.of(Flag.DSR));
+            send(script, Side.CLIENTS, script.syn(CLIENT, VIP));
+            send(script, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK));
+            assertOpen(script, 1);
+            send(script, Side.CLIENTS, script.tcp(CLIENT, VIP, FIN | ACK));
+            assertOpen(script, 0);
         });
     }
 
@@ -116,31 +116,31 @@ class OpenConnectionsTest extends SurroundedTest {
     @EnumSource(names = {"XDP", "INGRESS"})
     void proxies_that_share_a_target_count_connections_and_traffic_separately(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
-        List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
-        run(Family.V4, hook, Row.ROOMY, story -> {
+        List<Role> vips = List.of(VIP, OTHER_VIP, NON_VIP);
+        run(Family.V4, hook, Row.DEFAULT_CAPACITY, script -> {
             for (int i = 0; i < vips.size(); i++) {
                 Role client = clients.get(i);
                 Role vip = vips.get(i);
                 int proxy = Setup.PROXY + i;
-                story.node(setup -> setup.with(Setup.vip(vip, Family.V4, proxy, Setup.GROUP)));
-                pass(story, Side.CLIENTS, story.syn(client, vip));
-                pass(story, Side.SERVERS, story.synAck(TARGET, client));
+                script.configure(setup -> setup.with(Setup.vipListener(vip, Family.V4, proxy, Setup.GROUP)));
+                send(script, Side.CLIENTS, script.syn(client, vip));
+                send(script, Side.SERVERS, script.synAck(TARGET, client));
                 for (int ack = 0; ack < 2 + i; ack++) {
-                    pass(story, Side.CLIENTS, story.tcp(client, vip, ACK));
+                    send(script, Side.CLIENTS, script.tcp(client, vip, ACK));
                 }
             }
-            pass(story, Side.CLIENTS, story.tcp(OTHER_CLIENT, OTHER_VIP, RST));
+            send(script, Side.CLIENTS, script.tcp(OTHER_CLIENT, OTHER_VIP, RST));
 
-            Map<Place, Traffic> traffic = counts(story).trafficByProxy(Set.of(INDEX));
+            Map<Place, Traffic> traffic = counts(script).trafficByProxy(Set.of(TARGET_INDEX));
             List<Traffic> rows = List.of(
-                    traffic.get(PLACE),
-                    traffic.get(new Place(Setup.PROXY + 1, INDEX)),
-                    traffic.get(new Place(Setup.PROXY + 2, INDEX)));
+                    traffic.get(COUNTER_KEY),
+                    traffic.get(new Place(Setup.PROXY + 1, TARGET_INDEX)),
+                    traffic.get(new Place(Setup.PROXY + 2, TARGET_INDEX)));
             assertThat(rows).extracting(Traffic::active).containsExactly(1L, 0L, 1L);
             assertThat(rows).extracting(row -> row.forward().packets()).containsExactly(3L, 5L, 5L);
             assertThat(rows).extracting(row -> row.reverse().packets()).containsExactly(1L, 1L, 1L);
             assertThat(rows.stream().reduce(Traffic::plus))
-                    .contains(counts(story).targets(Set.of(INDEX)).get(INDEX));
+                    .contains(counts(script).targets(Set.of(TARGET_INDEX)).get(TARGET_INDEX));
         });
     }
 
@@ -152,22 +152,22 @@ class OpenConnectionsTest extends SurroundedTest {
     @EnumSource(names = {"XDP", "INGRESS"})
     void proxies_that_share_a_target_count_handshakes_and_errors_separately(Hook hook) {
         List<Role> clients = List.of(CLIENT, OTHER_CLIENT, FAR_CLIENT);
-        List<Role> vips = List.of(VIP, OTHER_VIP, ANYWHERE);
-        run(Family.V4, hook, Row.ROOMY, story -> {
+        List<Role> vips = List.of(VIP, OTHER_VIP, NON_VIP);
+        run(Family.V4, hook, Row.DEFAULT_CAPACITY, script -> {
             for (int i = 0; i < vips.size(); i++) {
                 Role vip = vips.get(i);
                 int proxy = Setup.PROXY + i;
-                story.node(setup -> setup.with(Setup.vip(vip, Family.V4, proxy, Setup.GROUP)));
-                pass(story, Side.CLIENTS, story.syn(clients.get(i), vip));
+                script.configure(setup -> setup.with(Setup.vipListener(vip, Family.V4, proxy, Setup.GROUP)));
+                send(script, Side.CLIENTS, script.syn(clients.get(i), vip));
             }
-            pass(story, Side.SERVERS, story.tcp(TARGET, CLIENT, RST | ACK));
+            send(script, Side.SERVERS, script.tcp(TARGET, CLIENT, RST | ACK));
             for (int i = 1; i < vips.size(); i++) {
-                pass(story, Side.SERVERS, story.synAck(TARGET, clients.get(i)));
-                pass(story, Side.CLIENTS, story.tcp(clients.get(i), vips.get(i), ACK));
+                send(script, Side.SERVERS, script.synAck(TARGET, clients.get(i)));
+                send(script, Side.CLIENTS, script.tcp(clients.get(i), vips.get(i), ACK));
             }
-            pass(story, Side.SERVERS, story.tcp(TARGET, FAR_CLIENT, RST | ACK));
+            send(script, Side.SERVERS, script.tcp(TARGET, FAR_CLIENT, RST | ACK));
 
-            Reading reading = counts(story).tallies(Set.of(INDEX)).get(INDEX);
+            Reading reading = counts(script).tallies(Set.of(TARGET_INDEX)).get(TARGET_INDEX);
             assertThat(reading.of(Setup.PROXY)).isEqualTo(new Tally(0, 1, 0, 1, 0, 0));
             assertThat(reading.of(Setup.PROXY + 1)).isEqualTo(new Tally(0, 1, 1, 0, 0, 0));
             assertThat(reading.of(Setup.PROXY + 2)).isEqualTo(new Tally(0, 1, 1, 0, 0, 1));
@@ -175,40 +175,40 @@ class OpenConnectionsTest extends SurroundedTest {
         });
     }
 
-    private static void assertOpen(Story story, int open) {
-        DataPathCounts counts = counts(story);
-        assertThat(counts.targets(Set.of(INDEX)).get(INDEX).active())
+    private static void assertOpen(PacketScript script, int expected) {
+        DataPathCounts counts = counts(script);
+        assertThat(counts.targets(Set.of(TARGET_INDEX)).get(TARGET_INDEX).active())
                 .as("target counter")
-                .isEqualTo(open);
-        assertThat(counts.connections().get(PLACE).active()).as("proxy counter").isEqualTo(open);
-        assertThat(counts.trafficByProxy(Set.of(INDEX)).get(PLACE).active())
+                .isEqualTo(expected);
+        assertThat(counts.connections().get(COUNTER_KEY).active()).as("proxy counter").isEqualTo(expected);
+        assertThat(counts.trafficByProxy(Set.of(TARGET_INDEX)).get(COUNTER_KEY).active())
                 .as("status count")
-                .isEqualTo(open);
-        assertThat(new Counters(story.path().objects()::map).open(Setup.PROXY, INDEX))
+                .isEqualTo(expected);
+        assertThat(new Counters(script.path().objects()::map).open(Setup.PROXY, TARGET_INDEX))
                 .as("drain count")
-                .isEqualTo(open);
-        try (SettingsTable settings = new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+                .isEqualTo(expected);
+        try (SettingsTable settings = new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
             int[] listed = {0};
-            new FlowTable(story.path().objects()::map, settings, Optional.empty()).walk(tracked -> {
-                listed[0] += !tracked.silent() && tracked.flow().state() == Flow.State.ESTABLISHED ? 1 : 0;
+            new FlowTable(script.path().objects()::map, settings, Optional.empty()).walk(tracked -> {
+                listed[0] += !tracked.isHidden() && tracked.flow().state() == Flow.State.ESTABLISHED ? 1 : 0;
                 return true;
             });
-            assertThat(listed[0]).as("listed as established").isEqualTo(open);
+            assertThat(listed[0]).as("listed as established").isEqualTo(expected);
         }
     }
 
-    private static Counters counts(Story story) {
-        return new Counters(story.path().objects()::map);
+    private static Counters counts(PacketScript script) {
+        return new Counters(script.path().objects()::map);
     }
 
-    private static void awaitSilent(Story story, int protocol, int timeoutSeconds) {
-        story.later(timeoutSeconds + 1);
-        story.path().objects().startExpiry();
-        Await.until("the flow is idle", () -> story.path().active(Setup.PROXY, INDEX) == 0);
-        assertThat(story.flow(CLIENT, VIP, protocol).orElseThrow().state()).isEqualTo(State.SILENT);
+    private static void awaitIdle(PacketScript script, int protocol, int timeoutSeconds) {
+        script.advanceTime(timeoutSeconds + 1);
+        script.path().objects().startExpiry();
+        Await.until("the flow is idle", () -> script.path().activeFlows(Setup.PROXY, TARGET_INDEX) == 0);
+        assertThat(script.flow(CLIENT, VIP, protocol).orElseThrow().state()).isEqualTo(State.SILENT);
     }
 
-    private static void pass(Story story, Side side, Packet packet) {
-        story.path().pass(story.hook(), side, packet.frame(), 0);
+    private static void send(PacketScript script, Side side, Packet packet) {
+        script.path().process(script.hook(), side, packet.frame(), 0);
     }
 }

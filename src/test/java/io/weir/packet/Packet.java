@@ -10,25 +10,25 @@ import java.util.Optional;
 /**
  * A packet, described by its header fields. {@link #frame} serializes it and computes all checksums.
  *
- * @param tags the VLAN IDs, outermost first
- * @param hops the TTL or hop limit
+ * @param vlanTags the VLAN IDs, outermost first
+ * @param ttl the TTL or hop limit
  * @param options the IPv4 options, whose length is a multiple of 4 bytes
  * @param extensions the IPv6 extension headers, in order
- * @param piece the fragment's position in the datagram; empty for a whole datagram
+ * @param fragment the fragment's position in the datagram; empty for a whole datagram
  * @param trafficClass the IPv6 traffic class, or the IPv4 type of service
  * @param mayFragment whether the IPv4 DF flag is clear. In fragments, DF is always clear
  */
 public record Packet(
-        Mac to,
-        Mac from,
-        List<Integer> tags,
+        Mac destinationMac,
+        Mac sourceMac,
+        List<Integer> vlanTags,
         IpAddress source,
         IpAddress destination,
-        int hops,
+        int ttl,
         int identification,
         byte[] options,
         List<Extension> extensions,
-        Optional<Piece> piece,
+        Optional<Fragment> fragment,
         Transport transport,
         int trafficClass,
         boolean mayFragment) {
@@ -47,45 +47,45 @@ public record Packet(
     public record Extension(int type, byte[] body) {}
 
     /** The offset of a fragment in bytes, and its "more fragments" flag. */
-    public record Piece(int offset, boolean more) {}
+    public record Fragment(int offset, boolean hasMore) {}
 
     /** Creates a packet with the DF flag and the default traffic class. */
     public Packet(
-            Mac to,
-            Mac from,
-            List<Integer> tags,
+            Mac destinationMac,
+            Mac sourceMac,
+            List<Integer> vlanTags,
             IpAddress source,
             IpAddress destination,
-            int hops,
+            int ttl,
             int identification,
             byte[] options,
             List<Extension> extensions,
-            Optional<Piece> piece,
+            Optional<Fragment> fragment,
             Transport transport) {
         this(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 0,
                 false);
     }
 
     /** Builds a packet from one test host to another, as it arrives at the load balancer. */
-    public static Packet between(Family family, Role from, Role to, Transport transport) {
+    public static Packet between(Family family, Role sender, Role receiver, Transport transport) {
         return new Packet(
-                from.side().mac(),
-                from.nextHop().mac(),
+                sender.side().mac(),
+                sender.nextHop().mac(),
                 List.of(),
-                from.address(family),
-                to.address(family),
+                sender.address(family),
+                receiver.address(family),
                 64,
                 0x1234,
                 new byte[0],
@@ -98,18 +98,18 @@ public record Packet(
         return source.family();
     }
 
-    public Packet with(Mac newTo, Mac newFrom) {
+    public Packet with(Mac newDestinationMac, Mac newSourceMac) {
         return new Packet(
-                newTo,
-                newFrom,
-                tags,
+                newDestinationMac,
+                newSourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
@@ -117,33 +117,33 @@ public record Packet(
 
     public Packet tagged(Integer... ids) {
         return new Packet(
-                to,
-                from,
+                destinationMac,
+                sourceMac,
                 List.of(ids),
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
     }
 
-    public Packet withHops(int count) {
+    public Packet withTtl(int newTtl) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                count,
+                newTtl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
@@ -151,16 +151,16 @@ public record Packet(
 
     public Packet withIdentification(int number) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 number,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
@@ -168,16 +168,16 @@ public record Packet(
 
     public Packet withTrafficClass(int bits) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 bits,
                 mayFragment);
@@ -185,16 +185,16 @@ public record Packet(
 
     public Packet withoutDontFragment() {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 true);
@@ -202,16 +202,16 @@ public record Packet(
 
     public Packet withOptions(byte[] bytes) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 bytes,
                 extensions,
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
@@ -219,102 +219,102 @@ public record Packet(
 
     public Packet withExtensions(Extension... headers) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 List.of(headers),
-                piece,
+                fragment,
                 transport,
                 trafficClass,
                 mayFragment);
     }
 
-    public Packet with(Transport other) {
+    public Packet with(Transport newTransport) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
-                other,
+                fragment,
+                newTransport,
                 trafficClass,
                 mayFragment);
     }
 
-    public Packet as(Piece part) {
+    public Packet asFragment(Fragment newFragment) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                Optional.of(part),
+                Optional.of(newFragment),
                 transport,
                 trafficClass,
                 mayFragment);
     }
 
     /** Returns a copy with this destination IP address and port. The MAC addresses are unchanged. */
-    public Packet toward(IpAddress address, int port) {
+    public Packet withDestination(IpAddress address, int port) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 source,
                 address,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
-                transport.to(port),
+                fragment,
+                transport.withDestinationPort(port),
                 trafficClass,
                 mayFragment);
     }
 
-    public Packet toward(Role role) {
-        return toward(role.address(family()), role.port());
+    public Packet withDestination(Role role) {
+        return withDestination(role.address(family()), role.port());
     }
 
     /** Returns a copy with this source IP address and port. The MAC addresses are unchanged. */
-    public Packet outOf(IpAddress address, int port) {
+    public Packet withSource(IpAddress address, int port) {
         return new Packet(
-                to,
-                from,
-                tags,
+                destinationMac,
+                sourceMac,
+                vlanTags,
                 address,
                 destination,
-                hops,
+                ttl,
                 identification,
                 options,
                 extensions,
-                piece,
-                transport.from(port),
+                fragment,
+                transport.withSourcePort(port),
                 trafficClass,
                 mayFragment);
     }
 
-    public Packet outOf(Role role) {
-        return outOf(role.address(family()), role.port());
+    public Packet withSource(Role role) {
+        return withSource(role.address(family()), role.port());
     }
 
-    /** Returns the packet as a router would forward it out of the interface {@code out} towards {@code next}. */
-    public Packet routed(Side out, Role next) {
-        return with(next.nextHop().mac(), out.mac()).withHops(hops - 1);
+    /** Returns the packet as a router would forward it out of the interface {@code egress} towards {@code receiver}. */
+    public Packet routed(Side egress, Role receiver) {
+        return with(receiver.nextHop().mac(), egress.mac()).withTtl(ttl - 1);
     }
 
     /**
@@ -322,15 +322,15 @@ public record Packet(
      *
      * @param bytes the maximum payload size of a fragment; must be a multiple of 8
      */
-    public List<Packet> pieces(int bytes) {
-        byte[] whole = transport.bytes(source, destination);
-        List<Packet> pieces = new ArrayList<>();
-        for (int at = 0; at < whole.length; at += bytes) {
-            int end = Math.min(whole.length, at + bytes);
-            pieces.add(with(new Transport.Raw(transport.protocol(), Arrays.copyOfRange(whole, at, end)))
-                    .as(new Piece(at, end < whole.length)));
+    public List<Packet> fragments(int bytes) {
+        byte[] payload = transport.bytes(source, destination);
+        List<Packet> fragments = new ArrayList<>();
+        for (int offset = 0; offset < payload.length; offset += bytes) {
+            int end = Math.min(payload.length, offset + bytes);
+            fragments.add(with(new Transport.Raw(transport.protocol(), Arrays.copyOfRange(payload, offset, end)))
+                    .asFragment(new Fragment(offset, end < payload.length)));
         }
-        return pieces;
+        return fragments;
     }
 
     public byte[] frame() {
@@ -343,7 +343,7 @@ public record Packet(
     }
 
     /** Serializes the IP packet, without the Ethernet header and VLAN tags. */
-    public byte[] network() {
-        return PacketEncoder.network(this);
+    public byte[] ipBytes() {
+        return PacketEncoder.ipBytes(this);
     }
 }

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.TestFactory;
  * packet, to find code that relies on zeroed memory.
  */
 @KernelTest
-class PacketRowsTest extends SurroundedTest {
+class PacketRowsTest extends PacketNamespaceTest {
 
     private static DataPath path;
 
     @BeforeAll
     static void load() {
-        path = surroundings.inside(() -> new DataPath(surroundings, Row.ROOMY));
-        path.poison(true);
+        path = namespace.inside(() -> new DataPath(namespace, Row.DEFAULT_CAPACITY));
+        path.setPoisoned(true);
     }
 
     @AfterAll
@@ -39,21 +39,21 @@ class PacketRowsTest extends SurroundedTest {
 
     private static DynamicContainer container(Row row) {
         return DynamicContainer.dynamicContainer(
-                row.sentence(),
+                row.description(),
                 row.families().stream()
                         .flatMap(family -> row.hooks().stream()
                                 .map(hook -> DynamicTest.dynamicTest(
-                                        row.sentence() + " [" + family + " " + hook + "]",
-                                        () -> tell(row, family, hook)))));
+                                        row.description() + " [" + family + " " + hook + "]",
+                                        () -> runRow(row, family, hook)))));
     }
 
-    private static void tell(Row row, Family family, Hook hook) {
-        surroundings.inside(() -> {
-            path.resize(row.room());
-            Story story = new Story(family, hook, path);
-            row.story().accept(story);
-            story.finish();
-            assertThat(story.seen()).as("reasons").isEqualTo(row.reasons());
+    private static void runRow(Row row, Family family, Hook hook) {
+        namespace.inside(() -> {
+            path.setConnectionLimit(row.capacity());
+            PacketScript script = new PacketScript(family, hook, path);
+            row.script().accept(script);
+            script.finish();
+            assertThat(script.seenReasons()).as("reasons").isEqualTo(row.reasons());
             return null;
         });
     }

@@ -47,12 +47,12 @@ public final class PeerFlows {
     }
 
     /** The ID of the flow's proxy. */
-    public static int proxy(FlowRecord flow) {
+    public static int proxyId(FlowRecord flow) {
         return flow.proxy().equals(Setup.OTHER_PROXY_NAME) ? Setup.OTHER_PROXY : Setup.PROXY;
     }
 
     /** Returns a copy of the flow, with the time since its last packet set to {@code idle}. */
-    public static FlowRecord idle(FlowRecord flow, Duration idle) {
+    public static FlowRecord withIdle(FlowRecord flow, Duration idle) {
         return new FlowRecord(
                 flow.protocol(),
                 flow.client(),
@@ -68,7 +68,7 @@ public final class PeerFlows {
     }
 
     /** Returns a copy of the flow, with the time since its establishment set to {@code age}. */
-    public static FlowRecord aged(FlowRecord flow, Duration age) {
+    public static FlowRecord withAge(FlowRecord flow, Duration age) {
         return new FlowRecord(
                 flow.protocol(),
                 flow.client(),

@@ -32,77 +32,77 @@ import org.junit.jupiter.api.Test;
 
 /** Tests target selection with random targets and clients. A model predicts which targets each connection may get. */
 @KernelTest
-class PoolModelTest extends SurroundedTest {
+class PoolModelTest extends PacketNamespaceTest {
 
     private static final List<Role> TARGETS = List.of(TARGET, OTHER_TARGET, THIRD_TARGET);
     private static final int CLIENTS = 16;
 
     @Test
     void each_connection_goes_to_one_of_the_targets_that_the_model_predicts() {
-        withDataPath(Row.ROOMY, path -> {
-            Seed.times(160, random -> new Run(path, random).play());
+        withDataPath(Row.DEFAULT_CAPACITY, path -> {
+            Seed.runCases(160, random -> new Simulation(path, random).run());
         });
     }
 
     private record Connection(IpAddress client, int port, Role target) {}
 
-    private static final class Run {
+    private static final class Simulation {
         private final Random random;
-        private final Story story;
+        private final PacketScript script;
         private final int algorithm;
-        private final boolean stores;
-        private final List<Role> turns = new ArrayList<>();
+        private final boolean isPersistent;
+        private final List<Role> rotation = new ArrayList<>();
         private final Map<Role, Integer> limits = new HashMap<>();
         private final Map<Cidr, Boolean> access = new HashMap<>();
-        private final Map<IpAddress, Role> stored = new HashMap<>();
+        private final Map<IpAddress, Role> persisted = new HashMap<>();
         private final List<Connection> pending = new ArrayList<>();
         private final List<Connection> open = new ArrayList<>();
-        private int turn;
+        private int rotationIndex;
 
-        Run(DataPath path, Random random) {
+        Simulation(DataPath path, Random random) {
             this.random = random;
-            this.story =
-                    new Story(Family.values()[random.nextInt(2)], random.nextBoolean() ? Hook.XDP : Hook.INGRESS, path);
+            this.script =
+                    new PacketScript(Family.values()[random.nextInt(2)], random.nextBoolean() ? Hook.XDP : Hook.INGRESS, path);
             this.algorithm =
                     List.of(0, Flag.ROUND_ROBIN.bit(), Flag.LEAST.bit()).get(random.nextInt(3));
-            this.stores = random.nextInt(3) == 0;
+            this.isPersistent = random.nextInt(3) == 0;
             boolean isLimited = random.nextBoolean();
             for (Role target : TARGETS) {
-                turns.addAll(Collections.nCopies(1 + random.nextInt(3), target));
+                rotation.addAll(Collections.nCopies(1 + random.nextInt(3), target));
                 if (isLimited) {
                     limits.put(target, 1 + random.nextInt(8));
                 }
             }
-            Collections.shuffle(turns, random);
-            access.put(new Cidr(client(), 0), true);
+            Collections.shuffle(rotation, random);
+            access.put(new Cidr(randomClient(), 0), true);
             for (int i = random.nextInt(5); i > 0; i--) {
-                access.put(new Cidr(client(), story.family().bits() - random.nextInt(4)), random.nextBoolean());
+                access.put(new Cidr(randomClient(), script.family().bits() - random.nextInt(4)), random.nextBoolean());
             }
             Pooling pooling = Pooling.of(algorithm).withLimits(limits).withAccess(access);
-            PoolRows.pool(story, stores ? pooling.storing(32, 128) : pooling, turns.toArray(Role[]::new));
+            PoolRows.setPool(script, isPersistent ? pooling.withPersistence(32, 128) : pooling, rotation.toArray(Role[]::new));
         }
 
-        private IpAddress client() {
-            IpAddress first = CLIENT.address(story.family());
+        private IpAddress randomClient() {
+            IpAddress first = CLIENT.address(script.family());
             return new IpAddress(first.family(), first.high(), (first.low() & ~0xffL) + 128 + random.nextInt(CLIENTS));
         }
 
-        void play() {
+        void run() {
             for (int port = 1; port <= 60; port++) {
-                open(client(), port);
-                if (!pending.isEmpty() && (stores || random.nextInt(3) > 0)) {
+                open(randomClient(), port);
+                if (!pending.isEmpty() && (isPersistent || random.nextInt(3) > 0)) {
                     complete(pending.remove(random.nextInt(pending.size())));
                 }
                 if (!open.isEmpty() && random.nextInt(3) == 0) {
                     Connection ended = open.remove(random.nextInt(open.size()));
-                    reply(ended, story.tcp(ended.target(), CLIENT, RST));
+                    reply(ended, script.tcp(ended.target(), CLIENT, RST));
                 }
             }
         }
 
         private void open(IpAddress client, int port) {
-            Set<Role> allowed = allowed(client);
-            Optional<Role> chosen = request(client, port, story.syn(CLIENT, VIP));
+            Set<Role> allowed = allowedTargets(client);
+            Optional<Role> chosen = request(client, port, script.syn(CLIENT, VIP));
             assertThat(chosen.isPresent())
                     .as("served, with a choice of %s", allowed)
                     .isEqualTo(!allowed.isEmpty());
@@ -111,47 +111,47 @@ class PoolModelTest extends SurroundedTest {
                         .as("with %s open and %s pending", open, pending)
                         .isIn(allowed);
                 pending.add(new Connection(client, port, target));
-                turn += stored.containsKey(client) ? 0 : 1;
+                rotationIndex += persisted.containsKey(client) ? 0 : 1;
             });
         }
 
-        private Set<Role> allowed(IpAddress client) {
-            Cidr decisive = access.keySet().stream()
+        private Set<Role> allowedTargets(IpAddress client) {
+            Cidr longestMatch = access.keySet().stream()
                     .filter(prefix -> prefix.contains(client))
                     .max(Comparator.comparing(Cidr::prefixLength))
                     .orElseThrow();
-            Set<Role> notFull = those(target -> count(open, target) < limit(target));
-            if (!access.get(decisive)) {
+            Set<Role> notFull = targetsWhere(target -> count(open, target) < limit(target));
+            if (!access.get(longestMatch)) {
                 return Set.of();
             }
-            if (stored.containsKey(client)) {
-                return those(target -> target == stored.get(client) && notFull.contains(target));
+            if (persisted.containsKey(client)) {
+                return targetsWhere(target -> target == persisted.get(client) && notFull.contains(target));
             }
-            Set<Role> roomy = those(target -> count(open, target) + count(pending, target) < limit(target));
-            Set<Role> candidates = roomy.isEmpty() ? notFull : roomy;
-            Role due = turns.get(turn % turns.size());
+            Set<Role> belowLimit = targetsWhere(target -> count(open, target) + count(pending, target) < limit(target));
+            Set<Role> candidates = belowLimit.isEmpty() ? notFull : belowLimit;
+            Role nextInRotation = rotation.get(rotationIndex % rotation.size());
             if (algorithm == 0) {
                 return candidates;
             }
-            if (algorithm == Flag.ROUND_ROBIN.bit() && roomy.contains(due)) {
-                return Set.of(due);
+            if (algorithm == Flag.ROUND_ROBIN.bit() && belowLimit.contains(nextInRotation)) {
+                return Set.of(nextInRotation);
             }
-            return those(target ->
+            return targetsWhere(target ->
                     candidates.contains(target) && candidates.stream().allMatch(other -> load(target) <= load(other)));
         }
 
         private void complete(Connection connection) {
-            boolean hasRoom = count(open, connection.target()) < limit(connection.target());
-            reply(connection, story.synAck(connection.target(), CLIENT));
-            assertThat(request(connection.client(), connection.port(), story.tcp(CLIENT, VIP, ACK)))
-                    .isEqualTo(Optional.of(connection.target()).filter(_ -> hasRoom));
-            (hasRoom ? open : pending).add(connection);
-            if (stores) {
-                stored.put(connection.client(), connection.target());
+            boolean hasCapacity = count(open, connection.target()) < limit(connection.target());
+            reply(connection, script.synAck(connection.target(), CLIENT));
+            assertThat(request(connection.client(), connection.port(), script.tcp(CLIENT, VIP, ACK)))
+                    .isEqualTo(Optional.of(connection.target()).filter(_ -> hasCapacity));
+            (hasCapacity ? open : pending).add(connection);
+            if (isPersistent) {
+                persisted.put(connection.client(), connection.target());
             }
         }
 
-        private Set<Role> those(Predicate<Role> test) {
+        private Set<Role> targetsWhere(Predicate<Role> test) {
             return TARGETS.stream().filter(test).collect(Collectors.toSet());
         }
 
@@ -160,7 +160,7 @@ class PoolModelTest extends SurroundedTest {
         }
 
         private double load(Role target) {
-            return (double) (count(open, target) + count(pending, target)) / Collections.frequency(turns, target);
+            return (double) (count(open, target) + count(pending, target)) / Collections.frequency(rotation, target);
         }
 
         private static long count(List<Connection> connections, Role target) {
@@ -171,22 +171,22 @@ class PoolModelTest extends SurroundedTest {
 
         /** Sends a packet from this client address and port, and returns the target that receives it. */
         private Optional<Role> request(IpAddress client, int port, Packet packet) {
-            Packet sent = packet.outOf(client, port);
-            DataPath.Passage passage = story.path().pass(story.hook(), Side.CLIENTS, sent.frame(), 0);
+            Packet sent = packet.withSource(client, port);
+            DataPath.Result result = script.path().process(script.hook(), Side.CLIENTS, sent.frame(), 0);
             return TARGETS.stream()
-                    .filter(target -> passage.verdict() == Hook.Verdict.SENT
+                    .filter(target -> result.verdict() == Hook.Verdict.SENT
                             && Arrays.equals(
-                                    Transport.Tcp.withUsualZero(passage.frame()),
-                                    story.forwarded(sent, target).frame()))
+                                    Transport.Tcp.normalizeZeroChecksum(result.frame()),
+                                    script.forwarded(sent, target).frame()))
                     .findFirst();
         }
 
         private void reply(Connection connection, Packet packet) {
-            story.path()
-                    .pass(
-                            story.hook(),
+            script.path()
+                    .process(
+                            script.hook(),
                             Side.SERVERS,
-                            packet.toward(connection.client(), connection.port())
+                            packet.withDestination(connection.client(), connection.port())
                                     .frame(),
                             0);
         }

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 /** Test cases for choosing a target: round robin, least connections, access lists and session persistence. */
 final class PoolRows {
 
-    private static final Pooling TURNS = Pooling.of(Flag.ROUND_ROBIN.bit());
-    private static final Pooling LEAST = Pooling.of(Flag.LEAST.bit());
-    private static final Pooling STORED = TURNS.storing(32, 128);
+    private static final Pooling ROUND_ROBIN = Pooling.of(Flag.ROUND_ROBIN.bit());
+    private static final Pooling LEAST_CONNECTIONS = Pooling.of(Flag.LEAST.bit());
+    private static final Pooling PERSISTENT = ROUND_ROBIN.withPersistence(32, 128);
 
     private PoolRows() {}
 
@@ -44,148 +44,148 @@ final class PoolRows {
         return List.of(
                 Row.of(
                         "round robin alternates targets, and a repeated SYN keeps its target without advancing it",
-                        story -> {
-                            pool(story, TURNS, TARGET, OTHER_TARGET, TARGET);
-                            opens(story, 1, TARGET);
-                            story.asks(from(story, 1, story.syn(CLIENT, VIP)));
-                            opens(story, 2, OTHER_TARGET);
-                            opens(story, 3, TARGET);
-                            opens(story, 4, TARGET);
-                            opens(story, 5, OTHER_TARGET);
+                        script -> {
+                            setPool(script, ROUND_ROBIN, TARGET, OTHER_TARGET, TARGET);
+                            sendSyn(script, 1, TARGET);
+                            script.sendRequest(fromPort(script, 1, script.syn(CLIENT, VIP)));
+                            sendSyn(script, 2, OTHER_TARGET);
+                            sendSyn(script, 3, TARGET);
+                            sendSyn(script, 4, TARGET);
+                            sendSyn(script, 5, OTHER_TARGET);
                         }),
-                Row.of("datagrams of one flow advance round robin once", story -> {
-                    pool(story, TURNS, TARGET, OTHER_TARGET);
-                    story.asks(story.udp(CLIENT, VIP));
-                    story.asks(story.udp(CLIENT, VIP));
-                    story.asks(story.udp(CLIENT, VIP));
-                    opens(story, 1, OTHER_TARGET);
+                Row.of("datagrams of one flow advance round robin once", script -> {
+                    setPool(script, ROUND_ROBIN, TARGET, OTHER_TARGET);
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    sendSyn(script, 1, OTHER_TARGET);
                 }),
                 Row.of(
                         "least connections counts handshakes that are under way, and no connection that has ended",
-                        story -> {
-                            pool(story, LEAST, TARGET);
+                        script -> {
+                            setPool(script, LEAST_CONNECTIONS, TARGET);
                             for (int port = 1; port <= 3; port++) {
-                                connects(story, port, TARGET);
+                                connect(script, port, TARGET);
                             }
-                            pool(story, LEAST, TARGET, OTHER_TARGET);
-                            opens(story, 4, OTHER_TARGET);
-                            opens(story, 5, OTHER_TARGET);
-                            resets(story, 1, TARGET);
-                            resets(story, 2, TARGET);
-                            opens(story, 6, TARGET);
+                            setPool(script, LEAST_CONNECTIONS, TARGET, OTHER_TARGET);
+                            sendSyn(script, 4, OTHER_TARGET);
+                            sendSyn(script, 5, OTHER_TARGET);
+                            resetFromTarget(script, 1, TARGET);
+                            resetFromTarget(script, 2, TARGET);
+                            sendSyn(script, 6, TARGET);
                         }),
-                Row.of("least connections finds the idle target at each position of a pool of 20", story -> {
-                    pool(story, LEAST, TARGET);
-                    int idle = Setup.index(TARGET, story.family());
+                Row.of("least connections finds the idle target at each position of a pool of 20", script -> {
+                    setPool(script, LEAST_CONNECTIONS, TARGET);
+                    int idleTarget = Setup.index(TARGET, script.family());
                     for (int position = 0; position < 20; position++) {
                         // The data path scans a pool's targets in index order, and the idle target's index is fixed. So
                         // to vary its position in the scan, vary the index at which the pool starts.
-                        int first = idle - position;
+                        int first = idleTarget - position;
                         List<Integer> slots = IntStream.range(0, 1000)
                                 .mapToObj(slot -> first + slot % 20)
                                 .toList();
-                        story.node(setup -> setup.withSlots(new Slice(Setup.GROUP, story.family()), slots));
+                        script.configure(setup -> setup.withSlots(new Slice(Setup.GROUP, script.family()), slots));
                         try (MappedArray loads =
-                                story.path().objects().map(MapShape.LOADS).map()) {
+                                script.path().objects().map(MapShape.LOADS).map()) {
                             for (int index : slots.subList(0, 20)) {
-                                loads.writeInt(index, PoolAbi.Load.ACTIVE.offset(), index == idle ? 0 : 100);
+                                loads.writeInt(index, PoolAbi.Load.ACTIVE.offset(), index == idleTarget ? 0 : 100);
                             }
                         }
-                        opens(story, 1 + position, TARGET);
+                        sendSyn(script, 1 + position, TARGET);
                     }
                 }),
-                Row.of("a proxy's own timeout for UDP ends a flow that was not answered", story -> {
-                    pool(story, TURNS.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)), TARGET, OTHER_TARGET);
-                    Packet datagram = story.udp(CLIENT, VIP);
-                    story.asks(datagram);
+                Row.of("a proxy's own timeout for UDP ends a flow that was not answered", script -> {
+                    setPool(script, ROUND_ROBIN.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)), TARGET, OTHER_TARGET);
+                    Packet datagram = script.udp(CLIENT, VIP);
+                    script.sendRequest(datagram);
 
-                    story.later(7);
-                    story.client(datagram).sent(story.forwarded(datagram, OTHER_TARGET));
+                    script.advanceTime(7);
+                    script.fromClient(datagram).sent(script.forwarded(datagram, OTHER_TARGET));
                 }));
     }
 
     private static List<Row> limits() {
-        Pooling oneEach = Pooling.NONE.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1));
+        Pooling limitOfOne = Pooling.NONE.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1));
         return List.of(
-                Row.of("a full target gets no new connection until one has ended, and others take its share", story -> {
-                            pool(story, oneEach, TARGET);
-                            connects(story, 1, TARGET);
-                            pool(story, oneEach, TARGET, TARGET, TARGET, OTHER_TARGET);
-                            connects(story, 2, OTHER_TARGET);
-                            story.client(from(story, 3, story.syn(CLIENT, VIP))).dropped(Reason.TARGET_FULL);
-                            resets(story, 1, TARGET);
-                            connects(story, 3, TARGET);
+                Row.of("a full target gets no new connection until one has ended, and others take its share", script -> {
+                            setPool(script, limitOfOne, TARGET);
+                            connect(script, 1, TARGET);
+                            setPool(script, limitOfOne, TARGET, TARGET, TARGET, OTHER_TARGET);
+                            connect(script, 2, OTHER_TARGET);
+                            script.fromClient(fromPort(script, 3, script.syn(CLIENT, VIP))).dropped(Reason.TARGET_FULL);
+                            resetFromTarget(script, 1, TARGET);
+                            connect(script, 3, TARGET);
                         })
                         .counting(Reason.TARGET_FULL),
-                Row.of("of a burst of handshakes, only as many complete as the target has room for", story -> {
-                            pool(story, oneEach, TARGET);
-                            opens(story, 1, TARGET);
-                            opens(story, 2, TARGET);
-                            accepts(story, 1, TARGET);
-                            accepts(story, 2, TARGET);
-                            completes(story, 1, TARGET);
-                            story.client(from(story, 2, story.tcp(CLIENT, VIP, ACK)))
+                Row.of("of a burst of handshakes, only as many complete as the target has room for", script -> {
+                            setPool(script, limitOfOne, TARGET);
+                            sendSyn(script, 1, TARGET);
+                            sendSyn(script, 2, TARGET);
+                            sendSynAck(script, 1, TARGET);
+                            sendSynAck(script, 2, TARGET);
+                            sendAck(script, 1, TARGET);
+                            script.fromClient(fromPort(script, 2, script.tcp(CLIENT, VIP, ACK)))
                                     .dropped(Reason.TARGET_FULL);
-                            resets(story, 1, TARGET);
-                            completes(story, 2, TARGET);
+                            resetFromTarget(script, 1, TARGET);
+                            sendAck(script, 2, TARGET);
                         })
                         .counting(Reason.TARGET_FULL),
                 Row.of(
                                 "a connection that its client has reset no longer counts against the limit, and the port's next one counts as new",
-                                story -> {
-                                    pool(story, oneEach, TARGET);
-                                    connects(story, 1, TARGET);
-                                    story.later(2);
-                                    story.asks(from(story, 1, story.tcp(CLIENT, VIP, RST)));
-                                    connects(story, 2, TARGET);
-                                    story.client(from(story, 1, story.syn(CLIENT, VIP)))
+                                script -> {
+                                    setPool(script, limitOfOne, TARGET);
+                                    connect(script, 1, TARGET);
+                                    script.advanceTime(2);
+                                    script.sendRequest(fromPort(script, 1, script.tcp(CLIENT, VIP, RST)));
+                                    connect(script, 2, TARGET);
+                                    script.fromClient(fromPort(script, 1, script.syn(CLIENT, VIP)))
                                             .dropped(Reason.TARGET_FULL);
                                 })
                         .counting(Reason.TARGET_FULL),
-                Row.of("with :reject, a client is rejected when all targets are full", story -> {
-                            story.node(setup -> setup.withListeners(setup.listeners().stream()
+                Row.of("with :reject, a client is rejected when all targets are full", script -> {
+                            script.configure(setup -> setup.withListeners(setup.listeners().stream()
                                     .map(Listener::rejecting)
                                     .toList()));
-                            pool(story, oneEach, TARGET);
-                            connects(story, 1, TARGET);
-                            Packet syn = story.syn(CLIENT, VIP);
-                            story.client(syn).rejected(RejectRows.reset(syn, RST | ACK, 0, Story.CLIENT_ISN + 1 + 3));
+                            setPool(script, limitOfOne, TARGET);
+                            connect(script, 1, TARGET);
+                            Packet syn = script.syn(CLIENT, VIP);
+                            script.fromClient(syn).rejected(RejectRows.reset(syn, RST | ACK, 0, PacketScript.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED));
     }
 
     private static List<Row> access() {
         return List.of(
-                Row.of("the most specific prefix decides whether a client may open a flow", story -> {
-                            int bits = story.family().bits();
-                            story.pool(Pooling.NONE.withAccess(Map.of(
-                                    new Cidr(CLIENT.address(story.family()), 0),
+                Row.of("the most specific prefix decides whether a client may open a flow", script -> {
+                            int bits = script.family().bits();
+                            script.setPooling(Pooling.NONE.withAccess(Map.of(
+                                    new Cidr(CLIENT.address(script.family()), 0),
                                     false,
-                                    new Cidr(CLIENT.address(story.family()), bits - 8),
+                                    new Cidr(CLIENT.address(script.family()), bits - 8),
                                     true,
-                                    new Cidr(OTHER_CLIENT.address(story.family()), bits),
+                                    new Cidr(OTHER_CLIENT.address(script.family()), bits),
                                     false)));
-                            story.handshake();
-                            story.client(story.syn(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
-                            story.client(story.udp(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
-                            story.client(story.tcp(OTHER_CLIENT, VIP, ACK)).dropped(Reason.DENIED);
-                            story.client(story.syn(FAR_CLIENT, VIP)).dropped(Reason.DENIED);
+                            script.handshake();
+                            script.fromClient(script.syn(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
+                            script.fromClient(script.udp(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
+                            script.fromClient(script.tcp(OTHER_CLIENT, VIP, ACK)).dropped(Reason.DENIED);
+                            script.fromClient(script.syn(FAR_CLIENT, VIP)).dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
-                Row.of("a denied client keeps its connections, and new ones are dropped silently", story -> {
-                            story.handshake();
-                            RejectRows.nobody(story);
-                            story.pool(Pooling.NONE.withAccess(
-                                    Map.of(new Cidr(CLIENT.address(story.family()), 0), false)));
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.client(from(story, 1, story.syn(CLIENT, VIP))).dropped(Reason.DENIED);
+                Row.of("a denied client keeps its connections, and new ones are dropped silently", script -> {
+                            script.handshake();
+                            RejectRows.rejectAll(script);
+                            script.setPooling(Pooling.NONE.withAccess(
+                                    Map.of(new Cidr(CLIENT.address(script.family()), 0), false)));
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.fromClient(fromPort(script, 1, script.syn(CLIENT, VIP))).dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
-                Row.of("a denied client of a proxy with SNI routes gets no answer", story -> {
-                            story.routeByName();
-                            story.pool(Pooling.NONE.withAccess(
-                                    Map.of(new Cidr(CLIENT.address(story.family()), 0), false)));
-                            story.client(story.syn(CLIENT, VIP)).dropped(Reason.DENIED);
+                Row.of("a denied client of a proxy with SNI routes gets no answer", script -> {
+                            script.enableSni();
+                            script.setPooling(Pooling.NONE.withAccess(
+                                    Map.of(new Cidr(CLIENT.address(script.family()), 0), false)));
+                            script.fromClient(script.syn(CLIENT, VIP)).dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED));
     }
@@ -194,113 +194,113 @@ final class PoolRows {
         return List.of(
                 Row.of(
                         "a stored client keeps its server through new targets and a drain, until its entry expires",
-                        story -> {
-                            pool(story, STORED, TARGET);
-                            connects(story, 1, TARGET);
-                            Pooling.forgetAllButClients(story.path().objects());
-                            pool(story, STORED, OTHER_TARGET, OTHER_TARGET, TARGET);
-                            opens(story, 2, TARGET);
-                            story.node(setup ->
-                                    setup.sending(Setup.GROUP, OTHER_TARGET).withholding(true, TARGET));
-                            story.later(Pooling.STORED_SECONDS - 1);
-                            opens(story, 3, TARGET);
-                            story.later(10);
-                            opens(story, 4, OTHER_TARGET);
+                        script -> {
+                            setPool(script, PERSISTENT, TARGET);
+                            connect(script, 1, TARGET);
+                            Pooling.clearExceptPersistence(script.path().objects());
+                            setPool(script, PERSISTENT, OTHER_TARGET, OTHER_TARGET, TARGET);
+                            sendSyn(script, 2, TARGET);
+                            script.configure(setup ->
+                                    setup.withTargets(Setup.GROUP, OTHER_TARGET).withholding(true, TARGET));
+                            script.advanceTime(Pooling.PERSISTENCE_SECONDS - 1);
+                            sendSyn(script, 3, TARGET);
+                            script.advanceTime(10);
+                            sendSyn(script, 4, OTHER_TARGET);
                         }),
                 Row.of(
                         "a client whose server has failed gets another one, and stays there when the first is back",
-                        story -> {
-                            pool(story, STORED, TARGET);
-                            connects(story, 1, TARGET);
-                            story.later(1);
-                            pool(story, STORED, OTHER_TARGET);
-                            connects(story, 2, OTHER_TARGET);
-                            Pooling.forgetAllButClients(story.path().objects());
-                            pool(story, STORED, TARGET, OTHER_TARGET);
-                            opens(story, 3, OTHER_TARGET);
+                        script -> {
+                            setPool(script, PERSISTENT, TARGET);
+                            connect(script, 1, TARGET);
+                            script.advanceTime(1);
+                            setPool(script, PERSISTENT, OTHER_TARGET);
+                            connect(script, 2, OTHER_TARGET);
+                            Pooling.clearExceptPersistence(script.path().objects());
+                            setPool(script, PERSISTENT, TARGET, OTHER_TARGET);
+                            sendSyn(script, 3, OTHER_TARGET);
                         }),
                 Row.of(
                         "only a complete handshake stores a client, and its first connections go to one server",
-                        story -> {
-                            pool(story, STORED, TARGET, OTHER_TARGET);
-                            opens(story, 1, TARGET);
-                            opens(story, 2, TARGET);
-                            accepts(story, 1, TARGET);
-                            assertThat(stored(story)).isZero();
-                            completes(story, 1, TARGET);
-                            assertThat(stored(story)).isOne();
+                        script -> {
+                            setPool(script, PERSISTENT, TARGET, OTHER_TARGET);
+                            sendSyn(script, 1, TARGET);
+                            sendSyn(script, 2, TARGET);
+                            sendSynAck(script, 1, TARGET);
+                            assertThat(persistenceCount(script)).isZero();
+                            sendAck(script, 1, TARGET);
+                            assertThat(persistenceCount(script)).isOne();
                         }),
                 Row.of(
                         "a UDP flow that is confirmed late does not move a client away from its later connection",
-                        story -> {
-                            pool(story, STORED, TARGET);
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.later(1);
-                            Pooling.forgetAllButClients(story.path().objects());
-                            pool(story, STORED, OTHER_TARGET, TARGET);
-                            connects(story, 1, OTHER_TARGET);
-                            story.later(1);
-                            Packet datagram = story.udp(CLIENT, VIP);
-                            story.client(datagram).confirming(TARGET).sent(story.forwarded(datagram));
-                            opens(story, 2, OTHER_TARGET);
+                        script -> {
+                            setPool(script, PERSISTENT, TARGET);
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.advanceTime(1);
+                            Pooling.clearExceptPersistence(script.path().objects());
+                            setPool(script, PERSISTENT, OTHER_TARGET, TARGET);
+                            connect(script, 1, OTHER_TARGET);
+                            script.advanceTime(1);
+                            Packet datagram = script.udp(CLIENT, VIP);
+                            script.fromClient(datagram).confirming(TARGET).sent(script.forwarded(datagram));
+                            sendSyn(script, 2, OTHER_TARGET);
                         }),
-                Row.of("clients of one prefix and proxies of one group share a server", story -> {
-                    story.node(
-                            setup -> setup.with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.GROUP)));
-                    pool(story, TURNS.storing(24, 64), TARGET);
-                    connects(story, 1, TARGET);
-                    Pooling.forgetAllButClients(story.path().objects());
-                    pool(story, TURNS.storing(24, 64), OTHER_TARGET, TARGET);
-                    Packet neighbour = story.syn(OTHER_CLIENT, OTHER_VIP);
-                    story.client(neighbour).counting(Count.SYNS).sent(story.forwarded(neighbour));
-                    Packet stranger = story.syn(FAR_CLIENT, OTHER_VIP);
-                    story.client(stranger)
+                Row.of("clients of one prefix and proxies of one group share a server", script -> {
+                    script.configure(
+                            setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
+                    setPool(script, ROUND_ROBIN.withPersistence(24, 64), TARGET);
+                    connect(script, 1, TARGET);
+                    Pooling.clearExceptPersistence(script.path().objects());
+                    setPool(script, ROUND_ROBIN.withPersistence(24, 64), OTHER_TARGET, TARGET);
+                    Packet samePrefixSyn = script.syn(OTHER_CLIENT, OTHER_VIP);
+                    script.fromClient(samePrefixSyn).counting(Count.SYNS).sent(script.forwarded(samePrefixSyn));
+                    Packet otherPrefixSyn = script.syn(FAR_CLIENT, OTHER_VIP);
+                    script.fromClient(otherPrefixSyn)
                             .counting(OTHER_TARGET, Count.SYNS)
-                            .sent(story.forwarded(stranger, OTHER_TARGET));
+                            .sent(script.forwarded(otherPrefixSyn, OTHER_TARGET));
                 }));
     }
 
-    static int stored(Story story) {
+    static int persistenceCount(PacketScript script) {
         int[] count = {0};
-        story.path().objects().map(MapShape.PERSISTENCE).forEach((key, value) -> count[0]++);
+        script.path().objects().map(MapShape.PERSISTENCE).forEach((key, value) -> count[0]++);
         return count[0];
     }
 
-    static void pool(Story story, Pooling pooling, Role... turns) {
-        story.node(setup -> Pooling.inTurns(setup, turns));
-        story.pool(pooling);
+    static void setPool(PacketScript script, Pooling pooling, Role... rotation) {
+        script.configure(setup -> Pooling.withRotation(setup, rotation));
+        script.setPooling(pooling);
     }
 
-    static Packet from(Story story, int port, Packet request) {
-        return request.outOf(CLIENT.address(story.family()), port);
+    static Packet fromPort(PacketScript script, int port, Packet request) {
+        return request.withSource(CLIENT.address(script.family()), port);
     }
 
-    static Packet to(Story story, int port, Packet reply) {
-        return reply.toward(CLIENT.address(story.family()), port);
+    static Packet toPort(PacketScript script, int port, Packet reply) {
+        return reply.withDestination(CLIENT.address(script.family()), port);
     }
 
-    static void opens(Story story, int port, Role target) {
-        Packet syn = from(story, port, story.syn(CLIENT, VIP));
-        story.client(syn).counting(target, Count.SYNS).sent(story.forwarded(syn, target));
+    static void sendSyn(PacketScript script, int port, Role target) {
+        Packet syn = fromPort(script, port, script.syn(CLIENT, VIP));
+        script.fromClient(syn).counting(target, Count.SYNS).sent(script.forwarded(syn, target));
     }
 
-    static void accepts(Story story, int port, Role target) {
-        story.answers(to(story, port, story.synAck(target, CLIENT)));
+    static void sendSynAck(PacketScript script, int port, Role target) {
+        script.sendReply(toPort(script, port, script.synAck(target, CLIENT)));
     }
 
-    static void completes(Story story, int port, Role target) {
-        Packet ack = from(story, port, story.tcp(CLIENT, VIP, ACK));
-        story.client(ack).counting(target, Count.HANDSHAKES).confirming(target).sent(story.forwarded(ack, target));
+    static void sendAck(PacketScript script, int port, Role target) {
+        Packet ack = fromPort(script, port, script.tcp(CLIENT, VIP, ACK));
+        script.fromClient(ack).counting(target, Count.HANDSHAKES).confirming(target).sent(script.forwarded(ack, target));
     }
 
-    static void connects(Story story, int port, Role target) {
-        opens(story, port, target);
-        accepts(story, port, target);
-        completes(story, port, target);
+    static void connect(PacketScript script, int port, Role target) {
+        sendSyn(script, port, target);
+        sendSynAck(script, port, target);
+        sendAck(script, port, target);
     }
 
-    private static void resets(Story story, int port, Role target) {
-        Packet reset = to(story, port, story.tcp(target, CLIENT, RST));
-        story.target(reset).counting(target, Count.EARLY_RESETS).sent(story.returned(reset));
+    private static void resetFromTarget(PacketScript script, int port, Role target) {
+        Packet reset = toPort(script, port, script.tcp(target, CLIENT, RST));
+        script.fromTarget(reset).counting(target, Count.EARLY_RESETS).sent(script.returned(reset));
     }
 }

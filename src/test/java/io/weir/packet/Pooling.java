@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Load balancing options that a test applies to all listeners. They overwrite the values that {@link Installation} has
+ * Load balancing options that a test applies to all listeners. They overwrite the values that {@link SetupWriter} has
  * written to the BPF maps.
  *
  * @param flags the bits of {@code enum service_flag}
@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Integer> limits, ProxyOptions options) {
 
     static final Pooling NONE = of(0);
-    static final int STORED_SECONDS = 100;
+    static final int PERSISTENCE_SECONDS = 100;
 
     static Pooling of(int flags) {
         return new Pooling(flags, 0, Map.of(), Map.of(), ProxyOptions.NONE);
@@ -45,29 +45,29 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         return new Pooling(flags | Flag.ACCESS.bit(), retries, rules, limits, options);
     }
 
-    Pooling withLimits(Map<Role, Integer> most) {
-        return new Pooling(flags, retries, access, most, options);
+    Pooling withLimits(Map<Role, Integer> newLimits) {
+        return new Pooling(flags, retries, access, newLimits, options);
     }
 
-    Pooling withOptions(ProxyOptions others) {
-        return new Pooling(flags, retries, access, limits, others);
+    Pooling withOptions(ProxyOptions newOptions) {
+        return new Pooling(flags, retries, access, limits, newOptions);
     }
 
-    Pooling storing(int prefixV4, int prefixV6) {
+    Pooling withPersistence(int prefixV4, int prefixV6) {
         return new Pooling(
                 flags | Flag.STORED.bit(),
                 retries,
                 access,
                 limits,
-                new ProxyOptions(0, 0, 7, STORED_SECONDS, prefixV4, prefixV6, false));
+                new ProxyOptions(0, 0, 7, PERSISTENCE_SECONDS, prefixV4, prefixV6, false));
     }
 
     /** Fills the group's target table by repeating these targets in the given order. */
-    static Setup inTurns(Setup setup, Role... turns) {
-        Role[] slots = IntStream.range(0, turns.length * Math.ceilDiv(256, turns.length))
-                .mapToObj(slot -> turns[slot % turns.length])
+    static Setup withRotation(Setup setup, Role... targets) {
+        Role[] slots = IntStream.range(0, targets.length * Math.ceilDiv(256, targets.length))
+                .mapToObj(slot -> targets[slot % targets.length])
                 .toArray(Role[]::new);
-        return setup.sending(Setup.GROUP, slots)
+        return setup.withTargets(Setup.GROUP, slots)
                 .withholding(
                         false, Stream.of(Role.values()).filter(Role::isTarget).toArray(Role[]::new));
     }
@@ -76,11 +76,11 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         try (Arena arena = Arena.ofConfined();
                 MappedArray settings = objects.map(MapShape.SETTINGS).map();
                 MappedArray loads = objects.map(MapShape.LOADS).map()) {
-            int limiting = limits.isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS;
+            int limitFlag = limits.isEmpty() ? 0 : NodeAbi.SETTINGS_LIMIT_CONNECTIONS;
             settings.writeInt(
                     0,
                     NodeAbi.Settings.FLAGS.offset(),
-                    settings.readInt(0, NodeAbi.Settings.FLAGS.offset()) | limiting);
+                    settings.readInt(0, NodeAbi.Settings.FLAGS.offset()) | limitFlag);
             settings.writeInt(0, NodeAbi.Settings.PROXY_OPTIONS.offset(), options.equals(ProxyOptions.NONE) ? 0 : 1);
             for (Role role : Role.values()) {
                 for (Family family : Family.values()) {
@@ -89,9 +89,9 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
                 }
             }
             for (int proxy : List.of(Setup.PROXY, Setup.OTHER_PROXY)) {
-                objects.map(MapShape.PROXY_OPTIONS).update(Installation.number(proxy, arena), options(arena));
+                objects.map(MapShape.PROXY_OPTIONS).update(SetupWriter.intSegment(proxy, arena), options(arena));
             }
-            listeners(objects.map(MapShape.SERVICES), arena);
+            updateListeners(objects.map(MapShape.SERVICES), arena);
             access(objects.map(MapShape.ACCESS_LISTS), arena);
         }
     }
@@ -108,8 +108,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         return struct;
     }
 
-    private void listeners(BpfMap map, Arena arena) {
-        entries(map, arena).forEach((key, service) -> {
+    private void updateListeners(BpfMap map, Arena arena) {
+        nonzeroEntries(map, arena).forEach((key, service) -> {
             boolean isTcp = ServiceAbi.ServiceKey.PROTOCOL.get(key) == Transport.TCP;
             ServiceAbi.Service.FLAGS.set(
                     service,
@@ -122,12 +122,12 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
 
     private void access(BpfMap map, Arena arena) {
         DataPathTables.deleteAll(map);
-        access.forEach((prefix, allows) -> {
+        access.forEach((prefix, isAllowed) -> {
             MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
             PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + prefix.prefixLength());
-            PoolAbi.AccessKey.FAMILY.set(key, Addresses.number(prefix.address().family()));
+            PoolAbi.AccessKey.FAMILY.set(key, Addresses.familyCode(prefix.address().family()));
             Addresses.put(PoolAbi.AccessKey.CLIENT, key, prefix.address());
-            map.update(key, Installation.number(allows ? 1 : 0, arena));
+            map.update(key, SetupWriter.intSegment(isAllowed ? 1 : 0, arena));
         });
     }
 
@@ -135,12 +135,12 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
      * Clears the load balancing state in the BPF maps before a test switches to the options {@code next}. For {@link
      * #NONE}, clearing PERSISTENCE and LOADS is enough, because the data path then ignores the other maps.
      */
-    static void forget(BpfObjects objects, Pooling next) {
+    static void clearState(BpfObjects objects, Pooling next) {
         DataPathTables.deleteAll(objects.map(MapShape.PERSISTENCE));
         if (next.equals(NONE)) {
-            SpareObjects.empty(objects.map(MapShape.LOADS));
+            BpfObjectCache.clear(objects.map(MapShape.LOADS));
         } else {
-            forgetAllButClients(objects);
+            clearExceptPersistence(objects);
         }
     }
 
@@ -148,23 +148,23 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
      * Clears all load balancing state except session persistence. Afterwards, only persistence can tie a client to its
      * previous target.
      */
-    static void forgetAllButClients(BpfObjects objects) {
+    static void clearExceptPersistence(BpfObjects objects) {
         Stream.of(MapShape.TURNS, MapShape.LOADS, MapShape.FIRST_CHOICES, MapShape.SAVED_SYNS)
                 .map(objects::map)
-                .forEach(SpareObjects::empty);
+                .forEach(BpfObjectCache::clear);
     }
 
     /** Returns the map's entries that have a nonzero value. */
-    private static Map<MemorySegment, MemorySegment> entries(BpfMap map, Arena arena) {
-        Map<MemorySegment, MemorySegment> all = new HashMap<>();
+    private static Map<MemorySegment, MemorySegment> nonzeroEntries(BpfMap map, Arena arena) {
+        Map<MemorySegment, MemorySegment> entries = new HashMap<>();
         MemorySegment zero = arena.allocate(map.valueSize(), 8);
         map.forEach((key, value) -> {
             if (value.mismatch(zero) >= 0) {
-                all.put(
+                entries.put(
                         arena.allocate(key.byteSize(), 8).copyFrom(key),
                         arena.allocate(value.byteSize(), 8).copyFrom(value));
             }
         });
-        return all;
+        return entries;
     }
 }

@@ -30,34 +30,34 @@ final class ProgramRunner {
      * The minimum size of the output buffer. It is this large because SNI routing can turn a short input packet into a
      * full-sized TCP segment.
      */
-    static final int LONGEST_MADE = 1600;
+    static final int MIN_OUTPUT_BYTES = 1600;
 
-    private final Surroundings surroundings;
+    private final PacketNamespace namespace;
     private final BpfObjects objects;
-    private final boolean checksumComplete;
-    private boolean forgetsSums;
+    private final boolean hasChecksumComplete;
+    private boolean isOffloadDisabled;
     private byte[] controlBlock = {};
     private byte[] lastContext = {};
 
-    ProgramRunner(BpfObjects objects, Surroundings surroundings) {
+    ProgramRunner(BpfObjects objects, PacketNamespace namespace) {
         this.objects = objects;
-        this.surroundings = surroundings;
-        this.checksumComplete = knowsChecksumComplete();
+        this.namespace = namespace;
+        this.hasChecksumComplete = supportsChecksumComplete();
     }
 
-    void forgetSums(boolean forgets) {
-        forgetsSums = forgets;
+    void disableChecksumOffload(boolean disabled) {
+        isOffloadDisabled = disabled;
     }
 
-    TestRun.Result run(Hook hook, Side side, byte[] frame, int segment) {
-        int index = surroundings.index(side);
-        int at = hook == Hook.EGRESS ? surroundings.index(Side.CLIENTS) : index;
+    TestRun.Result run(Hook hook, Side side, byte[] frame, int gsoSize) {
+        int ingressIfindex = namespace.index(side);
+        int ifindex = hook == Hook.EGRESS ? namespace.index(Side.CLIENTS) : ingressIfindex;
         TestRun run = hook == Hook.XDP
-                ? TestRun.xdp(frame, index)
-                : TestRun.skb(frame, at, index).withFlags(checksumComplete && !forgetsSums ? CHECKSUM_COMPLETE : 0);
-        if (segment > 0) {
+                ? TestRun.xdp(frame, ingressIfindex)
+                : TestRun.skb(frame, ifindex, ingressIfindex).withFlags(hasChecksumComplete && !isOffloadDisabled ? CHECKSUM_COMPLETE : 0);
+        if (gsoSize > 0) {
             MemorySegment context = MemorySegment.ofArray(run.context());
-            context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, segment);
+            context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, gsoSize);
         }
         if (controlBlock.length > 0) {
             System.arraycopy(controlBlock, 0, run.context(), SKB_CONTROL_BLOCK, CONTROL_BLOCK_BYTES);
@@ -68,8 +68,8 @@ final class ProgramRunner {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        TestRun.Result result = new TestRun(frame, run.context(), Math.max(run.room(), LONGEST_MADE), 1, run.flags())
-                .on(objects.program(program));
+        TestRun.Result result = new TestRun(frame, run.context(), Math.max(run.outputBytes(), MIN_OUTPUT_BYTES), 1, run.flags())
+                .run(objects.program(program));
         lastContext = result.context();
         return result;
     }
@@ -88,15 +88,15 @@ final class ProgramRunner {
     }
 
     /** Returns the value of skb->gso_size after the last TC program run. */
-    int segmentSize() {
+    int gsoSize() {
         return MemorySegment.ofArray(lastContext).get(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE);
     }
 
-    private boolean knowsChecksumComplete() {
+    private boolean supportsChecksumComplete() {
         try {
-            TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE).on(objects.program(BpfObjects.INGRESS));
+            TestRun.packet(new byte[64]).withFlags(CHECKSUM_COMPLETE).run(objects.program(BpfObjects.INGRESS));
             return true;
-        } catch (KernelException unknown) {
+        } catch (KernelException unsupported) {
             return false;
         }
     }

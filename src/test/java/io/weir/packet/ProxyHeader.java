@@ -26,22 +26,22 @@ final class ProxyHeader {
     /**
      * Builds a version 2 header for IPv4 with one TLV.
      *
-     * @param value the length of the TLV's value, in bytes
+     * @param tlvBytes the length of the TLV's value, in bytes
      */
-    static byte[] v2(int value) {
-        return ByteBuffer.allocate(V2_FIXED_BYTES + 15 + value)
+    static byte[] v2(int tlvBytes) {
+        return ByteBuffer.allocate(V2_FIXED_BYTES + 15 + tlvBytes)
                 .put(V2_SIGNATURE.getBytes(ISO_8859_1))
                 .putShort((short) 0x2111)
-                .putShort((short) (15 + value))
-                .put(ClientHello.noise(12))
+                .putShort((short) (15 + tlvBytes))
+                .put(ClientHello.randomBytes(12))
                 .put((byte) 4)
-                .putShort((short) value)
-                .put(ClientHello.noise(value))
+                .putShort((short) tlvBytes)
+                .put(ClientHello.randomBytes(tlvBytes))
                 .array();
     }
 
     /** Strips a leading PROXY header from the stream. If there is no complete header, returns the stream unchanged. */
-    static byte[] skipped(byte[] stream) {
+    static byte[] strip(byte[] stream) {
         String text = new String(stream, ISO_8859_1);
         int end = 0;
         if (text.startsWith("PROXY ") && text.contains("\r\n") && text.indexOf("\r\n") + 2 <= V1_MAX_BYTES) {

@@ -4,8 +4,8 @@ package io.weir.packet;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.Story.CLIENT_ISN;
-import static io.weir.packet.Story.TARGET_ISN;
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.PSH;
@@ -30,24 +30,24 @@ final class ProxyProtocolRows {
 
     private static final Modes V1 = Modes.of(Flag.PROXY_V1);
     private static final Modes V2 = Modes.of(Flag.PROXY_V2);
-    static final byte[] NOTHING = {};
+    static final byte[] EMPTY = {};
     static final byte[] DATA = {'h', 'i'};
-    static final byte[] TIMESTAMP = HexFormat.of().parseHex("0101080a0000000700000009");
-    static final int FIRST = CLIENT_ISN + 1;
+    static final byte[] TIMESTAMP_OPTION = HexFormat.of().parseHex("0101080a0000000700000009");
+    static final int FIRST_SEQ = CLIENT_ISN + 1;
 
     private ProxyProtocolRows() {}
 
     /** A test connection from CLIENT in NAT mode, together with the PROXY header that its target must receive. */
-    record Headed(Story story, byte[] header) {
+    record ProxiedConnection(PacketScript script, byte[] header) {
 
-        static Headed v2(Story story) {
-            story.forwardBy(V2);
-            return new Headed(story, v2Header(story.family()));
+        static ProxiedConnection v2(PacketScript script) {
+            script.setModes(V2);
+            return new ProxiedConnection(script, v2Header(script.family()));
         }
 
         Packet request(int flags, int sequence, byte[] options, byte[] data) {
             return Packet.between(
-                    story.family(),
+                    script.family(),
                     CLIENT,
                     VIP,
                     new Tcp(
@@ -61,78 +61,78 @@ final class ProxyProtocolRows {
         }
 
         Packet reply(int flags, int acknowledgment) {
-            return story.tcp(TARGET, CLIENT, flags, flags == ACK ? TARGET_ISN + 1 : TARGET_ISN, acknowledgment);
+            return script.tcp(TARGET, CLIENT, flags, flags == ACK ? TARGET_ISN + 1 : TARGET_ISN, acknowledgment);
         }
 
         Step syn(int sequence) {
-            return story.client(request(SYN, sequence, NOTHING, NOTHING)).counting(Count.SYNS);
+            return script.fromClient(request(SYN, sequence, EMPTY, EMPTY)).counting(Count.SYNS);
         }
 
-        Headed begins() {
-            syn(CLIENT_ISN).sent(story.forwarded(request(SYN, CLIENT_ISN - header.length, NOTHING, NOTHING)));
+        ProxiedConnection sendSyn() {
+            syn(CLIENT_ISN).sent(script.forwarded(request(SYN, CLIENT_ISN - header.length, EMPTY, EMPTY)));
             return this;
         }
 
-        Headed isAccepted() {
-            story.leaves(
-                    story.target(reply(SYN | ACK, FIRST - header.length)), story.returned(reply(SYN | ACK, FIRST)));
+        ProxiedConnection sendSynAck() {
+            script.expectSent(
+                    script.fromTarget(reply(SYN | ACK, FIRST_SEQ - header.length)), script.returned(reply(SYN | ACK, FIRST_SEQ)));
             return this;
         }
 
-        Packet segment() {
-            return request(PSH | ACK, FIRST - header.length, TIMESTAMP, header).withIdentification(0);
+        Packet headerSegment() {
+            return request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, header).withIdentification(0);
         }
 
         /** Expects that the client's packet is replaced with the PROXY header. */
-        Headed sendsHeader(int flags, byte[] data) {
-            story.client(request(flags, FIRST, TIMESTAMP, data)).sent(story.forwarded(segment()));
+        ProxiedConnection expectHeader(int flags, byte[] data) {
+            script.fromClient(request(flags, FIRST_SEQ, TIMESTAMP_OPTION, data)).sent(script.forwarded(headerSegment()));
             return this;
         }
 
         /** Sends the client's first data, and expects Weir to prepend the PROXY header. */
-        Headed sendsHeaderWith(byte[] data) {
-            byte[] both = ByteBuffer.allocate(header.length + data.length)
+        ProxiedConnection expectHeaderWith(byte[] data) {
+            byte[] payload = ByteBuffer.allocate(header.length + data.length)
                     .put(header)
                     .put(data)
                     .array();
-            story.client(request(ACK, FIRST, TIMESTAMP, data))
-                    .sent(story.forwarded(request(PSH | ACK, FIRST - header.length, TIMESTAMP, both)
+            script.fromClient(request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, data))
+                    .sent(script.forwarded(request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, payload)
                             .withIdentification(0)));
             return this;
         }
 
-        void isAcknowledged() {
-            story.leaves(
-                    story.target(reply(ACK, FIRST)).counting(Count.HANDSHAKES).confirming(TARGET),
-                    story.returned(reply(ACK, FIRST)));
+        void acknowledgeHeader() {
+            script.expectSent(
+                    script.fromTarget(reply(ACK, FIRST_SEQ)).counting(Count.HANDSHAKES).confirming(TARGET),
+                    script.returned(reply(ACK, FIRST_SEQ)));
         }
 
-        void opens() {
-            begins().isAccepted().sendsHeader(ACK, NOTHING).isAcknowledged();
+        void connect() {
+            sendSyn().sendSynAck().expectHeader(ACK, EMPTY).acknowledgeHeader();
         }
     }
 
     static List<Row> all() {
-        return Stream.of(headers(), forgeries()).flatMap(List::stream).toList();
+        return Stream.of(headers(), spoofing()).flatMap(List::stream).toList();
     }
 
     private static List<Row> headers() {
         return List.of(
-                Row.of("the handshake's ACK becomes the PROXY header, and later packets keep their numbers", story -> {
-                            Headed.v2(story).opens();
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
+                Row.of("the handshake's ACK becomes the PROXY header, and later packets keep their numbers", script -> {
+                            ProxiedConnection.v2(script).connect();
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                         })
-                        .everywhere(),
-                Row.of("version 1 is a line of text", story -> {
-                    story.forwardBy(V1);
-                    String line = story.v4()
+                        .atAllHooks(),
+                Row.of("version 1 is a line of text", script -> {
+                    script.setModes(V1);
+                    String line = script.isV4()
                             ? "PROXY TCP4 192.0.2.10 203.0.113.1 40000 80\r\n"
                             : "PROXY TCP6 2001:db8:c::10 2001:db8:a::1 40000 80\r\n";
-                    new Headed(story, line.getBytes(StandardCharsets.US_ASCII)).opens();
+                    new ProxiedConnection(script, line.getBytes(StandardCharsets.US_ASCII)).connect();
                 }),
-                Row.of("version 1 writes IPv6 addresses as RFC 5952 does", story -> {
-                            story.forwardBy(V1);
+                Row.of("version 1 writes IPv6 addresses as RFC 5952 does", script -> {
+                            script.setModes(V1);
                             for (String client : List.of(
                                     "2001:0:0:1::1",
                                     "2001::1:0:0:1:1",
@@ -141,144 +141,144 @@ final class ProxyProtocolRows {
                                     "::2:3",
                                     "ffe:ffff:ffff:ffff:ffff:ffff:ffff:ffff")) {
                                 int length = ("PROXY TCP6 " + client + " 2001:db8:a::1 9 80\r\n").length();
-                                Headed any = new Headed(story, NOTHING);
-                                story.client(any.request(SYN, CLIENT_ISN, NOTHING, NOTHING)
-                                                .outOf(IpAddress.parse(client), 9))
+                                ProxiedConnection builder = new ProxiedConnection(script, EMPTY);
+                                script.fromClient(builder.request(SYN, CLIENT_ISN, EMPTY, EMPTY)
+                                                .withSource(IpAddress.parse(client), 9))
                                         .counting(Count.SYNS)
-                                        .sent(story.forwarded(any.request(SYN, CLIENT_ISN - length, NOTHING, NOTHING)
-                                                .outOf(IpAddress.parse(client), 9)));
+                                        .sent(script.forwarded(builder.request(SYN, CLIENT_ISN - length, EMPTY, EMPTY)
+                                                .withSource(IpAddress.parse(client), 9)));
                             }
                         })
                         .in(Family.V6),
-                Row.of("in full NAT the header names the client, and the packet has the NAT source", story -> {
-                    story.forwardBy(Modes.of(Flag.FULL_NAT, Flag.PROXY_V2));
-                    Headed headed = new Headed(story, v2Header(story.family()));
-                    Translated source = Translated.usual(story);
-                    int length = headed.header().length;
-                    headed.syn(CLIENT_ISN)
-                            .sent(source.forwarded(headed.request(SYN, CLIENT_ISN - length, NOTHING, NOTHING)));
-                    story.target(source.reply(headed.reply(SYN | ACK, FIRST - length)))
-                            .sent(source.returned(headed.reply(SYN | ACK, FIRST)));
-                    story.client(headed.request(ACK, FIRST, TIMESTAMP, NOTHING))
-                            .sent(source.forwarded(headed.segment()));
-                    story.target(source.reply(headed.reply(ACK, FIRST)))
+                Row.of("in full NAT the header names the client, and the packet has the NAT source", script -> {
+                    script.setModes(Modes.of(Flag.FULL_NAT, Flag.PROXY_V2));
+                    ProxiedConnection proxied = new ProxiedConnection(script, v2Header(script.family()));
+                    SnatConnection snat = SnatConnection.defaults(script);
+                    int length = proxied.header().length;
+                    proxied.syn(CLIENT_ISN)
+                            .sent(snat.forwarded(proxied.request(SYN, CLIENT_ISN - length, EMPTY, EMPTY)));
+                    script.fromTarget(snat.reply(proxied.reply(SYN | ACK, FIRST_SEQ - length)))
+                            .sent(snat.returned(proxied.reply(SYN | ACK, FIRST_SEQ)));
+                    script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
+                            .sent(snat.forwarded(proxied.headerSegment()));
+                    script.fromTarget(snat.reply(proxied.reply(ACK, FIRST_SEQ)))
                             .counting(Count.HANDSHAKES)
                             .confirming(TARGET)
-                            .sent(source.returned(headed.reply(ACK, FIRST)));
-                    source.exchanges();
+                            .sent(snat.returned(proxied.reply(ACK, FIRST_SEQ)));
+                    snat.exchangeData();
                 }),
-                Row.of("the header is repeated until it is acknowledged, but not for each packet", story -> {
-                            Headed headed =
-                                    Headed.v2(story).begins().isAccepted().sendsHeader(ACK | PSH | FIN, DATA);
-                            story.client(headed.request(ACK, FIRST, TIMESTAMP, NOTHING))
+                Row.of("the header is repeated until it is acknowledged, but not for each packet", script -> {
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK | PSH | FIN, DATA);
+                            script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
                                     .dropped(Reason.HEADER_PENDING);
-                            story.target(headed.reply(ACK, FIRST - headed.header().length))
+                            script.fromTarget(proxied.reply(ACK, FIRST_SEQ - proxied.header().length))
                                     .dropped(Reason.HEADER_PENDING);
-                            story.later(0.2);
-                            headed.sendsHeader(ACK, NOTHING);
-                            story.later(100); // longer than the handshake timeout
-                            headed.isAccepted().sendsHeader(ACK, NOTHING).isAcknowledged();
+                            script.advanceTime(0.2);
+                            proxied.expectHeader(ACK, EMPTY);
+                            script.advanceTime(100); // longer than the handshake timeout
+                            proxied.sendSynAck().expectHeader(ACK, EMPTY).acknowledgeHeader();
                         })
-                        .everywhere()
+                        .atAllHooks()
                         .counting(Reason.HEADER_PENDING),
                 Row.of(
                         "the client's first bytes travel with the header each time, if they fit in 1,280 bytes",
-                        story -> {
-                            Headed headed = Headed.v2(story).begins().isAccepted();
-                            byte[] largest = new byte[1280 - headed.segment().network().length];
+                        script -> {
+                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn().sendSynAck();
+                            byte[] largest = new byte[1280 - proxied.headerSegment().ipBytes().length];
                             Arrays.fill(largest, (byte) 7);
-                            headed.sendsHeaderWith(DATA)
-                                    .sendsHeaderWith(new byte[] {1, 2, 3})
-                                    .sendsHeaderWith(largest)
-                                    .isAcknowledged();
-                            story.asks(headed.request(ACK, FIRST, TIMESTAMP, DATA));
+                            proxied.expectHeaderWith(DATA)
+                                    .expectHeaderWith(new byte[] {1, 2, 3})
+                                    .expectHeaderWith(largest)
+                                    .acknowledgeHeader();
+                            script.sendRequest(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA));
                         }),
-                Row.of("no other byte and no FIN passes before the header is acknowledged", story -> {
-                            Headed headed =
-                                    Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
-                            byte[] tooLarge = new byte[1281 - headed.segment().network().length];
+                Row.of("no other byte and no FIN passes before the header is acknowledged", script -> {
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
+                            byte[] tooLarge = new byte[1281 - proxied.headerSegment().ipBytes().length];
                             List<Packet> early = List.of(
-                                    headed.request(ACK, FIRST, TIMESTAMP, tooLarge),
-                                    headed.request(ACK, FIRST + DATA.length, TIMESTAMP, DATA),
-                                    headed.request(ACK | FIN, FIRST, TIMESTAMP, NOTHING));
-                            early.forEach(packet -> story.client(packet).dropped(Reason.HEADER_PENDING));
-                            headed.isAcknowledged();
-                            early.forEach(story::asks);
+                                    proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, tooLarge),
+                                    proxied.request(ACK, FIRST_SEQ + DATA.length, TIMESTAMP_OPTION, DATA),
+                                    proxied.request(ACK | FIN, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY));
+                            early.forEach(packet -> script.fromClient(packet).dropped(Reason.HEADER_PENDING));
+                            proxied.acknowledgeHeader();
+                            early.forEach(script::sendRequest);
                         })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("damaged bytes do not get a new checksum with the header", story -> {
-                            Headed headed =
-                                    Headed.v2(story).begins().isAccepted().sendsHeader(ACK, NOTHING);
+                Row.of("damaged bytes do not get a new checksum with the header", script -> {
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
                             byte[] frame =
-                                    headed.request(ACK, FIRST, TIMESTAMP, DATA).frame();
+                                    proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA).frame();
                             frame[frame.length - 1]++;
-                            story.at(story.hook(), Side.CLIENTS, frame).dropped(Reason.HEADER_PENDING);
+                            script.injectAt(script.hook(), Side.CLIENTS, frame).dropped(Reason.HEADER_PENDING);
                         })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("a refusal and an ICMP error reach the client with the numbers of its own SYN", story -> {
-                    Headed headed = Headed.v2(story).begins();
-                    Packet shifted = headed.request(SYN, CLIENT_ISN - headed.header().length, NOTHING, NOTHING);
-                    story.target(FullNatRows.error(story, TARGET, CLIENT, shifted.toward(TARGET)))
+                Row.of("a refusal and an ICMP error reach the client with the numbers of its own SYN", script -> {
+                    ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
+                    Packet shifted = proxied.request(SYN, CLIENT_ISN - proxied.header().length, EMPTY, EMPTY);
+                    script.fromTarget(FullNatRows.error(script, TARGET, CLIENT, shifted.withDestination(TARGET)))
                             .sent(FullNatRows.error(
-                                            story, VIP, CLIENT, headed.request(SYN, CLIENT_ISN, NOTHING, NOTHING))
+                                            script, VIP, CLIENT, proxied.request(SYN, CLIENT_ISN, EMPTY, EMPTY))
                                     .routed(Side.CLIENTS, CLIENT));
-                    story.target(headed.reply(RST | ACK, FIRST - headed.header().length))
+                    script.fromTarget(proxied.reply(RST | ACK, FIRST_SEQ - proxied.header().length))
                             .counting(Count.HANDSHAKE_RESETS)
-                            .sent(story.returned(headed.reply(RST | ACK, FIRST)));
+                            .sent(script.returned(proxied.reply(RST | ACK, FIRST_SEQ)));
                 }));
     }
 
-    private static List<Row> forgeries() {
+    private static List<Row> spoofing() {
         return List.of(
-                Row.of("a SYN with data is dropped, and one that asks for Fast Open loses the option", story -> {
-                            Headed headed = Headed.v2(story);
-                            story.client(headed.request(SYN, CLIENT_ISN, NOTHING, DATA))
+                Row.of("a SYN with data is dropped, and one that asks for Fast Open loses the option", script -> {
+                            ProxiedConnection proxied = ProxiedConnection.v2(script);
+                            script.fromClient(proxied.request(SYN, CLIENT_ISN, EMPTY, DATA))
                                     .counting(Count.SYNS)
                                     .dropped(Reason.HEADER_PENDING);
-                            story.client(headed.request(SYN, CLIENT_ISN, new byte[] {34, 2, 1, 1}, NOTHING))
-                                    .sent(story.forwarded(headed.request(
+                            script.fromClient(proxied.request(SYN, CLIENT_ISN, new byte[] {34, 2, 1, 1}, EMPTY))
+                                    .sent(script.forwarded(proxied.request(
                                             SYN,
-                                            CLIENT_ISN - headed.header().length,
+                                            CLIENT_ISN - proxied.header().length,
                                             new byte[] {1, 1, 1, 1},
-                                            NOTHING)));
+                                            EMPTY)));
                         })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("client data never replaces the header", story -> {
-                            Headed headed = Headed.v2(story).begins();
-                            Packet forged = headed.request(ACK, FIRST - headed.header().length, TIMESTAMP, DATA);
-                            story.client(forged).dropped(Reason.HEADER_PENDING);
-                            headed.isAccepted();
-                            story.client(story.tcp(CLIENT, VIP, ACK, FIRST, TARGET_ISN + 2))
+                Row.of("client data never replaces the header", script -> {
+                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
+                            Packet forged = proxied.request(ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA);
+                            script.fromClient(forged).dropped(Reason.HEADER_PENDING);
+                            proxied.sendSynAck();
+                            script.fromClient(script.tcp(CLIENT, VIP, ACK, FIRST_SEQ, TARGET_ISN + 2))
                                     .dropped(Reason.HEADER_PENDING);
-                            story.client(forged).sent(story.forwarded(headed.segment()));
-                            story.client(forged).dropped(Reason.HEADER_PENDING);
+                            script.fromClient(forged).sent(script.forwarded(proxied.headerSegment()));
+                            script.fromClient(forged).dropped(Reason.HEADER_PENDING);
                         })
                         .counting(Reason.HEADER_PENDING),
                 Row.of(
                                 "a SYN with another sequence number restarts the handshake, and the earlier SYN-ACK is ignored",
-                                story -> {
-                                    Headed headed = Headed.v2(story).begins().isAccepted();
-                                    headed.syn(7)
-                                            .sent(story.forwarded(
-                                                    headed.request(SYN, 7 - headed.header().length, NOTHING, NOTHING)));
-                                    headed.isAccepted();
-                                    story.client(headed.request(ACK, FIRST - headed.header().length, TIMESTAMP, DATA))
+                                script -> {
+                                    ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn().sendSynAck();
+                                    proxied.syn(7)
+                                            .sent(script.forwarded(
+                                                    proxied.request(SYN, 7 - proxied.header().length, EMPTY, EMPTY)));
+                                    proxied.sendSynAck();
+                                    script.fromClient(proxied.request(ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA))
                                             .dropped(Reason.HEADER_PENDING);
                                 })
                         .counting(Reason.HEADER_PENDING),
-                Row.of("the next connection of a port gets a header too, also if the first one had none", story -> {
-                            story.handshake();
-                            Headed headed = Headed.v2(story).begins();
-                            story.leaves(
-                                    story.target(headed.reply(SYN | ACK, FIRST - headed.header().length))
+                Row.of("the next connection of a port gets a header too, also if the first one had none", script -> {
+                            script.handshake();
+                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
+                            script.expectSent(
+                                    script.fromTarget(proxied.reply(SYN | ACK, FIRST_SEQ - proxied.header().length))
                                             .ending(TARGET),
-                                    story.returned(headed.reply(SYN | ACK, FIRST)));
-                            headed.sendsHeader(ACK, NOTHING).isAcknowledged();
+                                    script.returned(proxied.reply(SYN | ACK, FIRST_SEQ)));
+                            proxied.expectHeader(ACK, EMPTY).acknowledgeHeader();
                         })
-                        .everywhere(),
-                Row.of("a listener with the PROXY protocol resets mid-stream connections", story -> {
-                            Packet data = Headed.v2(story).request(ACK, FIRST, NOTHING, DATA);
-                            story.client(data).answered(Reason.CONNECTION_UNKNOWN, Translated.reset(data));
+                        .atAllHooks(),
+                Row.of("a listener with the PROXY protocol resets mid-stream connections", script -> {
+                            Packet data = ProxiedConnection.v2(script).request(ACK, FIRST_SEQ, EMPTY, DATA);
+                            script.fromClient(data).replied(Reason.CONNECTION_UNKNOWN, SnatConnection.reset(data));
                         })
                         .counting(Reason.CONNECTION_UNKNOWN));
     }

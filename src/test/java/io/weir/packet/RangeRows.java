@@ -1,8 +1,8 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.ANYWHERE;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.OPEN_TARGET;
+import static io.weir.packet.Role.PORTLESS_TARGET;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
@@ -30,13 +30,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Test cases for a listener on ports 10000 to 10100 of OTHER_VIP. The listener's target, OPEN_TARGET, is configured
+ * Test cases for a listener on ports 10000 to 10100 of OTHER_VIP. The listener's target, PORTLESS_TARGET, is configured
  * without a port, so each packet keeps its destination port.
  */
 final class RangeRows {
 
-    private static final int FIRST = 10000;
-    private static final int LAST = 10100;
+    private static final int FIRST_PORT = 10000;
+    private static final int LAST_PORT = 10100;
 
     private RangeRows() {}
 
@@ -44,176 +44,176 @@ final class RangeRows {
         return List.of(
                 Row.of(
                                 "each port of a range maps to the same port of a target without a port, in both directions",
-                                story -> {
-                                    range(story, OPEN_TARGET);
-                                    for (int port : new int[] {FIRST, 10007, LAST}) {
-                                        handshake(story, port);
-                                        Packet end = at(port, story.tcp(CLIENT, OTHER_VIP, ACK | FIN));
-                                        story.client(end).sent(forwarded(story, end, port));
+                                script -> {
+                                    range(script, PORTLESS_TARGET);
+                                    for (int port : new int[] {FIRST_PORT, 10007, LAST_PORT}) {
+                                        handshake(script, port);
+                                        Packet fin = toPort(port, script.tcp(CLIENT, OTHER_VIP, ACK | FIN));
+                                        script.fromClient(fin).sent(forwarded(script, fin, port));
                                     }
                                 })
-                        .everywhere(),
-                Row.of("ports next to a range do not match its listener", story -> {
-                            range(story, OPEN_TARGET);
-                            story.client(at(FIRST - 1, story.syn(CLIENT, OTHER_VIP)))
+                        .atAllHooks(),
+                Row.of("ports next to a range do not match its listener", script -> {
+                            range(script, PORTLESS_TARGET);
+                            script.fromClient(toPort(FIRST_PORT - 1, script.syn(CLIENT, OTHER_VIP)))
                                     .passed(Reason.NOT_SERVICE);
-                            story.client(at(LAST + 1, story.syn(CLIENT, OTHER_VIP)))
+                            script.fromClient(toPort(LAST_PORT + 1, script.syn(CLIENT, OTHER_VIP)))
                                     .passed(Reason.NOT_SERVICE);
                         })
                         .at(Hook.INGRESS)
                         .counting(Reason.NOT_SERVICE),
-                Row.of("all ports of a range map to the fixed port of a target", story -> {
-                    range(story, TARGET);
-                    Packet first = at(FIRST, story.syn(CLIENT, OTHER_VIP));
-                    story.client(first).counting(Count.SYNS).sent(story.forwarded(first));
-                    Packet last = at(LAST, story.syn(OTHER_CLIENT, OTHER_VIP));
-                    story.client(last).counting(Count.SYNS).sent(story.forwarded(last));
-                    Packet answer = story.synAck(TARGET, OTHER_CLIENT);
-                    story.target(answer)
-                            .sent(answer.outOf(OTHER_VIP.address(story.family()), LAST)
+                Row.of("all ports of a range map to the fixed port of a target", script -> {
+                    range(script, TARGET);
+                    Packet first = toPort(FIRST_PORT, script.syn(CLIENT, OTHER_VIP));
+                    script.fromClient(first).counting(Count.SYNS).sent(script.forwarded(first));
+                    Packet last = toPort(LAST_PORT, script.syn(OTHER_CLIENT, OTHER_VIP));
+                    script.fromClient(last).counting(Count.SYNS).sent(script.forwarded(last));
+                    Packet reply = script.synAck(TARGET, OTHER_CLIENT);
+                    script.fromTarget(reply)
+                            .sent(reply.withSource(OTHER_VIP.address(script.family()), LAST_PORT)
                                     .routed(Side.CLIENTS, OTHER_CLIENT));
                 }),
                 Row.of(
                                 "datagrams from one client port to two ports of a range form separate flows",
-                                story -> {
-                                    range(story, OPEN_TARGET);
-                                    Packet first = at(FIRST, story.udp(CLIENT, OTHER_VIP));
-                                    Packet second = at(FIRST + 1, story.udp(CLIENT, OTHER_VIP));
-                                    story.client(first).sent(forwarded(story, first, FIRST));
-                                    story.client(second).sent(forwarded(story, second, FIRST + 1));
-                                    answers(story, story.udp(OPEN_TARGET, CLIENT), FIRST + 1);
-                                    answers(story, story.udp(OPEN_TARGET, CLIENT), FIRST);
-                                    story.client(second)
-                                            .confirming(OPEN_TARGET, Setup.OTHER_PROXY)
-                                            .sent(forwarded(story, second, FIRST + 1));
-                                    story.client(first)
-                                            .confirming(OPEN_TARGET, Setup.OTHER_PROXY)
-                                            .sent(forwarded(story, first, FIRST));
-                                    answers(story, story.udp(OPEN_TARGET, CLIENT), FIRST + 1);
-                                    answers(story, story.udp(OPEN_TARGET, CLIENT), FIRST);
+                                script -> {
+                                    range(script, PORTLESS_TARGET);
+                                    Packet first = toPort(FIRST_PORT, script.udp(CLIENT, OTHER_VIP));
+                                    Packet second = toPort(FIRST_PORT + 1, script.udp(CLIENT, OTHER_VIP));
+                                    script.fromClient(first).sent(forwarded(script, first, FIRST_PORT));
+                                    script.fromClient(second).sent(forwarded(script, second, FIRST_PORT + 1));
+                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
+                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
+                                    script.fromClient(second)
+                                            .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                                            .sent(forwarded(script, second, FIRST_PORT + 1));
+                                    script.fromClient(first)
+                                            .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                                            .sent(forwarded(script, first, FIRST_PORT));
+                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
+                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
                                 })
-                        .everywhere(),
-                Row.of("only 16 flows from one client port to the ports of a range are confirmed", story -> {
-                            range(story, OPEN_TARGET);
-                            for (int port = FIRST; port < FIRST + 20; port++) {
-                                Packet datagram = at(port, story.udp(CLIENT, OTHER_VIP));
-                                story.client(datagram).sent(forwarded(story, datagram, port));
+                        .atAllHooks(),
+                Row.of("only 16 flows from one client port to the ports of a range are confirmed", script -> {
+                            range(script, PORTLESS_TARGET);
+                            for (int port = FIRST_PORT; port < FIRST_PORT + 20; port++) {
+                                Packet datagram = toPort(port, script.udp(CLIENT, OTHER_VIP));
+                                script.fromClient(datagram).sent(forwarded(script, datagram, port));
                             }
-                            story.later(1.1);
-                            for (int port = FIRST; port < FIRST + 20; port++) {
-                                Packet datagram = at(port, story.udp(CLIENT, OTHER_VIP));
-                                Step step = story.client(datagram);
-                                (port < FIRST + 16
-                                                ? step.confirming(OPEN_TARGET, Setup.OTHER_PROXY)
-                                                : step.noting(Reason.TABLE_FULL))
-                                        .sent(forwarded(story, datagram, port));
+                            script.advanceTime(1.1);
+                            for (int port = FIRST_PORT; port < FIRST_PORT + 20; port++) {
+                                Packet datagram = toPort(port, script.udp(CLIENT, OTHER_VIP));
+                                Step step = script.fromClient(datagram);
+                                (port < FIRST_PORT + 16
+                                                ? step.confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                                                : step.withReason(Reason.TABLE_FULL))
+                                        .sent(forwarded(script, datagram, port));
                             }
                         })
                         .in(Family.V4)
                         .counting(Reason.TABLE_FULL),
-                Row.of("two VIPs with the same range are distinguished", story -> {
-                    range(story, OPEN_TARGET);
-                    story.node(setup -> setup.with(range(story, VIP, Setup.PROXY, Setup.GROUP))
-                            .sending(Setup.GROUP, OPEN_TARGET, OTHER_TARGET));
-                    Packet first = at(FIRST, story.udp(CLIENT, OTHER_VIP));
-                    story.client(first).sent(forwarded(story, first, FIRST));
-                    Packet same = at(FIRST, story.udp(CLIENT, VIP));
-                    story.client(same).sent(story.forwarded(same, OTHER_TARGET));
-                    Packet other = at(FIRST + 1, story.udp(CLIENT, VIP));
-                    story.weights(OPEN_TARGET);
-                    story.client(other).sent(forwarded(story, other, FIRST + 1));
+                Row.of("two VIPs with the same range are distinguished", script -> {
+                    range(script, PORTLESS_TARGET);
+                    script.configure(setup -> setup.with(range(script, VIP, Setup.PROXY, Setup.GROUP))
+                            .withTargets(Setup.GROUP, PORTLESS_TARGET, OTHER_TARGET));
+                    Packet first = toPort(FIRST_PORT, script.udp(CLIENT, OTHER_VIP));
+                    script.fromClient(first).sent(forwarded(script, first, FIRST_PORT));
+                    Packet samePort = toPort(FIRST_PORT, script.udp(CLIENT, VIP));
+                    script.fromClient(samePort).sent(script.forwarded(samePort, OTHER_TARGET));
+                    Packet otherPort = toPort(FIRST_PORT + 1, script.udp(CLIENT, VIP));
+                    script.setTargets(PORTLESS_TARGET);
+                    script.fromClient(otherPort).sent(forwarded(script, otherPort, FIRST_PORT + 1));
                 }),
-                Row.of("a listener on one port has priority over a range that contains the port", story -> {
-                    range(story, OPEN_TARGET);
-                    story.node(setup -> setup.with(new Listener(
-                            Optional.of(OTHER_VIP.address(story.family())),
+                Row.of("a listener on one port has priority over a range that contains the port", script -> {
+                    range(script, PORTLESS_TARGET);
+                    script.configure(setup -> setup.with(new Listener(
+                            Optional.of(OTHER_VIP.address(script.family())),
                             Side.CLIENTS,
-                            FIRST + 5,
-                            Setup.both(),
+                            FIRST_PORT + 5,
+                            Setup.tcpAndUdp(),
                             Setup.PROXY,
                             Setup.GROUP,
                             false,
                             true)));
-                    Packet one = at(FIRST + 5, story.syn(CLIENT, OTHER_VIP));
-                    story.client(one).counting(Count.SYNS).sent(story.forwarded(one));
-                    Packet next = at(FIRST + 6, story.syn(CLIENT, OTHER_VIP));
-                    story.client(next).counting(OPEN_TARGET, Count.SYNS).sent(forwarded(story, next, FIRST + 6));
+                    Packet toSinglePort = toPort(FIRST_PORT + 5, script.syn(CLIENT, OTHER_VIP));
+                    script.fromClient(toSinglePort).counting(Count.SYNS).sent(script.forwarded(toSinglePort));
+                    Packet toNextPort = toPort(FIRST_PORT + 6, script.syn(CLIENT, OTHER_VIP));
+                    script.fromClient(toNextPort).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, toNextPort, FIRST_PORT + 6));
                 }),
-                Row.of("a VIP's range has priority over an interface listener", story -> {
-                    range(story, OPEN_TARGET);
-                    story.node(setup -> setup.with(new Listener(
+                Row.of("a VIP's range has priority over an interface listener", script -> {
+                    range(script, PORTLESS_TARGET);
+                    script.configure(setup -> setup.with(new Listener(
                             Optional.empty(),
                             Side.CLIENTS,
-                            FIRST + 5,
-                            Setup.both(),
+                            FIRST_PORT + 5,
+                            Setup.tcpAndUdp(),
                             Setup.PROXY,
                             Setup.GROUP,
                             false,
                             false)));
-                    Packet vip = at(FIRST + 5, story.syn(CLIENT, OTHER_VIP));
-                    story.client(vip).counting(OPEN_TARGET, Count.SYNS).sent(forwarded(story, vip, FIRST + 5));
-                    Packet any = at(FIRST + 5, story.syn(CLIENT, ANYWHERE));
-                    story.client(any).counting(Count.SYNS).sent(story.forwarded(any));
+                    Packet toVip = toPort(FIRST_PORT + 5, script.syn(CLIENT, OTHER_VIP));
+                    script.fromClient(toVip).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, toVip, FIRST_PORT + 5));
+                    Packet toWildcard = toPort(FIRST_PORT + 5, script.syn(CLIENT, NON_VIP));
+                    script.fromClient(toWildcard).counting(Count.SYNS).sent(script.forwarded(toWildcard));
                 }),
-                Row.of("an interface listens on a range, too", story -> {
-                    story.node(setup -> setup.with(new Listener(
+                Row.of("an interface listens on a range, too", script -> {
+                    script.configure(setup -> setup.with(new Listener(
                                             Optional.empty(),
                                             Side.CLIENTS,
-                                            FIRST,
-                                            Setup.both(),
+                                            FIRST_PORT,
+                                            Setup.tcpAndUdp(),
                                             Setup.OTHER_PROXY,
                                             Setup.OTHER_GROUP,
                                             false,
                                             false)
-                                    .upTo(LAST))
-                            .sending(Setup.OTHER_GROUP, OPEN_TARGET));
-                    Packet syn = at(FIRST + 9, story.syn(CLIENT, ANYWHERE));
-                    story.client(syn).counting(OPEN_TARGET, Count.SYNS).sent(forwarded(story, syn, FIRST + 9));
+                                    .withLastPort(LAST_PORT))
+                            .withTargets(Setup.OTHER_GROUP, PORTLESS_TARGET));
+                    Packet syn = toPort(FIRST_PORT + 9, script.syn(CLIENT, NON_VIP));
+                    script.fromClient(syn).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, syn, FIRST_PORT + 9));
                 }),
-                Row.of("an error about a datagram to a target without a port reaches the client", story -> {
-                            range(story, OPEN_TARGET);
-                            Packet datagram = at(FIRST, story.udp(CLIENT, OTHER_VIP, 40));
-                            story.client(datagram).sent(forwarded(story, datagram, FIRST));
-                            IcmpRows.answers(
-                                    story,
+                Row.of("an error about a datagram to a target without a port reaches the client", script -> {
+                            range(script, PORTLESS_TARGET);
+                            Packet datagram = toPort(FIRST_PORT, script.udp(CLIENT, OTHER_VIP, 40));
+                            script.fromClient(datagram).sent(forwarded(script, datagram, FIRST_PORT));
+                            IcmpRows.assertErrorReachesClient(
+                                    script,
                                     SERVER_ROUTER,
-                                    datagram.toward(OPEN_TARGET.address(story.family()), FIRST),
+                                    datagram.withDestination(PORTLESS_TARGET.address(script.family()), FIRST_PORT),
                                     datagram,
                                     Integer.MAX_VALUE);
                         })
-                        .everywhere(),
-                Row.of("a replicated flow continues on the same port, whichever end sends first", story -> {
-                            range(story, OPEN_TARGET);
-                            carriedByPeer(story, FIRST + 3, TCP);
-                            carriedByPeer(story, FIRST + 4, UDP);
-                            Packet data = at(FIRST + 3, story.tcp(CLIENT, OTHER_VIP, ACK));
-                            story.client(data).promoting(OPEN_TARGET).sent(forwarded(story, data, FIRST + 3));
-                            Packet answer = story.udp(OPEN_TARGET, CLIENT)
-                                    .outOf(OPEN_TARGET.address(story.family()), FIRST + 4);
-                            story.target(answer)
-                                    .promoting(OPEN_TARGET)
-                                    .sent(answer.outOf(OTHER_VIP.address(story.family()), FIRST + 4)
+                        .atAllHooks(),
+                Row.of("a replicated flow continues on the same port, whichever end sends first", script -> {
+                            range(script, PORTLESS_TARGET);
+                            addReplica(script, FIRST_PORT + 3, TCP);
+                            addReplica(script, FIRST_PORT + 4, UDP);
+                            Packet data = toPort(FIRST_PORT + 3, script.tcp(CLIENT, OTHER_VIP, ACK));
+                            script.fromClient(data).promoting(PORTLESS_TARGET).sent(forwarded(script, data, FIRST_PORT + 3));
+                            Packet reply = script.udp(PORTLESS_TARGET, CLIENT)
+                                    .withSource(PORTLESS_TARGET.address(script.family()), FIRST_PORT + 4);
+                            script.fromTarget(reply)
+                                    .promoting(PORTLESS_TARGET)
+                                    .sent(reply.withSource(OTHER_VIP.address(script.family()), FIRST_PORT + 4)
                                             .routed(Side.CLIENTS, CLIENT));
-                            assertThat(story.path().shadows().size()).isZero();
+                            assertThat(script.path().replicas().size()).isZero();
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("a fixed-port target does not take the flows of a portless target at the same address", story -> {
-                            range(story, OPEN_TARGET);
-                            try (Neighbour _ = new Neighbour(story, FIRST + 3)) {
-                                handshake(story, FIRST + 3);
-                                story.path().tables().clear();
-                                carriedByPeer(story, FIRST + 3, UDP);
-                                Packet datagram = at(FIRST + 3, story.udp(CLIENT, OTHER_VIP));
-                                story.client(datagram)
-                                        .promoting(OPEN_TARGET)
-                                        .sent(forwarded(story, datagram, FIRST + 3));
+                Row.of("a fixed-port target does not take the flows of a portless target at the same address", script -> {
+                            range(script, PORTLESS_TARGET);
+                            try (FixedPortTarget _ = new FixedPortTarget(script, FIRST_PORT + 3)) {
+                                handshake(script, FIRST_PORT + 3);
+                                script.path().tables().clear();
+                                addReplica(script, FIRST_PORT + 3, UDP);
+                                Packet datagram = toPort(FIRST_PORT + 3, script.udp(CLIENT, OTHER_VIP));
+                                script.fromClient(datagram)
+                                        .promoting(PORTLESS_TARGET)
+                                        .sent(forwarded(script, datagram, FIRST_PORT + 3));
                             }
                         })
                         .counting(Reason.PROMOTED));
     }
 
-    /** A second target that has the same address as OPEN_TARGET, but a fixed port. */
-    private static final class Neighbour implements AutoCloseable {
+    /** A second target that has the same address as PORTLESS_TARGET, but a fixed port. */
+    private static final class FixedPortTarget implements AutoCloseable {
 
         private static final int INDEX = 2 * Role.values().length + 1;
 
@@ -221,17 +221,17 @@ final class RangeRows {
         private final Arena arena = Arena.ofConfined();
         private final MemorySegment key = TargetAbi.TargetKey.LAYOUT.allocate(arena);
 
-        Neighbour(Story story, int port) {
-            Addresses.put(TargetAbi.TargetKey.ADDRESS, key, OPEN_TARGET.address(story.family()));
+        FixedPortTarget(PacketScript script, int port) {
+            Addresses.put(TargetAbi.TargetKey.ADDRESS, key, PORTLESS_TARGET.address(script.family()));
             TargetAbi.TargetKey.PORT.set(key, port);
-            TargetAbi.TargetKey.FAMILY.set(key, Addresses.number(story.family()));
+            TargetAbi.TargetKey.FAMILY.set(key, Addresses.familyCode(script.family()));
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
-            Addresses.put(TargetAbi.Target.ADDRESS, target, OPEN_TARGET.address(story.family()));
+            Addresses.put(TargetAbi.Target.ADDRESS, target, PORTLESS_TARGET.address(script.family()));
             TargetAbi.Target.PORT.set(target, port);
-            TargetAbi.Target.FAMILY.set(target, Addresses.number(story.family()));
-            story.path().objects().map(MapShape.TARGETS).update(Installation.number(INDEX, arena), target);
-            indices = story.path().objects().map(MapShape.TARGET_INDICES);
-            indices.update(key, Installation.number(INDEX, arena));
+            TargetAbi.Target.FAMILY.set(target, Addresses.familyCode(script.family()));
+            script.path().objects().map(MapShape.TARGETS).update(SetupWriter.intSegment(INDEX, arena), target);
+            indices = script.path().objects().map(MapShape.TARGET_INDICES);
+            indices.update(key, SetupWriter.intSegment(INDEX, arena));
         }
 
         @Override
@@ -241,59 +241,59 @@ final class RangeRows {
         }
     }
 
-    private static void range(Story story, Role target) {
-        story.node(setup -> setup.with(range(story, OTHER_VIP, Setup.OTHER_PROXY, Setup.OTHER_GROUP))
-                .sending(Setup.OTHER_GROUP, target));
+    private static void range(PacketScript script, Role target) {
+        script.configure(setup -> setup.with(range(script, OTHER_VIP, Setup.OTHER_PROXY, Setup.OTHER_GROUP))
+                .withTargets(Setup.OTHER_GROUP, target));
     }
 
-    private static Listener range(Story story, Role vip, int proxy, int group) {
+    private static Listener range(PacketScript script, Role vip, int proxy, int group) {
         return new Listener(
-                        Optional.of(vip.address(story.family())),
+                        Optional.of(vip.address(script.family())),
                         Side.CLIENTS,
-                        FIRST,
-                        Setup.both(),
+                        FIRST_PORT,
+                        Setup.tcpAndUdp(),
                         proxy,
                         group,
                         false,
                         true)
-                .upTo(LAST);
+                .withLastPort(LAST_PORT);
     }
 
-    private static Packet at(int port, Packet packet) {
-        return packet.toward(packet.destination(), port);
+    private static Packet toPort(int port, Packet packet) {
+        return packet.withDestination(packet.destination(), port);
     }
 
-    private static Packet forwarded(Story story, Packet packet, int port) {
-        return packet.toward(OPEN_TARGET.address(story.family()), port).routed(OPEN_TARGET.side(), OPEN_TARGET);
+    private static Packet forwarded(PacketScript script, Packet packet, int port) {
+        return packet.withDestination(PORTLESS_TARGET.address(script.family()), port).routed(PORTLESS_TARGET.side(), PORTLESS_TARGET);
     }
 
     /**
      * Sends a reply from the target's {@code port}. Expects the reply to be forwarded with the VIP as its source
      * address, and with the same source port.
      */
-    private static void answers(Story story, Packet packet, int port) {
-        Packet answer = packet.outOf(OPEN_TARGET.address(story.family()), port);
-        Packet translated = answer.outOf(OTHER_VIP.address(story.family()), port);
-        story.leaves(
-                story.target(answer),
-                story.hook() == Hook.EGRESS ? translated : translated.routed(Side.CLIENTS, CLIENT));
+    private static void expectReply(PacketScript script, Packet packet, int port) {
+        Packet reply = packet.withSource(PORTLESS_TARGET.address(script.family()), port);
+        Packet translated = reply.withSource(OTHER_VIP.address(script.family()), port);
+        script.expectSent(
+                script.fromTarget(reply),
+                script.hook() == Hook.EGRESS ? translated : translated.routed(Side.CLIENTS, CLIENT));
     }
 
-    private static void handshake(Story story, int port) {
-        Packet syn = at(port, story.syn(CLIENT, OTHER_VIP));
-        story.client(syn).counting(OPEN_TARGET, Count.SYNS).sent(forwarded(story, syn, port));
-        answers(story, story.synAck(OPEN_TARGET, CLIENT), port);
-        Packet ack = at(port, story.tcp(CLIENT, OTHER_VIP, ACK));
-        story.client(ack)
-                .counting(OPEN_TARGET, Count.HANDSHAKES)
-                .confirming(OPEN_TARGET, Setup.OTHER_PROXY)
-                .sent(forwarded(story, ack, port));
-        answers(story, story.tcp(OPEN_TARGET, CLIENT, ACK), port);
+    private static void handshake(PacketScript script, int port) {
+        Packet syn = toPort(port, script.syn(CLIENT, OTHER_VIP));
+        script.fromClient(syn).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, syn, port));
+        expectReply(script, script.synAck(PORTLESS_TARGET, CLIENT), port);
+        Packet ack = toPort(port, script.tcp(CLIENT, OTHER_VIP, ACK));
+        script.fromClient(ack)
+                .counting(PORTLESS_TARGET, Count.HANDSHAKES)
+                .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                .sent(forwarded(script, ack, port));
+        expectReply(script, script.tcp(PORTLESS_TARGET, CLIENT, ACK), port);
     }
 
-    private static void carriedByPeer(Story story, int port, int protocol) {
-        FlowRecord flow = PeerFlows.flow(story.family(), CLIENT, OTHER_VIP, OPEN_TARGET, protocol);
-        FlowRecord moved = new FlowRecord(
+    private static void addReplica(PacketScript script, int port, int protocol) {
+        FlowRecord flow = PeerFlows.flow(script.family(), CLIENT, OTHER_VIP, PORTLESS_TARGET, protocol);
+        FlowRecord replica = new FlowRecord(
                 flow.protocol(),
                 flow.client(),
                 new Flow.Peer(flow.vip().address(), port),
@@ -301,7 +301,7 @@ final class RangeRows {
                 flow.proxy(),
                 flow.age(),
                 flow.idle());
-        assertThat(story.path().shadows().put(PeerFlows.PEER, List.of(moved)).stored())
+        assertThat(script.path().replicas().put(PeerFlows.PEER, List.of(replica)).stored())
                 .isEqualTo(1);
     }
 }

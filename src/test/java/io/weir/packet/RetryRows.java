@@ -27,134 +27,134 @@ final class RetryRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("a refusal becomes the client's SYN with its options, which goes to another target", story -> {
-                            begins(story, 1);
-                            isRefusedBy(story, TARGET);
-                            movesTo(story, OTHER_TARGET);
-                            PoolRows.accepts(story, CLIENT.port(), OTHER_TARGET);
-                            PoolRows.completes(story, CLIENT.port(), OTHER_TARGET);
+                Row.of("a refusal becomes the client's SYN with its options, which goes to another target", script -> {
+                            sendFirstSyn(script, 1);
+                            expectRefusalBy(script, TARGET);
+                            expectRetryAt(script, OTHER_TARGET);
+                            PoolRows.sendSynAck(script, CLIENT.port(), OTHER_TARGET);
+                            PoolRows.sendAck(script, CLIENT.port(), OTHER_TARGET);
                         })
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED),
-                Row.of("the refusal of a target on this host is kept from the client too", story -> {
-                            begins(story, 1);
-                            isRefusedBy(story, TARGET);
+                Row.of("the refusal of a target on this host is kept from the client too", script -> {
+                            sendFirstSyn(script, 1);
+                            expectRefusalBy(script, TARGET);
                         })
                         .at(Hook.EGRESS)
                         .counting(Reason.SYN_REFUSED),
-                Row.of("no target is tried twice, and the last refusal reaches the client", story -> {
-                            begins(story, 2);
-                            isRefusedBy(story, TARGET);
-                            movesTo(story, OTHER_TARGET);
-                            story.node(setup -> Pooling.inTurns(setup, TARGET, OTHER_TARGET, THIRD_TARGET));
-                            isRefusedBy(story, OTHER_TARGET);
-                            movesTo(story, THIRD_TARGET);
-                            refusalReachesClient(story, THIRD_TARGET);
+                Row.of("no target is tried twice, and the last refusal reaches the client", script -> {
+                            sendFirstSyn(script, 2);
+                            expectRefusalBy(script, TARGET);
+                            expectRetryAt(script, OTHER_TARGET);
+                            script.configure(setup -> Pooling.withRotation(setup, TARGET, OTHER_TARGET, THIRD_TARGET));
+                            expectRefusalBy(script, OTHER_TARGET);
+                            expectRetryAt(script, THIRD_TARGET);
+                            expectRefusalForwarded(script, THIRD_TARGET);
                         })
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED),
-                Row.of("without another target, the client gets the refusal", story -> {
-                            begins(story, 3);
-                            story.node(setup -> Pooling.inTurns(setup, TARGET));
-                            isRefusedBy(story, TARGET);
-                            story.asks(syn(story));
-                            refusalReachesClient(story, TARGET);
+                Row.of("without another target, the client gets the refusal", script -> {
+                            sendFirstSyn(script, 3);
+                            script.configure(setup -> Pooling.withRotation(setup, TARGET));
+                            expectRefusalBy(script, TARGET);
+                            script.sendRequest(syn(script));
+                            expectRefusalForwarded(script, TARGET);
                         })
                         .counting(Reason.SYN_REFUSED),
                 Row.of(
                                 "a SYN retransmitted after a timeout goes to another target, but a duplicate does not",
-                                story -> {
-                                    begins(story, 1);
-                                    story.asks(syn(story));
-                                    story.later(1);
-                                    retried(story, OTHER_TARGET)
+                                script -> {
+                                    sendFirstSyn(script, 1);
+                                    script.sendRequest(syn(script));
+                                    script.advanceTime(1);
+                                    retryStep(script, OTHER_TARGET)
                                             .counting(TARGET, Count.HANDSHAKE_TIMEOUTS)
-                                            .sent(story.forwarded(syn(story), OTHER_TARGET));
+                                            .sent(script.forwarded(syn(script), OTHER_TARGET));
                                 })
                         .counting(Reason.RETRIED),
-                keepsTargetAfterOneLostPacket("stored", Pooling.NONE.storing(32, 128)),
+                keepsTargetAfterOneLostPacket("stored", Pooling.NONE.withPersistence(32, 128)),
                 keepsTargetAfterOneLostPacket("hashed", Pooling.of(Flag.PERSISTENT.bit())),
-                Row.of("a retransmitted SYN keeps its target after a SYN-ACK", story -> {
-                    begins(story, 1);
-                    PoolRows.accepts(story, CLIENT.port(), TARGET);
-                    story.later(1);
-                    story.asks(syn(story));
+                Row.of("a retransmitted SYN keeps its target after a SYN-ACK", script -> {
+                    sendFirstSyn(script, 1);
+                    PoolRows.sendSynAck(script, CLIENT.port(), TARGET);
+                    script.advanceTime(1);
+                    script.sendRequest(syn(script));
                 }),
-                Row.of("a router's error about the SYN counts as a refusal", story -> {
-                            begins(story, 1);
+                Row.of("a router's error about the SYN counts as a refusal", script -> {
+                            sendFirstSyn(script, 1);
                             Transport error = new Transport.Icmp(
-                                    story.family(),
-                                    story.v4() ? 3 : 1,
-                                    story.v4() ? 1 : 3,
+                                    script.family(),
+                                    script.isV4() ? 3 : 1,
+                                    script.isV4() ? 1 : 3,
                                     0,
-                                    syn(story).toward(TARGET).network());
-                            story.target(Packet.between(story.family(), SERVER_ROUTER, CLIENT, error))
+                                    syn(script).withDestination(TARGET).ipBytes());
+                            script.fromTarget(Packet.between(script.family(), SERVER_ROUTER, CLIENT, error))
                                     .counting(TARGET, Count.HANDSHAKE_RESETS)
-                                    .answered(Reason.SYN_REFUSED, syn(story).frame());
-                            movesTo(story, OTHER_TARGET);
+                                    .replied(Reason.SYN_REFUSED, syn(script).frame());
+                            expectRetryAt(script, OTHER_TARGET);
                         })
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED),
-                Row.of("if the copy of the SYN is gone, the client's retransmission goes to another target", story -> {
-                            begins(story, 1);
-                            Pooling.forgetAllButClients(story.path().objects());
-                            story.target(refusal(story, TARGET))
+                Row.of("if the copy of the SYN is gone, the client's retransmission goes to another target", script -> {
+                            sendFirstSyn(script, 1);
+                            Pooling.clearExceptPersistence(script.path().objects());
+                            script.fromTarget(refusal(script, TARGET))
                                     .counting(TARGET, Count.HANDSHAKE_RESETS)
                                     .dropped(Reason.SYN_REFUSED);
-                            movesTo(story, OTHER_TARGET);
+                            expectRetryAt(script, OTHER_TARGET);
                         })
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED));
     }
 
     private static Row keepsTargetAfterOneLostPacket(String kind, Pooling persistence) {
-        return Row.of("with " + kind + " persistence, only the second retransmitted SYN changes the target", story -> {
-                    begins(story, persistence.withRetries(1));
-                    story.later(1);
-                    story.asks(syn(story));
-                    story.later(1);
-                    retried(story, OTHER_TARGET)
+        return Row.of("with " + kind + " persistence, only the second retransmitted SYN changes the target", script -> {
+                    sendFirstSyn(script, persistence.withRetries(1));
+                    script.advanceTime(1);
+                    script.sendRequest(syn(script));
+                    script.advanceTime(1);
+                    retryStep(script, OTHER_TARGET)
                             .counting(TARGET, Count.HANDSHAKE_TIMEOUTS)
-                            .sent(story.forwarded(syn(story), OTHER_TARGET));
+                            .sent(script.forwarded(syn(script), OTHER_TARGET));
                 })
                 .counting(Reason.RETRIED);
     }
 
-    static Packet syn(Story story) {
-        return story.syn(CLIENT, VIP)
+    static Packet syn(PacketScript script) {
+        return script.syn(CLIENT, VIP)
                 .withIdentification(0)
-                .with(new Tcp(CLIENT.port(), VIP.port(), SYN, Story.CLIENT_ISN, 0, OPTIONS, new byte[0]));
+                .with(new Tcp(CLIENT.port(), VIP.port(), SYN, PacketScript.CLIENT_ISN, 0, OPTIONS, new byte[0]));
     }
 
     /** Makes the data path forward a SYN to TARGET. Then adds OTHER_TARGET to the group, so that a retry can use it. */
-    private static void begins(Story story, int retries) {
-        begins(story, Pooling.NONE.withRetries(retries));
+    private static void sendFirstSyn(PacketScript script, int retries) {
+        sendFirstSyn(script, Pooling.NONE.withRetries(retries));
     }
 
-    private static void begins(Story story, Pooling options) {
-        story.path().forgetSums(true);
-        PoolRows.pool(story, options, TARGET);
-        story.client(syn(story)).counting(Count.SYNS).sent(story.forwarded(syn(story)));
-        story.node(setup -> Pooling.inTurns(setup, TARGET, OTHER_TARGET));
+    private static void sendFirstSyn(PacketScript script, Pooling options) {
+        script.path().disableChecksumOffload(true);
+        PoolRows.setPool(script, options, TARGET);
+        script.fromClient(syn(script)).counting(Count.SYNS).sent(script.forwarded(syn(script)));
+        script.configure(setup -> Pooling.withRotation(setup, TARGET, OTHER_TARGET));
     }
 
-    private static Packet refusal(Story story, Role target) {
-        return story.tcp(target, CLIENT, RST | ACK, 0, Story.CLIENT_ISN + 1);
+    private static Packet refusal(PacketScript script, Role target) {
+        return script.tcp(target, CLIENT, RST | ACK, 0, PacketScript.CLIENT_ISN + 1);
     }
 
-    private static void isRefusedBy(Story story, Role target) {
-        story.target(refusal(story, target))
+    private static void expectRefusalBy(PacketScript script, Role target) {
+        script.fromTarget(refusal(script, target))
                 .counting(target, Count.HANDSHAKE_RESETS)
-                .answered(Reason.SYN_REFUSED, syn(story).frame());
+                .replied(Reason.SYN_REFUSED, syn(script).frame());
     }
 
-    private static void refusalReachesClient(Story story, Role target) {
-        story.target(refusal(story, target))
+    private static void expectRefusalForwarded(PacketScript script, Role target) {
+        script.fromTarget(refusal(script, target))
                 .counting(target, Count.HANDSHAKE_RESETS)
-                .sent(story.returned(refusal(story, target)));
+                .sent(script.returned(refusal(script, target)));
     }
 
-    private static Step retried(Story story, Role target) {
-        return story.client(syn(story)).noting(Reason.RETRIED).counting(target, Count.SYNS);
+    private static Step retryStep(PacketScript script, Role target) {
+        return script.fromClient(syn(script)).withReason(Reason.RETRIED).counting(target, Count.SYNS);
     }
 
-    private static void movesTo(Story story, Role target) {
-        retried(story, target).sent(story.forwarded(syn(story), target));
+    private static void expectRetryAt(PacketScript script, Role target) {
+        retryStep(script, target).sent(script.forwarded(syn(script), target));
     }
 }

@@ -13,40 +13,40 @@ public enum Role {
     ROUTER("192.0.2.1", "2001:db8:c::1", 0, Side.CLIENTS),
     FAR_CLIENT("198.51.100.7", "2001:db8:f::7", 40000, Side.CLIENTS),
     /** A client to which there is no route. */
-    LOST_CLIENT("10.9.0.7", "2001:db8:9::7", 40000, Side.CLIENTS),
+    UNROUTED_CLIENT("10.9.0.7", "2001:db8:9::7", 40000, Side.CLIENTS),
     /** A client behind a tunnel. */
     TUNNELLED_CLIENT("10.8.0.7", "2001:db8:8::7", 40000, Side.CLIENTS),
     /** A client behind an interface to which the data path is not attached. */
-    ASIDE_CLIENT("10.0.3.7", "2001:db8:4::7", 40000, Side.QUIET),
+    UNATTACHED_CLIENT("10.0.3.7", "2001:db8:4::7", 40000, Side.UNATTACHED),
 
     VIP("203.0.113.1", "2001:db8:a::1", 80, Side.CLIENTS),
     OTHER_VIP("203.0.113.2", "2001:db8:a::2", 80, Side.CLIENTS),
     /** An address that is not configured as a VIP. Only a wildcard listener on an interface matches it. */
-    ANYWHERE("203.0.113.77", "2001:db8:a::77", 8080, Side.CLIENTS),
+    NON_VIP("203.0.113.77", "2001:db8:a::77", 8080, Side.CLIENTS),
 
     TARGET("10.0.0.1", "2001:db8:1::1", 8000, Side.SERVERS),
     OTHER_TARGET("10.0.0.2", "2001:db8:1::2", 8000, Side.SERVERS),
     THIRD_TARGET("10.0.0.3", "2001:db8:1::3", 9000, Side.SERVERS),
-    NARROW_TARGET("10.0.1.1", "2001:db8:2::1", 8000, Side.NARROW),
+    LOW_MTU_TARGET("10.0.1.1", "2001:db8:2::1", 8000, Side.LOW_MTU),
     UNLINKED_TARGET("10.0.2.1", "2001:db8:3::1", 8000, Side.UNLINKED),
     SILENT_TARGET("10.0.0.99", "2001:db8:1::99", 8000, Side.SERVERS),
     /** A target whose route has the type "unreachable". */
-    REFUSED_TARGET("10.9.0.1", "2001:db8:9::1", 8000, Side.SERVERS),
+    UNREACHABLE_TARGET("10.9.0.1", "2001:db8:9::1", 8000, Side.SERVERS),
     /** A target without a route. */
     UNROUTED_TARGET("10.77.0.1", "2001:db8:77::1", 8000, Side.SERVERS),
     /** A target behind a tunnel. */
     TUNNELLED_TARGET("10.8.0.1", "2001:db8:8::1", 8000, Side.SERVERS),
     /** A target on the load balancer's own address. */
-    OWN_TARGET("10.0.0.254", "2001:db8:1::fe", 8000, Side.SERVERS),
+    LOCAL_TARGET("10.0.0.254", "2001:db8:1::fe", 8000, Side.SERVERS),
     LOOPBACK_TARGET("127.0.0.1", "::1", 8000, Side.LOOPBACK),
     /** A target with a link-local IPv6 address on an interface without clients. */
-    LINK_TARGET("10.0.1.7", "fe80::7", 8000, Side.NARROW),
+    LINK_LOCAL_TARGET("10.0.1.7", "fe80::7", 8000, Side.LOW_MTU),
     /** A target with a link-local IPv6 address on the clients' interface. */
-    NEAR_LINK_TARGET("192.0.2.78", "fe80::78", 8000, Side.CLIENTS),
+    CLIENT_LINK_TARGET("192.0.2.78", "fe80::78", 8000, Side.CLIENTS),
     /** A router between the load balancer and its targets. It sends ICMP errors. */
     SERVER_ROUTER("10.0.0.250", "2001:db8:1::fa", 0, Side.SERVERS),
     /** A target without a configured port. It is reached on the port that the client used. */
-    OPEN_TARGET("10.0.0.4", "2001:db8:1::4", 0, Side.SERVERS);
+    PORTLESS_TARGET("10.0.0.4", "2001:db8:1::4", 0, Side.SERVERS);
 
     private final IpAddress v4;
     private final IpAddress v6;

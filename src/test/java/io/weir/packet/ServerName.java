@@ -16,11 +16,11 @@ final class ServerName {
     private ServerName() {}
 
     /** Extracts the SNI name from a client's first bytes. The bytes may end right after the name. */
-    static Optional<String> in(byte[] stream) {
-        ByteBuffer hello = ByteBuffer.wrap(handshake(stream));
+    static Optional<String> parse(byte[] stream) {
+        ByteBuffer hello = ByteBuffer.wrap(joinRecords(stream));
         try {
-            int head = hello.getInt();
-            int end = 4 + (head & 0xffffff);
+            int header = hello.getInt();
+            int end = 4 + (header & 0xffffff);
             take(hello, 2 + 32);
             take(hello, hello.get() & 0xff);
             take(hello, hello.getChar());
@@ -33,19 +33,19 @@ final class ServerName {
             int listEnd = endOfVector(hello);
             int type = hello.get();
             byte[] name = take(hello, hello.getChar());
-            boolean nested = hello.position() <= listEnd
+            boolean lengthsFit = hello.position() <= listEnd
                     && listEnd <= extensionEnd
                     && extensionEnd <= extensionsEnd
                     && extensionsEnd <= end;
-            return head >> 24 == 1 && type == 0 && nested
+            return header >> 24 == 1 && type == 0 && lengthsFit
                     ? Optional.of(new String(name, ISO_8859_1))
                     : Optional.empty();
-        } catch (BufferUnderflowException ended) {
+        } catch (BufferUnderflowException truncated) {
             return Optional.empty();
         }
     }
 
-    private static byte[] handshake(byte[] stream) {
+    private static byte[] joinRecords(byte[] stream) {
         ByteArrayOutputStream joined = new ByteArrayOutputStream();
         ByteBuffer records = ByteBuffer.wrap(stream);
         while (records.remaining() >= 5 && records.get() == 22 && records.getChar() >> 8 == 3) {
@@ -58,14 +58,14 @@ final class ServerName {
         return joined.toByteArray();
     }
 
-    private static int endOfVector(ByteBuffer from) {
-        int length = from.getChar();
-        return from.position() + length;
+    private static int endOfVector(ByteBuffer buffer) {
+        int length = buffer.getChar();
+        return buffer.position() + length;
     }
 
-    private static byte[] take(ByteBuffer from, int count) {
+    private static byte[] take(ByteBuffer buffer, int count) {
         byte[] bytes = new byte[count];
-        from.get(bytes);
+        buffer.get(bytes);
         return bytes;
     }
 }

@@ -24,12 +24,12 @@ import java.util.Set;
  * @param buckets the number of flow table buckets in use
  * @param highWatermark the flow count at which the table is nearly full. New UDP flows then stay half-open
  *     and can be evicted. With this many TCP flows, a flow also expires early after a client's RST
- * @param full the maximum number of flows, not counting half-open ones
+ * @param maxFlows the maximum number of flows, not counting half-open ones
  * @param limits the rate limits for new connections
  * @param withheld the targets that accept no new connections. Omitting a target from {@code slots} does not
  *     withhold it. A target maps to true if its existing UDP flows may continue
  * @param guards the settings that stop clients from bypassing the listeners
- * @param names the SNI routes
+ * @param sniRoutes the SNI routes
  */
 public record Setup(
         List<Listener> listeners,
@@ -40,11 +40,11 @@ public record Setup(
         boolean totals,
         int buckets,
         int highWatermark,
-        int full,
+        int maxFlows,
         RateLimits limits,
         Map<Integer, Boolean> withheld,
         Settings.Guards guards,
-        List<SniRoute> names) {
+        List<SniRoute> sniRoutes) {
 
     /**
      * The tick rate that tests give the data path, in jiffies per second. The data path uses it to convert timeouts to
@@ -56,9 +56,9 @@ public record Setup(
     public static final int ESTABLISHED_SECONDS = 300;
     public static final int UDP_SECONDS = 60;
     /** How long an idle flow stays in the flow table if the table has free space. */
-    public static final int TCP_MEMORY_SECONDS = 900;
+    public static final int TCP_RETENTION_SECONDS = 900;
 
-    public static final int UDP_MEMORY_SECONDS = 120;
+    public static final int UDP_RETENTION_SECONDS = 120;
     public static final int SYN_SECONDS = 30;
     public static final int CLOSING_SECONDS = 10;
 
@@ -70,7 +70,7 @@ public record Setup(
     public static final String PROXY_NAME = "web";
     public static final String OTHER_PROXY_NAME = "other";
 
-    public record SourceRoute(int proxy, IpAddress network, int bits, int group, boolean persistent) {}
+    public record SourceRoute(int proxy, IpAddress network, int prefixLength, int group, boolean persistent) {}
 
     public record SniRoute(int proxy, String name, int group, boolean persistent) {}
 
@@ -78,13 +78,13 @@ public record Setup(
      * Returns the default setup: one proxy that forwards to {@code Role.TARGET}. The proxy listens on an IPv4 VIP and
      * an IPv6 VIP. It also has a wildcard listener on the client-facing interface.
      */
-    public static Setup usual() {
+    public static Setup defaults() {
         List<Listener> listeners = new ArrayList<>();
         for (Family family : Family.values()) {
-            listeners.add(vip(Role.VIP, family, PROXY, GROUP));
+            listeners.add(vipListener(Role.VIP, family, PROXY, GROUP));
         }
         listeners.add(
-                new Listener(Optional.empty(), Side.CLIENTS, Role.ANYWHERE.port(), both(), PROXY, GROUP, false, false));
+                new Listener(Optional.empty(), Side.CLIENTS, Role.NON_VIP.port(), tcpAndUdp(), PROXY, GROUP, false, false));
         return new Setup(
                         listeners,
                         List.of(),
@@ -99,15 +99,15 @@ public record Setup(
                         Map.of(),
                         Settings.Guards.NONE,
                         List.of())
-                .sending(GROUP, Role.TARGET);
+                .withTargets(GROUP, Role.TARGET);
     }
 
-    public static Listener vip(Role role, Family family, int proxy, int group) {
+    public static Listener vipListener(Role role, Family family, int proxy, int group) {
         return new Listener(
-                Optional.of(role.address(family)), Side.CLIENTS, role.port(), both(), proxy, group, false, true);
+                Optional.of(role.address(family)), Side.CLIENTS, role.port(), tcpAndUdp(), proxy, group, false, true);
     }
 
-    public static Set<Protocol> both() {
+    public static Set<Protocol> tcpAndUdp() {
         return Set.of(Protocol.TCP, Protocol.UDP);
     }
 
@@ -122,11 +122,11 @@ public record Setup(
     }
 
     /** Sets the targets of a target group, in round robin order. The list may be empty. */
-    public Setup sending(int group, Role... targets) {
-        return sending(group, Family.V4, targets).sending(group, Family.V6, targets);
+    public Setup withTargets(int group, Role... targets) {
+        return withTargets(group, Family.V4, targets).withTargets(group, Family.V6, targets);
     }
 
-    public Setup sending(int group, Family family, Role... targets) {
+    public Setup withTargets(int group, Family family, Role... targets) {
         return withSlots(
                 new Slice(group, family),
                 Arrays.stream(targets).map(role -> index(role, family)).toList());
@@ -144,22 +144,22 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup with(Listener listener) {
-        List<Listener> more = new ArrayList<>(listeners);
-        more.add(listener);
-        return withListeners(List.copyOf(more));
+        List<Listener> extended = new ArrayList<>(listeners);
+        extended.add(listener);
+        return withListeners(List.copyOf(extended));
     }
 
-    public Setup withListeners(List<Listener> others) {
+    public Setup withListeners(List<Listener> newListeners) {
         return new Setup(
-                others,
+                newListeners,
                 routes,
                 slots,
                 seed,
@@ -167,30 +167,30 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup with(SourceRoute route) {
-        List<SourceRoute> more = new ArrayList<>(routes);
-        more.add(route);
+        List<SourceRoute> extended = new ArrayList<>(routes);
+        extended.add(route);
         return new Setup(
                 listeners,
-                List.copyOf(more),
+                List.copyOf(extended),
                 slots,
                 seed,
                 events,
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup withEvents() {
@@ -203,11 +203,11 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup withTotals() {
@@ -220,11 +220,11 @@ public record Setup(
                 true,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup withBuckets(int count) {
@@ -237,19 +237,19 @@ public record Setup(
                 totals,
                 count,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     public Setup withHighWatermark(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, flows, full, limits, withheld, guards, names);
+                listeners, routes, slots, seed, events, totals, buckets, flows, maxFlows, limits, withheld, guards, sniRoutes);
     }
 
-    public Setup withFull(int flows) {
+    public Setup withMaxFlows(int flows) {
         return new Setup(
                 listeners,
                 routes,
@@ -263,10 +263,10 @@ public record Setup(
                 limits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
-    public Setup withLimits(RateLimits others) {
+    public Setup withLimits(RateLimits newLimits) {
         return new Setup(
                 listeners,
                 routes,
@@ -276,28 +276,28 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
-                others,
+                maxFlows,
+                newLimits,
                 withheld,
                 guards,
-                names);
+                sniRoutes);
     }
 
     /**
-     * Stops new connections to these targets. If {@code keepsDatagrams} is true, the targets still serve their existing
+     * Stops new connections to these targets. If {@code keepsUdpFlows} is true, the targets still serve their existing
      * UDP flows.
      */
-    public Setup withholding(boolean keepsDatagrams, Role... targets) {
-        Map<Integer, Boolean> out = new HashMap<>();
+    public Setup withholding(boolean keepsUdpFlows, Role... targets) {
+        Map<Integer, Boolean> byIndex = new HashMap<>();
         for (Role target : targets) {
             for (Family family : Family.values()) {
-                out.put(index(target, family), keepsDatagrams);
+                byIndex.put(index(target, family), keepsUdpFlows);
             }
         }
-        return withWithheld(out);
+        return withWithheld(byIndex);
     }
 
-    public Setup withWithheld(Map<Integer, Boolean> others) {
+    public Setup withWithheld(Map<Integer, Boolean> newWithheld) {
         return new Setup(
                 listeners,
                 routes,
@@ -307,14 +307,14 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
-                Map.copyOf(others),
+                Map.copyOf(newWithheld),
                 guards,
-                names);
+                sniRoutes);
     }
 
-    public Setup withGuards(Settings.Guards others) {
+    public Setup withGuards(Settings.Guards newGuards) {
         return new Setup(
                 listeners,
                 routes,
@@ -324,14 +324,14 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
-                others,
-                names);
+                newGuards,
+                sniRoutes);
     }
 
-    public Setup withNames(SniRoute... others) {
+    public Setup withSniRoutes(SniRoute... newRoutes) {
         return new Setup(
                 listeners,
                 routes,
@@ -341,15 +341,15 @@ public record Setup(
                 totals,
                 buckets,
                 highWatermark,
-                full,
+                maxFlows,
                 limits,
                 withheld,
                 guards,
-                List.of(others));
+                List.of(newRoutes));
     }
 
-    boolean hasNames(int proxy) {
-        return names.stream().anyMatch(route -> route.proxy() == proxy);
+    boolean hasSniRoutes(int proxy) {
+        return sniRoutes.stream().anyMatch(route -> route.proxy() == proxy);
     }
 
     public boolean hasRoutes(int proxy) {

@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.ANYWHERE;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
@@ -27,171 +27,171 @@ final class SharedPortRows {
         return List.of(
                 Row.of(
                                 "a retransmitted SYN goes to another target if its target has the port through another VIP",
-                                story -> {
-                                    story.handshake();
-                                    Packet syn = begun(story);
-                                    story.node(setup -> setup.sending(Setup.OTHER_GROUP, TARGET, TARGET, OTHER_TARGET));
-                                    story.client(syn)
+                                script -> {
+                                    script.handshake();
+                                    Packet syn = sendSynToOtherVip(script);
+                                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, TARGET, TARGET, OTHER_TARGET));
+                                    script.fromClient(syn)
                                             .counting(OTHER_TARGET, Count.SYNS)
-                                            .sent(story.forwarded(syn, OTHER_TARGET));
-                                    story.client(syn).sent(story.forwarded(syn, OTHER_TARGET));
-                                    Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
-                                    story.leaves(story.target(synAck), story.returned(synAck, OTHER_VIP, CLIENT));
-                                    Packet ack = story.tcp(CLIENT, OTHER_VIP, ACK);
-                                    story.client(ack)
+                                            .sent(script.forwarded(syn, OTHER_TARGET));
+                                    script.fromClient(syn).sent(script.forwarded(syn, OTHER_TARGET));
+                                    Packet synAck = script.synAck(OTHER_TARGET, CLIENT);
+                                    script.expectSent(script.fromTarget(synAck), script.returned(synAck, OTHER_VIP, CLIENT));
+                                    Packet ack = script.tcp(CLIENT, OTHER_VIP, ACK);
+                                    script.fromClient(ack)
                                             .counting(OTHER_TARGET, Count.HANDSHAKES)
                                             .confirming(OTHER_TARGET, Setup.OTHER_PROXY)
-                                            .sent(story.forwarded(ack, OTHER_TARGET));
-                                    story.answers(story.tcp(TARGET, CLIENT, ACK));
-                                    story.asks(story.tcp(CLIENT, VIP, ACK));
+                                            .sent(script.forwarded(ack, OTHER_TARGET));
+                                    script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                                 })
-                        .everywhere(),
-                Row.of("a retransmitted SYN with a port conflict follows the current weights", story -> {
-                    story.handshake();
-                    Packet syn = begun(story);
-                    story.node(setup -> setup.sending(Setup.OTHER_GROUP, OTHER_TARGET));
-                    story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
+                        .atAllHooks(),
+                Row.of("a retransmitted SYN with a port conflict follows the current weights", script -> {
+                    script.handshake();
+                    Packet syn = sendSynToOtherVip(script);
+                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, OTHER_TARGET));
+                    script.fromClient(syn).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(syn, OTHER_TARGET));
                 }),
-                Row.of("targets that already have the client's port are skipped", story -> {
-                    story.handshake();
-                    Packet syn = begun(story);
-                    story.node(setup -> setup.sending(Setup.OTHER_GROUP, OTHER_TARGET));
-                    story.client(syn).counting(OTHER_TARGET, Count.SYNS).sent(story.forwarded(syn, OTHER_TARGET));
-                    Packet synAck = story.synAck(OTHER_TARGET, CLIENT);
-                    story.target(synAck).sent(story.returned(synAck, OTHER_VIP, CLIENT));
-                    Packet ack = story.tcp(CLIENT, OTHER_VIP, ACK);
-                    story.client(ack)
+                Row.of("targets that already have the client's port are skipped", script -> {
+                    script.handshake();
+                    Packet syn = sendSynToOtherVip(script);
+                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, OTHER_TARGET));
+                    script.fromClient(syn).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(syn, OTHER_TARGET));
+                    Packet synAck = script.synAck(OTHER_TARGET, CLIENT);
+                    script.fromTarget(synAck).sent(script.returned(synAck, OTHER_VIP, CLIENT));
+                    Packet ack = script.tcp(CLIENT, OTHER_VIP, ACK);
+                    script.fromClient(ack)
                             .counting(OTHER_TARGET, Count.HANDSHAKES)
                             .confirming(OTHER_TARGET, Setup.OTHER_PROXY)
-                            .sent(story.forwarded(ack, OTHER_TARGET));
-                    Packet third = story.syn(CLIENT, ANYWHERE);
-                    story.client(third).counting(Count.SYNS).sent(story.forwarded(third));
-                    story.weights(TARGET, OTHER_TARGET, TARGET, OTHER_TARGET, THIRD_TARGET);
-                    story.client(third).counting(THIRD_TARGET, Count.SYNS).sent(story.forwarded(third, THIRD_TARGET));
+                            .sent(script.forwarded(ack, OTHER_TARGET));
+                    Packet thirdSyn = script.syn(CLIENT, NON_VIP);
+                    script.fromClient(thirdSyn).counting(Count.SYNS).sent(script.forwarded(thirdSyn));
+                    script.setTargets(TARGET, OTHER_TARGET, TARGET, OTHER_TARGET, THIRD_TARGET);
+                    script.fromClient(thirdSyn).counting(THIRD_TARGET, Count.SYNS).sent(script.forwarded(thirdSyn, THIRD_TARGET));
                 }),
-                Row.of("a retransmitted SYN is dropped if every target has the port through another VIP", story -> {
-                            story.handshake();
-                            Packet syn = begun(story);
-                            story.client(syn).dropped(Reason.REPLY_TAKEN);
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.later(Setup.ESTABLISHED_SECONDS + 1);
-                            story.answers(story.tcp(TARGET, CLIENT, ACK));
-                            story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
-                            story.client(syn).dropped(Reason.REPLY_TAKEN);
+                Row.of("a retransmitted SYN is dropped if every target has the port through another VIP", script -> {
+                            script.handshake();
+                            Packet syn = sendSynToOtherVip(script);
+                            script.fromClient(syn).dropped(Reason.REPLY_TAKEN);
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
+                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                            script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
+                            script.fromClient(syn).dropped(Reason.REPLY_TAKEN);
                         })
                         .counting(Reason.REPLY_TAKEN),
                 Row.of(
                                 "a second datagram goes to another target if its target has the port through another VIP",
-                                story -> {
-                                    otherVip(story);
-                                    story.exchange();
-                                    Packet other = story.udp(CLIENT, OTHER_VIP);
-                                    story.asks(other);
-                                    story.node(setup -> setup.sending(Setup.OTHER_GROUP, TARGET, OTHER_TARGET));
-                                    story.later(1.1);
-                                    story.client(other).sent(story.forwarded(other, OTHER_TARGET));
-                                    assertThat(story.halfOpen(CLIENT, OTHER_VIP, UDP)
+                                script -> {
+                                    addOtherVip(script);
+                                    script.establishUdp();
+                                    Packet viaOtherVip = script.udp(CLIENT, OTHER_VIP);
+                                    script.sendRequest(viaOtherVip);
+                                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, TARGET, OTHER_TARGET));
+                                    script.advanceTime(1.1);
+                                    script.fromClient(viaOtherVip).sent(script.forwarded(viaOtherVip, OTHER_TARGET));
+                                    assertThat(script.halfOpen(CLIENT, OTHER_VIP, UDP)
                                                     .orElseThrow()
                                                     .state())
                                             .isEqualTo(State.UDP_NEW);
-                                    Packet answer = story.udp(OTHER_TARGET, CLIENT);
-                                    story.leaves(story.target(answer), story.returned(answer, OTHER_VIP, CLIENT));
-                                    story.client(other)
+                                    Packet reply = script.udp(OTHER_TARGET, CLIENT);
+                                    script.expectSent(script.fromTarget(reply), script.returned(reply, OTHER_VIP, CLIENT));
+                                    script.fromClient(viaOtherVip)
                                             .confirming(OTHER_TARGET, Setup.OTHER_PROXY)
-                                            .sent(story.forwarded(other, OTHER_TARGET));
-                                    story.answers(story.udp(TARGET, CLIENT));
+                                            .sent(script.forwarded(viaOtherVip, OTHER_TARGET));
+                                    script.sendReply(script.udp(TARGET, CLIENT));
                                 })
-                        .everywhere(),
-                Row.of("one target never serves one client port for two VIPs", story -> {
-                            otherVip(story);
-                            story.exchange();
-                            Packet other = story.udp(CLIENT, OTHER_VIP);
-                            story.asks(other);
-                            story.client(other).dropped(Reason.REPLY_TAKEN);
-                            story.later(1.1);
-                            story.client(other).dropped(Reason.REPLY_TAKEN);
-                            story.answers(story.udp(TARGET, CLIENT));
+                        .atAllHooks(),
+                Row.of("one target never serves one client port for two VIPs", script -> {
+                            addOtherVip(script);
+                            script.establishUdp();
+                            Packet viaOtherVip = script.udp(CLIENT, OTHER_VIP);
+                            script.sendRequest(viaOtherVip);
+                            script.fromClient(viaOtherVip).dropped(Reason.REPLY_TAKEN);
+                            script.advanceTime(1.1);
+                            script.fromClient(viaOtherVip).dropped(Reason.REPLY_TAKEN);
+                            script.sendReply(script.udp(TARGET, CLIENT));
                         })
                         .counting(Reason.REPLY_TAKEN),
-                Row.of("a handshake is refused if the conflicting connection turns out to be alive", story -> {
-                            story.handshake();
-                            story.later(2);
-                            story.answers(story.tcp(TARGET, CLIENT, RST));
-                            Packet syn = begun(story);
-                            Packet synAck = story.synAck(TARGET, CLIENT);
-                            story.target(synAck).sent(story.returned(synAck, OTHER_VIP, CLIENT));
-                            story.later(1.2);
-                            story.asks(story.tcp(CLIENT, VIP, ACK));
-                            story.client(story.tcp(CLIENT, OTHER_VIP, ACK)).dropped(Reason.REPLY_TAKEN);
-                            story.client(syn).dropped(Reason.REPLY_TAKEN);
+                Row.of("a handshake is refused if the conflicting connection turns out to be alive", script -> {
+                            script.handshake();
+                            script.advanceTime(2);
+                            script.sendReply(script.tcp(TARGET, CLIENT, RST));
+                            Packet syn = sendSynToOtherVip(script);
+                            Packet synAck = script.synAck(TARGET, CLIENT);
+                            script.fromTarget(synAck).sent(script.returned(synAck, OTHER_VIP, CLIENT));
+                            script.advanceTime(1.2);
+                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                            script.fromClient(script.tcp(CLIENT, OTHER_VIP, ACK)).dropped(Reason.REPLY_TAKEN);
+                            script.fromClient(syn).dropped(Reason.REPLY_TAKEN);
                         })
                         .counting(Reason.REPLY_TAKEN),
                 Row.of(
                                 "a forged packet cannot redirect the replies of a connection that found the table full to another VIP",
-                                story -> {
-                                    otherVip(story);
-                                    story.node(setup -> setup.withFull(0).withBuckets(1));
-                                    Packet first = story.syn(OTHER_CLIENT, VIP);
-                                    story.client(first).counting(Count.SYNS).sent(story.forwarded(first));
-                                    HandshakeRows.opened(story);
-                                    Packet ack = story.tcp(CLIENT, VIP, ACK);
-                                    story.client(ack)
-                                            .noting(Reason.TABLE_FULL)
+                                script -> {
+                                    addOtherVip(script);
+                                    script.configure(setup -> setup.withMaxFlows(0).withBuckets(1));
+                                    Packet first = script.syn(OTHER_CLIENT, VIP);
+                                    script.fromClient(first).counting(Count.SYNS).sent(script.forwarded(first));
+                                    HandshakeRows.startHandshake(script);
+                                    Packet ack = script.tcp(CLIENT, VIP, ACK);
+                                    script.fromClient(ack)
+                                            .withReason(Reason.TABLE_FULL)
                                             .counting(Count.HANDSHAKES)
-                                            .sent(story.forwarded(ack));
-                                    Packet reset = story.tcp(OTHER_CLIENT, VIP, RST);
-                                    story.client(reset)
+                                            .sent(script.forwarded(ack));
+                                    Packet reset = script.tcp(OTHER_CLIENT, VIP, RST);
+                                    script.fromClient(reset)
                                             // The RST deletes OTHER_CLIENT's flow, which leaves an empty slot in the
                                             // hash bucket. Lookups must search past that slot to find CLIENT's flow.
-                                            .sent(story.forwarded(reset));
-                                    story.client(story.tcp(CLIENT, OTHER_VIP, ACK))
+                                            .sent(script.forwarded(reset));
+                                    script.fromClient(script.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);
-                                    story.client(story.syn(CLIENT, OTHER_VIP)).dropped(Reason.REPLY_TAKEN);
-                                    Packet data = story.tcp(TARGET, CLIENT, ACK);
-                                    story.target(data).noting(Reason.TABLE_FULL).sent(story.returned(data));
+                                    script.fromClient(script.syn(CLIENT, OTHER_VIP)).dropped(Reason.REPLY_TAKEN);
+                                    Packet data = script.tcp(TARGET, CLIENT, ACK);
+                                    script.fromTarget(data).withReason(Reason.TABLE_FULL).sent(script.returned(data));
                                 })
                         .counting(Reason.TABLE_FULL, Reason.REPLY_TAKEN),
                 Row.of(
                                 "a client's first SYN goes elsewhere if a handshake from its port is pending at its target",
-                                story -> {
-                                    otherVip(story);
-                                    Packet forged = story.syn(CLIENT, OTHER_VIP);
-                                    story.client(forged).counting(Count.SYNS).sent(story.forwarded(forged));
-                                    story.client(story.syn(CLIENT, VIP)).dropped(Reason.REPLY_TAKEN);
-                                    story.weights(TARGET, TARGET, OTHER_TARGET);
-                                    story.handshake(CLIENT, VIP, OTHER_TARGET);
-                                    Packet data = story.tcp(OTHER_TARGET, CLIENT, ACK);
-                                    story.target(data).sent(story.returned(data));
+                                script -> {
+                                    addOtherVip(script);
+                                    Packet forged = script.syn(CLIENT, OTHER_VIP);
+                                    script.fromClient(forged).counting(Count.SYNS).sent(script.forwarded(forged));
+                                    script.fromClient(script.syn(CLIENT, VIP)).dropped(Reason.REPLY_TAKEN);
+                                    script.setTargets(TARGET, TARGET, OTHER_TARGET);
+                                    script.handshake(CLIENT, VIP, OTHER_TARGET);
+                                    Packet data = script.tcp(OTHER_TARGET, CLIENT, ACK);
+                                    script.fromTarget(data).sent(script.returned(data));
                                 })
                         .counting(Reason.REPLY_TAKEN),
                 Row.of(
                                 "a client's first datagram goes elsewhere if a flow from its port is pending at its target",
-                                story -> {
-                                    otherVip(story);
-                                    Packet forged = story.udp(CLIENT, OTHER_VIP);
-                                    story.asks(forged);
-                                    Packet question = story.udp(CLIENT, VIP);
-                                    story.client(question).dropped(Reason.REPLY_TAKEN);
-                                    story.weights(TARGET, OTHER_TARGET);
-                                    story.client(question).sent(story.forwarded(question, OTHER_TARGET));
-                                    Packet answer = story.udp(OTHER_TARGET, CLIENT);
-                                    story.target(answer).sent(story.returned(answer));
-                                    Packet other = story.udp(TARGET, CLIENT);
-                                    story.target(other).sent(story.returned(other, OTHER_VIP, CLIENT));
+                                script -> {
+                                    addOtherVip(script);
+                                    Packet forged = script.udp(CLIENT, OTHER_VIP);
+                                    script.sendRequest(forged);
+                                    Packet request = script.udp(CLIENT, VIP);
+                                    script.fromClient(request).dropped(Reason.REPLY_TAKEN);
+                                    script.setTargets(TARGET, OTHER_TARGET);
+                                    script.fromClient(request).sent(script.forwarded(request, OTHER_TARGET));
+                                    Packet reply = script.udp(OTHER_TARGET, CLIENT);
+                                    script.fromTarget(reply).sent(script.returned(reply));
+                                    Packet viaOtherVip = script.udp(TARGET, CLIENT);
+                                    script.fromTarget(viaOtherVip).sent(script.returned(viaOtherVip, OTHER_VIP, CLIENT));
                                 })
                         .counting(Reason.REPLY_TAKEN));
     }
 
     /** Sends a SYN from CLIENT's port to OTHER_VIP, and expects it to be forwarded to TARGET. Returns the SYN. */
-    private static Packet begun(Story story) {
-        otherVip(story);
-        Packet syn = story.syn(CLIENT, OTHER_VIP);
-        story.client(syn).counting(Count.SYNS).sent(story.forwarded(syn));
+    private static Packet sendSynToOtherVip(PacketScript script) {
+        addOtherVip(script);
+        Packet syn = script.syn(CLIENT, OTHER_VIP);
+        script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
         return syn;
     }
 
-    private static void otherVip(Story story) {
-        story.node(setup -> setup.with(Setup.vip(OTHER_VIP, story.family(), Setup.OTHER_PROXY, Setup.OTHER_GROUP))
-                .sending(Setup.OTHER_GROUP, TARGET));
+    private static void addOtherVip(PacketScript script) {
+        script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.OTHER_GROUP))
+                .withTargets(Setup.OTHER_GROUP, TARGET));
     }
 }

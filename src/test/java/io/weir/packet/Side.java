@@ -1,6 +1,6 @@
 package io.weir.packet;
 
-/** The load balancer's network interfaces in the packet tests. They exist in the namespace of {@link Surroundings}. */
+/** The load balancer's network interfaces in the packet tests. They exist in the namespace of {@link PacketNamespace}. */
 public enum Side {
     /** The loopback interface of the namespace. */
     LOOPBACK("lo", 0),
@@ -9,14 +9,14 @@ public enum Side {
     /** The interface to the targets in 10.0.0.0/24. */
     SERVERS("servers0", 1500),
     /** The interface to 10.0.1.0/24, a network with one target. This interface has a smaller MTU than the others. */
-    NARROW("narrow0", 1400),
+    LOW_MTU("narrow0", 1400),
     /**
      * The interface to 10.0.2.0/24, a network with one target. Like a VLAN, this interface is stacked on another. It
      * accepts no redirected XDP frames.
      */
     UNLINKED("unlinked0", 1500),
     /** The interface to 10.0.3.0/24. It has IP forwarding disabled, and the data path is not attached to it. */
-    QUIET("quiet0", 1500);
+    UNATTACHED("quiet0", 1500);
 
     private final String device;
     private final int mtu;

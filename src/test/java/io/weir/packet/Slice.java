@@ -10,21 +10,21 @@ import java.util.stream.Stream;
 public record Slice(int group, Family family) {
 
     /**
-     * Returns the indices of the active targets if {@code taking} is true, and of the draining targets otherwise. A
+     * Returns the indices of the active targets if {@code active} is true, and of the draining targets otherwise. A
      * draining target keeps its UDP flows, but gets no new connections.
      */
-    public List<Integer> members(Setup setup, boolean taking) {
+    public List<Integer> members(Setup setup, boolean active) {
         List<Integer> table = setup.slots().getOrDefault(this, List.of());
         List<Integer> members = new ArrayList<>();
         Family targetFamily = table.isEmpty() ? family : Family.values()[table.getFirst() % 2];
         for (Role role : Role.values()) {
             int target = Setup.index(role, targetFamily);
-            boolean takes = table.contains(target) || !setup.withheld().containsKey(target);
-            if (role.isTarget() && (taking ? takes : !takes && setup.withheld().get(target))) {
+            boolean isActive = table.contains(target) || !setup.withheld().containsKey(target);
+            if (role.isTarget() && (active ? isActive : !isActive && setup.withheld().get(target))) {
                 members.add(target);
             }
         }
-        return Stream.concat(members.stream(), taking ? table.stream() : Stream.empty())
+        return Stream.concat(members.stream(), active ? table.stream() : Stream.empty())
                 .distinct()
                 .sorted()
                 .toList();

@@ -5,8 +5,8 @@ import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.TARGET;
-import static io.weir.packet.Story.CLIENT_ISN;
-import static io.weir.packet.Story.TARGET_ISN;
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * forwarded SYN, and checks that the port was available.
  */
 @KernelTest
-class SourcePortModelTest extends SurroundedTest {
+class SourcePortModelTest extends PacketNamespaceTest {
 
     private static final int PORTS = 3;
     private static final int STEPS = 6000;
@@ -47,7 +47,7 @@ class SourcePortModelTest extends SurroundedTest {
         SYN_SENT,
         ACCEPTED,
         ESTABLISHED,
-        SHADOW,
+        REPLICA,
         JUST_CLOSED,
         CLOSED
     }
@@ -75,165 +75,165 @@ class SourcePortModelTest extends SurroundedTest {
     @EnumSource(Family.class)
     void a_nat_source_port_belongs_to_one_connection_until_that_connection_closes(Family family) {
         withDataPath(STEPS, path -> {
-            path.poison(true);
-            History history = new History(new Story(family, Hook.XDP, path), path, new Random(seed));
-            path.install(Setup.usual().withBuckets(512), FullNatRows.FULL_NAT.withPorts(PORTS));
-            IntStream.range(0, STEPS).forEach(history::step);
-            assertThat(history.seen)
+            path.setPoisoned(true);
+            Simulation simulation = new Simulation(new PacketScript(family, Hook.XDP, path), path, new Random(seed));
+            path.install(Setup.defaults().withBuckets(512), FullNatRows.FULL_NAT.withPorts(PORTS));
+            IntStream.range(0, STEPS).forEach(simulation::step);
+            assertThat(simulation.coveredCases)
                     .as("seed " + seed)
                     .contains("refused", "took SYN_SENT", "took CLOSED", "promoted", "unknown", "challenged");
         });
     }
 
-    private final class History {
-        final Story story;
+    private final class Simulation {
+        final PacketScript script;
         final DataPath path;
         final Random random;
-        final Map<Integer, Connection> holders = new HashMap<>();
-        final Set<String> seen = new HashSet<>();
-        String where = "";
+        final Map<Integer, Connection> portOwners = new HashMap<>();
+        final Set<String> coveredCases = new HashSet<>();
+        String context = "";
 
-        History(Story story, DataPath path, Random random) {
-            this.story = story;
+        Simulation(PacketScript script, DataPath path, Random random) {
+            this.script = script;
             this.path = path;
             this.random = random;
         }
 
         void step(int number) {
-            where = "replay with --seed " + seed + ", step " + number;
+            context = "replay with --seed " + seed + ", step " + number;
             // Switch to new client ports every 100 steps. Flows never expire in this test, so reusing the same ports
             // would pile up old records in one bucket of the flow table until it is full.
             Client client =
                     new Client(CLIENTS.get(random.nextInt(CLIENTS.size())), 1 + number / 100 + random.nextInt(3));
-            Connection holding = holders.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
-            step(holding == null ? client : holding.client);
+            Connection portOwner = portOwners.get(Modes.FIRST_PORT + random.nextInt(2 * PORTS));
+            step(portOwner == null ? client : portOwner.client);
         }
 
         void step(Client client) {
-            Optional<Connection> known = holders.values().stream()
-                    .filter(holder -> holder.client.equals(client))
+            Optional<Connection> existing = portOwners.values().stream()
+                    .filter(owner -> owner.client.equals(client))
                     .findAny();
             int port = Modes.FIRST_PORT + random.nextInt(PORTS);
             switch (random.nextInt(12)) {
                 case 0, 1 -> {
-                    if (known.isEmpty()) {
+                    if (existing.isEmpty()) {
                         open(client);
                     }
                 }
-                case 2, 3, 4 -> request(client, known);
+                case 2, 3, 4 -> request(client, existing);
                 case 5, 6 ->
                     reply(
                             port,
-                            holders.containsKey(port) && holders.get(port).stage == Stage.SYN_SENT ? SYN | ACK : ACK);
+                            portOwners.containsKey(port) && portOwners.get(port).stage == Stage.SYN_SENT ? SYN | ACK : ACK);
                 case 7, 8 -> reply(port, ACK);
                 case 9 -> reply(port, RST);
                 case 10 -> {
-                    if (known.isEmpty()) {
-                        report(client, port);
+                    if (existing.isEmpty()) {
+                        addReplica(client, port);
                     }
                 }
                 default -> {
                     if (random.nextInt(4) == 0) {
-                        pause();
+                        advanceClock();
                     }
                 }
             }
         }
 
-        Translated packets(Client client, int port) {
-            return Translated.usual(story)
-                    .of(client.host())
+        SnatConnection packets(Client client, int port) {
+            return SnatConnection.defaults(script)
+                    .withClient(client.host())
                     .fromPort(client.port())
-                    .as(Modes.HOST, port);
+                    .withSource(Modes.HOST, port);
         }
 
-        DataPath.Passage pass(Side side, Packet packet) {
-            return path.pass(random.nextBoolean() ? Hook.XDP : Hook.INGRESS, side, packet.frame(), 0);
+        DataPath.Result runPacket(Side side, Packet packet) {
+            return path.process(random.nextBoolean() ? Hook.XDP : Hook.INGRESS, side, packet.frame(), 0);
         }
 
-        void expect(DataPath.Passage passage, byte[] frame) {
-            assertThat(passage.verdict())
-                    .as(() -> where + ": " + Dissector.text(frame) + " with " + holders)
+        void expect(DataPath.Result result, byte[] frame) {
+            assertThat(result.verdict())
+                    .as(() -> context + ": " + Dissector.describe(frame) + " with " + portOwners)
                     .isEqualTo(Hook.Verdict.SENT);
-            if (!Arrays.equals(passage.frame(), frame)) {
-                assertThat(Dissector.text(passage.frame())).as(where).isEqualTo(Dissector.text(frame));
+            if (!Arrays.equals(result.frame(), frame)) {
+                assertThat(Dissector.describe(result.frame())).as(context).isEqualTo(Dissector.describe(frame));
             }
-            assertThat(Dissector.wrongChecksums(passage.frame())).as(where).isEmpty();
+            assertThat(Dissector.wrongChecksums(result.frame())).as(context).isEmpty();
         }
 
         void open(Client client) {
-            DataPath.Passage passage = pass(Side.CLIENTS, packets(client, 0).syn());
-            Set<Stage> yielding = EnumSet.of(Stage.SYN_SENT, Stage.ACCEPTED, Stage.CLOSED);
-            if (holders.size() == PORTS
-                    && holders.values().stream().noneMatch(holder -> yielding.contains(holder.stage))) {
-                assertThat(passage.verdict()).as(where).isEqualTo(Hook.Verdict.DROPPED);
-                seen.add("refused");
+            DataPath.Result result = runPacket(Side.CLIENTS, packets(client, 0).syn());
+            Set<Stage> evictable = EnumSet.of(Stage.SYN_SENT, Stage.ACCEPTED, Stage.CLOSED);
+            if (portOwners.size() == PORTS
+                    && portOwners.values().stream().noneMatch(owner -> evictable.contains(owner.stage))) {
+                assertThat(result.verdict()).as(context).isEqualTo(Hook.Verdict.DROPPED);
+                coveredCases.add("refused");
                 return;
             }
-            if (passage.verdict() == Hook.Verdict.SENT
-                    && Tcp.in(passage.frame()).flags() == ACK) {
-                assertThat(holders).as(where).hasSize(PORTS);
-                seen.add("challenged");
-                pass(Side.CLIENTS, packets(client, 0).proof(passage.frame()));
-                passage = pass(Side.CLIENTS, packets(client, 0).syn());
+            if (result.verdict() == Hook.Verdict.SENT
+                    && Tcp.parse(result.frame()).flags() == ACK) {
+                assertThat(portOwners).as(context).hasSize(PORTS);
+                coveredCases.add("challenged");
+                runPacket(Side.CLIENTS, packets(client, 0).challengeResponse(result.frame()));
+                result = runPacket(Side.CLIENTS, packets(client, 0).syn());
             }
-            int port = Tcp.in(passage.frame()).sourcePort();
+            int port = Tcp.parse(result.frame()).sourcePort();
             expect(
-                    passage,
+                    result,
                     packets(client, port).forwarded(packets(client, port).syn()).frame());
-            assertThat(port).as(where).isBetween(Modes.FIRST_PORT, Modes.FIRST_PORT + PORTS - 1);
-            Connection earlier = holders.put(port, new Connection(client, port, Stage.SYN_SENT));
-            if (earlier != null) {
-                assertThat(earlier.stage).as(where).isIn(yielding);
-                seen.add("took " + earlier.stage);
+            assertThat(port).as(context).isBetween(Modes.FIRST_PORT, Modes.FIRST_PORT + PORTS - 1);
+            Connection evicted = portOwners.put(port, new Connection(client, port, Stage.SYN_SENT));
+            if (evicted != null) {
+                assertThat(evicted.stage).as(context).isIn(evictable);
+                coveredCases.add("took " + evicted.stage);
             }
         }
 
-        void request(Client client, Optional<Connection> known) {
-            Translated packets =
-                    packets(client, known.map(connection -> connection.port).orElse(0));
-            DataPath.Passage passage = pass(Side.CLIENTS, packets.request(ACK));
-            if (known.filter(connection -> connection.stage == Stage.SYN_SENT).isPresent()) {
-                assertThat(passage.verdict()).as(where).isEqualTo(Hook.Verdict.DROPPED);
+        void request(Client client, Optional<Connection> existing) {
+            SnatConnection packets =
+                    packets(client, existing.map(connection -> connection.port).orElse(0));
+            DataPath.Result result = runPacket(Side.CLIENTS, packets.request(ACK));
+            if (existing.filter(connection -> connection.stage == Stage.SYN_SENT).isPresent()) {
+                assertThat(result.verdict()).as(context).isEqualTo(Hook.Verdict.DROPPED);
                 return;
             }
             expect(
-                    passage,
-                    known.isPresent()
+                    result,
+                    existing.isPresent()
                             ? packets.forwarded(packets.request(ACK)).frame()
-                            : Translated.reset(packets.request(ACK)));
-            known.ifPresentOrElse(connection -> advance(connection, Stage.ACCEPTED), () -> seen.add("unknown"));
+                            : SnatConnection.reset(packets.request(ACK)));
+            existing.ifPresentOrElse(connection -> advance(connection, Stage.ACCEPTED), () -> coveredCases.add("unknown"));
         }
 
         void advance(Connection connection, Stage from) {
-            if (connection.stage == Stage.SHADOW) {
-                seen.add("promoted");
+            if (connection.stage == Stage.REPLICA) {
+                coveredCases.add("promoted");
             }
-            if (connection.stage == from || connection.stage == Stage.SHADOW) {
+            if (connection.stage == from || connection.stage == Stage.REPLICA) {
                 connection.stage = Stage.ESTABLISHED;
             }
         }
 
         void reply(int port, int flags) {
-            Connection holder = holders.get(port);
-            Translated packets = packets(holder == null ? new Client(CLIENT, 1) : holder.client, port);
-            Packet reply = packets.reply(story.synAck(TARGET, CLIENT)
+            Connection owner = portOwners.get(port);
+            SnatConnection packets = packets(owner == null ? new Client(CLIENT, 1) : owner.client, port);
+            Packet reply = packets.reply(script.synAck(TARGET, CLIENT)
                     .with(new Tcp(TARGET.port(), 0, flags, TARGET_ISN, CLIENT_ISN + 1, new byte[0], new byte[0])));
-            DataPath.Passage passage = pass(Side.SERVERS, reply);
-            if (holder == null) {
-                assertThat(passage.verdict()).as(where).isEqualTo(Hook.Verdict.PASSED);
+            DataPath.Result result = runPacket(Side.SERVERS, reply);
+            if (owner == null) {
+                assertThat(result.verdict()).as(context).isEqualTo(Hook.Verdict.PASSED);
                 return;
             }
-            expect(passage, packets.returned(reply).frame());
-            boolean isHalfOpen = holder.stage == Stage.SYN_SENT || holder.stage == Stage.ACCEPTED;
+            expect(result, packets.returned(reply).frame());
+            boolean isHalfOpen = owner.stage == Stage.SYN_SENT || owner.stage == Stage.ACCEPTED;
             if (flags == RST && isHalfOpen) {
-                holders.remove(port);
+                portOwners.remove(port);
             } else if (flags == RST) {
-                holder.stage = Stage.JUST_CLOSED;
+                owner.stage = Stage.JUST_CLOSED;
             } else if (flags == (SYN | ACK)) {
-                holder.stage = Stage.ACCEPTED;
+                owner.stage = Stage.ACCEPTED;
             } else {
-                advance(holder, Stage.SHADOW);
+                advance(owner, Stage.REPLICA);
             }
         }
 
@@ -241,15 +241,15 @@ class SourcePortModelTest extends SurroundedTest {
          * Simulates a peer node that replicates a connection with this NAT source port. The replica must be stored,
          * unless an established connection already uses the port.
          */
-        void report(Client client, int port) {
-            boolean isTaken = holders.containsKey(port) && holders.get(port).stage == Stage.ESTABLISHED;
-            assertThat(path.shadows()
-                            .put(PeerFlows.PEER, List.of(packets(client, port).asPeerHasIt()))
+        void addReplica(Client client, int port) {
+            boolean isTaken = portOwners.containsKey(port) && portOwners.get(port).stage == Stage.ESTABLISHED;
+            assertThat(path.replicas()
+                            .put(PeerFlows.PEER, List.of(packets(client, port).toReplica()))
                             .stored())
-                    .as(where)
+                    .as(context)
                     .isEqualTo(isTaken ? 0 : 1);
             if (!isTaken) {
-                holders.put(port, new Connection(client, port, Stage.SHADOW));
+                portOwners.put(port, new Connection(client, port, Stage.REPLICA));
             }
         }
 
@@ -260,12 +260,12 @@ class SourcePortModelTest extends SurroundedTest {
          * <p>Does nothing if a connection is already CLOSED, because repeated pauses could add up to a second since its
          * RST. A packet would then reopen that connection in the data path, which this test does not model.
          */
-        void pause() {
-            if (holders.values().stream().noneMatch(holder -> holder.stage == Stage.CLOSED)) {
+        void advanceClock() {
+            if (portOwners.values().stream().noneMatch(owner -> owner.stage == Stage.CLOSED)) {
                 path.tables().age(0.3);
-                holders.values().stream()
-                        .filter(holder -> holder.stage == Stage.JUST_CLOSED)
-                        .forEach(holder -> holder.stage = Stage.CLOSED);
+                portOwners.values().stream()
+                        .filter(owner -> owner.stage == Stage.JUST_CLOSED)
+                        .forEach(owner -> owner.stage = Stage.CLOSED);
             }
         }
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @KernelTest
-class SourcePortRotationTest extends SurroundedTest {
+class SourcePortRotationTest extends PacketNamespaceTest {
 
     @ParameterizedTest
     @CsvSource({"XDP, V4, 200, 1", "XDP, V6, 128, 1", "XDP, V4, 400, 4", "INGRESS, V4, 129, 1", "INGRESS, V6, 254, 2"})
@@ -25,12 +25,12 @@ class SourcePortRotationTest extends SurroundedTest {
                 .boxed()
                 .toList();
         withDataPath(1000, path -> {
-            Story story = new Story(family, hook, path);
-            path.install(Setup.usual(), FullNatRows.FULL_NAT.withPorts(ports).withShare(shares - 1, shares));
+            PacketScript script = new PacketScript(family, hook, path);
+            path.install(Setup.defaults(), FullNatRows.FULL_NAT.withPorts(ports).withShare(shares - 1, shares));
 
             List<Integer> used = IntStream.rangeClosed(1, 2 * share.size())
                     .mapToObj(client -> portOfRefusedConnection(
-                            path, hook, Translated.usual(story).fromPort(20_000 + client)))
+                            path, hook, SnatConnection.defaults(script).fromPort(20_000 + client)))
                     .toList();
 
             assertThat(used.subList(0, share.size())).containsExactlyInAnyOrderElementsOf(share);
@@ -47,14 +47,14 @@ class SourcePortRotationTest extends SurroundedTest {
      * Simulates a connection that the target refuses, and returns its NAT source port. The refusal frees the port at
      * once. So if the next connection gets a different port, that proves that Weir rotates the ports.
      */
-    private static int portOfRefusedConnection(DataPath path, Hook hook, Translated packets) {
-        int port = Tcp.in(
-                        path.pass(hook, Side.CLIENTS, packets.syn().frame(), 0).frame())
+    private static int portOfRefusedConnection(DataPath path, Hook hook, SnatConnection packets) {
+        int port = Tcp.parse(
+                        path.process(hook, Side.CLIENTS, packets.syn().frame(), 0).frame())
                 .sourcePort();
-        path.pass(
+        path.process(
                 hook,
                 Side.SERVERS,
-                packets.as(Modes.HOST, port).reply(RST | ACK).frame(),
+                packets.withSource(Modes.HOST, port).reply(RST | ACK).frame(),
                 0);
         return port;
     }

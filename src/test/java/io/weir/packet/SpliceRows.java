@@ -30,203 +30,203 @@ final class SpliceRows {
 
     static List<Row> all() {
         return Stream.of(
-                        Tenants.everywhere(
+                        SniFixture.atAllHooks(
                                 "windows are converted correctly for any combination of window scales",
-                                (story, caller) -> {
+                                (script, client) -> {
                                     for (int scale : new int[] {SynOptions.ABSENT, 0, 7, 15}) {
-                                        for (int ofTarget : new int[] {SynOptions.ABSENT, 0, 8, 14}) {
-                                            caller.options = new SynOptions(1460, true, scale);
-                                            caller.targetOptions = new SynOptions(1460, true, ofTarget);
-                                            windows(caller);
+                                        for (int targetScale : new int[] {SynOptions.ABSENT, 0, 8, 14}) {
+                                            client.options = new SynOptions(1460, true, scale);
+                                            client.targetOptions = new SynOptions(1460, true, targetScale);
+                                            checkWindows(client);
                                         }
                                     }
                                 }),
-                        List.of(Tenants.row(
+                        List.of(SniFixture.row(
                                 "the target gets the client's SYN options, and never a larger MSS",
-                                (story, caller) -> {
+                                (script, client) -> {
                                     for (int mss :
                                             new int[] {SynOptions.ABSENT, 536, 1220, 1359, 1360, 1439, 1440, 1460, 65535
                                             }) {
-                                        for (int others = 0; others < 4; others++) {
-                                            caller.port++;
-                                            caller.options = new SynOptions(
-                                                    mss, others % 2 == 0, others < 2 ? mss % 15 : SynOptions.ABSENT);
-                                            caller.calls();
+                                        for (int variant = 0; variant < 4; variant++) {
+                                            client.port++;
+                                            client.options = new SynOptions(
+                                                    mss, variant % 2 == 0, variant < 2 ? mss % 15 : SynOptions.ABSENT);
+                                            client.expectSynToTarget();
                                         }
                                     }
                                 })),
-                        Tenants.everywhere(
-                                "sequence numbers of both ends wrap around, within the hello too", (story, caller) -> {
+                        SniFixture.atAllHooks(
+                                "sequence numbers of both ends wrap around, within the hello too", (script, client) -> {
                                     for (int isn :
                                             new int[] {-1, -2, -30, -80, Integer.MAX_VALUE - 30, 0xffffff - 30}) {
-                                        caller.port++;
-                                        caller.isn = isn;
-                                        caller.targetIsn = isn;
-                                        caller.isReplayed(50);
-                                        caller.isSettled();
+                                        client.port++;
+                                        client.isn = isn;
+                                        client.targetIsn = isn;
+                                        client.sendSplitHello(50);
+                                        client.acknowledgeReplay();
                                     }
                                 }),
-                        Tenants.everywhere(
-                                "a target may choose the cookie's value as its sequence number", (story, caller) -> {
-                                    caller.calls();
-                                    caller.targetIsn = caller.cookie;
-                                    caller.isAnswered();
+                        SniFixture.atAllHooks(
+                                "a target may choose the cookie's value as its sequence number", (script, client) -> {
+                                    client.expectSynToTarget();
+                                    client.targetIsn = client.cookie;
+                                    client.completeTargetHandshake();
                                 }),
-                        Tenants.everywhere(
+                        SniFixture.atAllHooks(
                                 "a client's SACK blocks are translated at any offset, a target's are not",
-                                SpliceRows::sacks),
-                        Tenants.everywhere(
+                                SpliceRows::checkSackBlocks),
+                        SniFixture.atAllHooks(
                                 "an ICMP error quotes the sequence number that its receiver has sent",
-                                (story, caller) -> {
-                                    caller.targetOptions = new SynOptions(1460, true, 8);
-                                    caller.connects();
-                                    Packet request = caller.forTarget(caller.request());
-                                    for (int quoted : new int[] {8, 20, 999}) {
-                                        IcmpRows.asks(
-                                                story,
+                                (script, client) -> {
+                                    client.targetOptions = new SynOptions(1460, true, 8);
+                                    client.connect();
+                                    Packet request = client.forTarget(client.request());
+                                    for (int quotedBytes : new int[] {8, 20, 999}) {
+                                        IcmpRows.assertErrorReachesTarget(
+                                                script,
                                                 ROUTER,
-                                                caller.forClient(caller.response())
-                                                        .outOf(VIP),
-                                                caller.response(),
-                                                quoted);
-                                        IcmpRows.answers(story, SERVER_ROUTER, request.toward(TARGET), request, quoted);
+                                                client.forClient(client.response())
+                                                        .withSource(VIP),
+                                                client.response(),
+                                                quotedBytes);
+                                        IcmpRows.assertErrorReachesClient(script, SERVER_ROUTER, request.withDestination(TARGET), request, quotedBytes);
                                     }
                                 }),
-                        Tenants.everywhere(
+                        SniFixture.atAllHooks(
                                 "only the first fragment of a spliced segment has its sequence numbers translated",
-                                (story, caller) -> {
-                                    caller.connects();
-                                    List<Packet> asked = story.forwarded(caller.forTarget(caller.request()))
-                                            .pieces(32);
-                                    List<Packet> heard = story.returned(caller.forClient(caller.response()))
-                                            .pieces(64);
+                                (script, client) -> {
+                                    client.connect();
+                                    List<Packet> requestFragments = script.forwarded(client.forTarget(client.request()))
+                                            .fragments(32);
+                                    List<Packet> replyFragments = script.returned(client.forClient(client.response()))
+                                            .fragments(64);
                                     for (int i = 0; i < 2; i++) {
-                                        story.client(caller.request().pieces(32).get(i))
-                                                .sent(asked.get(i));
-                                        story.leaves(
-                                                story.target(caller.response()
-                                                        .pieces(64)
+                                        script.fromClient(client.request().fragments(32).get(i))
+                                                .sent(requestFragments.get(i));
+                                        script.expectSent(
+                                                script.fromTarget(client.response()
+                                                        .fragments(64)
                                                         .get(i)),
-                                                heard.get(i));
+                                                replyFragments.get(i));
                                     }
                                 }),
-                        Tenants.everywhere("a flow stays spliced after both FINs", (story, caller) -> {
-                            caller.connects();
-                            ContestRows.closes(caller);
-                            caller.receives(caller.synAck()); // a late duplicate SYN-ACK must not reopen the flow
-                            assertThat(story.path().tables().count(Tables.State.CLOSING))
+                        SniFixture.atAllHooks("a flow stays spliced after both FINs", (script, client) -> {
+                            client.connect();
+                            SniPortReuseRows.close(client);
+                            client.sendReply(client.synAck()); // a late duplicate SYN-ACK must not reopen the flow
+                            assertThat(script.path().tables().count(Tables.State.CLOSING))
                                     .isOne();
-                            caller.talks();
+                            client.exchangeData();
                         }),
-                        Tenants.everywhere(
+                        SniFixture.atAllHooks(
                                 "in a full table a spliced flow stays unconfirmed until there is room",
-                                (story, caller) -> {
-                                    becomesGuest(story, caller);
-                                    story.path().hellos().clear();
-                                    caller.asks(story.client(caller.hello()).noting(Reason.TABLE_FULL), caller.hello());
-                                    caller.receives(
-                                            story.target(caller.response()).noting(Reason.TABLE_FULL),
-                                            caller.response());
-                                    story.node(setup -> setup.withFull(Row.ROOMY));
-                                    caller.asks(story.client(caller.request()).confirming(TARGET), caller.request());
-                                    caller.talks();
+                                (script, client) -> {
+                                    connectWithFullTable(script, client);
+                                    script.path().hellos().clear();
+                                    client.sendRequest(script.fromClient(client.hello()).withReason(Reason.TABLE_FULL), client.hello());
+                                    client.sendReply(
+                                            script.fromTarget(client.response()).withReason(Reason.TABLE_FULL),
+                                            client.response());
+                                    script.configure(setup -> setup.withMaxFlows(Row.DEFAULT_CAPACITY));
+                                    client.sendRequest(script.fromClient(client.request()).confirming(TARGET), client.request());
+                                    client.exchangeData();
                                 },
                                 Reason.TABLE_FULL),
                         List.of(
-                                Tenants.row(
+                                SniFixture.row(
                                                 "a replicated spliced flow continues with a client's packet",
-                                                (story, caller) -> {
-                                                    isCarriedByPeer(story, caller);
-                                                    caller.asks(
-                                                            story.client(caller.request())
+                                                (script, client) -> {
+                                                    addReplica(script, client);
+                                                    client.sendRequest(
+                                                            script.fromClient(client.request())
                                                                     .promoting(TARGET),
-                                                            caller.request());
-                                                    caller.talks();
+                                                            client.request());
+                                                    client.exchangeData();
                                                 })
                                         .counting(Reason.PROMOTED),
-                                Tenants.row(
+                                SniFixture.row(
                                                 "a replicated spliced flow continues with a target's packet, even without an SNI route",
-                                                (story, caller) -> {
-                                                    story.node(Setup::withNames);
-                                                    isCarriedByPeer(story, caller);
-                                                    caller.receives(
-                                                            story.target(caller.response())
+                                                (script, client) -> {
+                                                    script.configure(Setup::withSniRoutes);
+                                                    addReplica(script, client);
+                                                    client.sendReply(
+                                                            script.fromTarget(client.response())
                                                                     .promoting(TARGET),
-                                                            caller.response());
-                                                    caller.talks();
+                                                            client.response());
+                                                    client.exchangeData();
                                                 })
-                                        .everywhere()
+                                        .atAllHooks()
                                         .counting(Reason.PROMOTED)))
                 .flatMap(List::stream)
                 .toList();
     }
 
-    static void becomesGuest(Story story, Caller caller) {
-        story.node(setup -> setup.withFull(0));
-        caller.calls();
-        story.target(caller.synAck())
+    static void connectWithFullTable(PacketScript script, SniConnection client) {
+        script.configure(setup -> setup.withMaxFlows(0));
+        client.expectSynToTarget();
+        script.fromTarget(client.synAck())
                 .counting(Count.HANDSHAKES)
-                .noting(Reason.TABLE_FULL)
-                .feeding(caller.replay(caller.offeredMss))
+                .withReason(Reason.TABLE_FULL)
+                .injecting(client.replayedSegments(client.offeredMss))
                 .dropped(HELLO_TAKEN);
     }
 
-    static void isCarriedByPeer(Story story, Caller caller) {
-        caller.cookie = 0x1234_5678;
-        Flow.Splice splice = new Flow.Splice(caller.cookie - caller.targetIsn, caller.targetOptions.scale() + 1);
-        story.path()
-                .shadows()
+    static void addReplica(PacketScript script, SniConnection client) {
+        client.cookie = 0x1234_5678;
+        Flow.Splice splice = new Flow.Splice(client.cookie - client.targetIsn, client.targetOptions.scale() + 1);
+        script.path()
+                .replicas()
                 .put(
                         PeerFlows.PEER,
                         List.of(FlowCopies.withSplice(
-                                PeerFlows.flow(story.family(), CLIENT, VIP, TARGET, Transport.TCP),
+                                PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, Transport.TCP),
                                 Optional.of(splice))));
     }
 
-    private static void windows(Caller caller) {
-        caller.port++;
-        caller.connects();
+    private static void checkWindows(SniConnection client) {
+        client.port++;
+        client.connect();
         for (int window : new int[] {0, 0xffff, 511}) {
-            caller.window = window;
-            caller.targetWindow = window;
-            caller.talks();
+            client.window = window;
+            client.targetWindow = window;
+            client.exchangeData();
         }
     }
 
-    private static void sacks(Story story, Caller caller) {
-        caller.connects();
+    private static void checkSackBlocks(PacketScript script, SniConnection client) {
+        client.connect();
         for (int blocks = 1; blocks <= 4; blocks++) {
-            for (int at : new int[] {0, 1, 2, 3, 38 - 8 * blocks}) {
+            for (int nops : new int[] {0, 1, 2, 3, 38 - 8 * blocks}) {
                 Packet sent =
-                        caller.ofClient(ACK, 200, caller.cookie + 1, 9, sack(at, blocks, caller.cookie), new byte[9]);
-                Packet got = caller.ofClient(
-                        ACK, 200, caller.targetIsn + 1, 9, sack(at, blocks, caller.targetIsn), new byte[9]);
-                story.client(sent).sent(story.forwarded(got));
+                        client.clientPacket(ACK, 200, client.cookie + 1, 9, sack(nops, blocks, client.cookie), new byte[9]);
+                Packet expected = client.clientPacket(
+                        ACK, 200, client.targetIsn + 1, 9, sack(nops, blocks, client.targetIsn), new byte[9]);
+                script.fromClient(sent).sent(script.forwarded(expected));
             }
         }
-        byte[] tooLong = Arrays.copyOf(sack(2, 2, caller.cookie), 12);
-        caller.asks(caller.ofClient(ACK, 200, caller.cookie + 1, 9, tooLong, new byte[9]));
-        caller.receives(caller.response()
+        byte[] tooLong = Arrays.copyOf(sack(2, 2, client.cookie), 12);
+        client.sendRequest(client.clientPacket(ACK, 200, client.cookie + 1, 9, tooLong, new byte[9]));
+        client.sendReply(client.response()
                 .with(new Tcp(
                         TARGET.port(),
-                        caller.port,
+                        client.port,
                         ACK,
-                        caller.targetIsn + 1,
-                        caller.isn + 1,
-                        sack(2, 1, caller.isn),
+                        client.targetIsn + 1,
+                        client.isn + 1,
+                        sack(2, 1, client.isn),
                         new byte[0])));
     }
 
     /**
      * Builds TCP options: first some NOPs, then a SACK option.
      *
-     * @param at the number of NOPs
+     * @param nops the number of NOPs
      * @param blocks the number of SACK blocks
      */
-    private static byte[] sack(int at, int blocks, int isn) {
-        byte[] options = new byte[Math.ceilDiv(at + 2 + 8 * blocks, 4) * 4];
+    private static byte[] sack(int nops, int blocks, int isn) {
+        byte[] options = new byte[Math.ceilDiv(nops + 2 + 8 * blocks, 4) * 4];
         Arrays.fill(options, (byte) 1);
-        ByteBuffer option = ByteBuffer.wrap(options).position(at).put((byte) 5).put((byte) (2 + 8 * blocks));
+        ByteBuffer option = ByteBuffer.wrap(options).position(nops).put((byte) 5).put((byte) (2 + 8 * blocks));
         for (int edge = 1; edge <= 2 * blocks; edge++) {
             option.putInt(isn + 77_777 * edge);
         }

@@ -25,23 +25,23 @@ public final class Step {
     private final Family family;
     private final byte[] frame;
     private final DataPath.Outcome outcome;
-    private final Runnable done;
+    private final Runnable onChecked;
     private final Map<Reason, Long> reasons = new EnumMap<>(Reason.class);
     private final Map<Integer, Map<Count, Long>> targets = new TreeMap<>();
     private final Map<String, Long> connections = new TreeMap<>();
-    private final Hellos.Effects effects;
-    private final List<Hellos.Outcome> hellos = new ArrayList<>();
-    private List<Packet> fed = List.of();
+    private final SniTables.Effects effects;
+    private final List<SniTables.Outcome> hellos = new ArrayList<>();
+    private List<Packet> injected = List.of();
     private long flows;
     private boolean checksumsWrong;
     private Optional<Family> targetFamily = Optional.empty();
 
-    Step(Family family, byte[] frame, DataPath.Outcome outcome, Hellos.Effects effects, Runnable done) {
+    Step(Family family, byte[] frame, DataPath.Outcome outcome, SniTables.Effects effects, Runnable onChecked) {
         this.effects = effects;
         this.family = family;
         this.frame = frame;
         this.outcome = outcome;
-        this.done = done;
+        this.onChecked = onChecked;
     }
 
     /** Expects a counter of the target to increase by one. Repeated calls for the same counter add up. */
@@ -49,15 +49,15 @@ public final class Step {
         return counting(target, count, 1);
     }
 
-    public Step counting(Role target, Count count, long by) {
+    public Step counting(Role target, Count count, long delta) {
         targets.computeIfAbsent(Setup.index(target, targetFamily.orElse(family)), absent -> new EnumMap<>(Count.class))
-                .merge(count, by, (one, other) -> one + other == 0 ? null : Long.valueOf(one + other));
+                .merge(count, delta, (current, added) -> current + added == 0 ? null : Long.valueOf(current + added));
         return this;
     }
 
     /** Makes the following expectations apply to the targets of this address family. */
-    Step withTargetsOf(Family other) {
-        targetFamily = Optional.of(other);
+    Step withTargetsOf(Family newFamily) {
+        targetFamily = Optional.of(newFamily);
         return this;
     }
 
@@ -67,7 +67,7 @@ public final class Step {
     }
 
     /** Adds an expectation that the counter of this reason code increases by one. */
-    public Step noting(Reason reason) {
+    public Step withReason(Reason reason) {
         reasons.merge(reason, 1L, Long::sum);
         return this;
     }
@@ -86,7 +86,7 @@ public final class Step {
     /** Expects this node to take over a replicated flow. The takeover does not count as a new connection. */
     public Step promoting(Role target) {
         flows++;
-        return noting(Reason.PROMOTED).counting(target, Count.ACTIVE);
+        return withReason(Reason.PROMOTED).counting(target, Count.ACTIVE);
     }
 
     /** Expects the target's number of active flows to decrease by one. */
@@ -113,7 +113,7 @@ public final class Step {
      */
     void sentTo(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
-            counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.network().length);
+            counting(target, Count.PACKETS_FORWARD).counting(target, Count.BYTES_FORWARD, packet.ipBytes().length);
         }
         check(Hook.Verdict.SENT, expected);
     }
@@ -121,24 +121,24 @@ public final class Step {
     /** Expects a reply from the target to be counted, and forwarded as the frame {@code expected}. */
     void sentFrom(Role target, Packet packet, byte[] expected) {
         if (!(packet.transport() instanceof Transport.Icmp)) {
-            counting(target, Count.PACKETS_REPLY).counting(target, Count.BYTES_REPLY, packet.network().length);
+            counting(target, Count.PACKETS_REPLY).counting(target, Count.BYTES_REPLY, packet.ipBytes().length);
         }
         check(Hook.Verdict.SENT, expected);
     }
 
-    byte[] result() {
+    byte[] outputFrame() {
         return outcome.frame();
     }
 
     /** Expects the fragment to be queued unchanged until the first fragment of its datagram arrives. */
-    public void waiting() {
-        noting(Reason.FRAGMENT_EARLY);
+    public void queued() {
+        withReason(Reason.FRAGMENT_EARLY);
         check(Hook.Verdict.SENT, frame);
     }
 
     /** Expects the packet to be translated and passed to the kernel's stack, with this reason code. */
     public void rewritten(Reason reason, Packet expected) {
-        noting(reason);
+        withReason(reason);
         countPacket(expected);
         check(Hook.Verdict.PASSED, expected.frame());
     }
@@ -151,35 +151,35 @@ public final class Step {
 
     /** Expects the packet to be passed to the kernel's stack unchanged, with this reason code. */
     public void passed(Reason reason) {
-        noting(reason);
+        withReason(reason);
         check(Hook.Verdict.PASSED, frame);
     }
 
     public void dropped(Reason reason) {
-        noting(reason);
+        withReason(reason);
         assertVerdictAndCounters(Hook.Verdict.DROPPED);
     }
 
     /** Expects the packet to be rejected, with this frame as the answer. */
-    public void rejected(byte[] answer) {
-        answered(Reason.REJECTED, answer);
+    public void rejected(byte[] reply) {
+        replied(Reason.REJECTED, reply);
     }
 
-    /** Expects the data path to count this reason code, and to send {@code answer} in place of the packet. */
-    void answered(Reason reason, byte[] answer) {
-        noting(reason);
-        check(Hook.Verdict.SENT, answer);
+    /** Expects the data path to count this reason code, and to send {@code reply} in place of the packet. */
+    void replied(Reason reason, byte[] reply) {
+        withReason(reason);
+        check(Hook.Verdict.SENT, reply);
     }
 
     /** Expects a TLS ClientHello to be counted with this outcome. */
-    Step reading(Hellos.Outcome hello) {
+    Step countingHello(SniTables.Outcome hello) {
         hellos.add(hello);
         return this;
     }
 
     /** Expects the data path to inject these segments at the client-facing interface, as if the client sent them. */
-    Step feeding(List<Packet> segments) {
-        fed = segments;
+    Step injecting(List<Packet> segments) {
+        injected = segments;
         return this;
     }
 
@@ -188,7 +188,7 @@ public final class Step {
      * predict.
      */
     int sequence() {
-        return Transport.Tcp.in(outcome.frame()).sequence();
+        return Transport.Tcp.parse(outcome.frame()).sequence();
     }
 
     static void assertFrames(List<byte[]> frames, List<Packet> packets) {
@@ -196,9 +196,9 @@ public final class Step {
         if (Arrays.deepEquals(frames.toArray(), expected.toArray())) {
             return;
         }
-        assertThat(frames.stream().map(Dissector::text).toList())
+        assertThat(frames.stream().map(Dissector::describe).toList())
                 .as("injected frames")
-                .isEqualTo(expected.stream().map(Dissector::text).toList());
+                .isEqualTo(expected.stream().map(Dissector::describe).toList());
         assertThat(frames.stream().map(HexFormat.of()::formatHex).toList())
                 .isEqualTo(expected.stream().map(HexFormat.of()::formatHex).toList());
     }
@@ -210,7 +210,7 @@ public final class Step {
                     .isEmpty();
         }
         if (!Arrays.equals(outcome.frame(), expected)) { // describing frames is slow, so do it only for a failure
-            assertThat(Dissector.text(outcome.frame())).isEqualTo(Dissector.text(expected));
+            assertThat(Dissector.describe(outcome.frame())).isEqualTo(Dissector.describe(expected));
             assertThat(HexFormat.of().formatHex(outcome.frame()))
                     .as("bytes")
                     .isEqualTo(HexFormat.of().formatHex(expected));
@@ -219,14 +219,14 @@ public final class Step {
     }
 
     private void assertVerdictAndCounters(Hook.Verdict verdict) {
-        done.run();
+        onChecked.run();
         assertThat(outcome.changed().reasons()).as("reasons").isEqualTo(reasons);
         assertThat(outcome.verdict()).as("verdict").isEqualTo(verdict);
         assertThat(outcome.changed().targets()).as("counters of targets").isEqualTo(targets);
         assertThat(outcome.changed().connections()).as("connections").isEqualTo(connections);
         assertThat(outcome.changed().flows()).as("flows").isEqualTo(flows);
-        assertThat(effects.counted()).as("hellos").isEqualTo(hellos);
-        assertFrames(effects.fed(), fed);
+        assertThat(effects.outcomes()).as("hellos").isEqualTo(hellos);
+        assertFrames(effects.injected(), injected);
     }
 
     /** Adds the packet to the expected traffic counters of its target. ICMP errors are not counted. */
@@ -234,7 +234,7 @@ public final class Step {
         if (expected.transport() instanceof Transport.Icmp) {
             return;
         }
-        int bytes = expected.network().length;
+        int bytes = expected.ipBytes().length;
         boolean isForward = Arrays.stream(Role.values())
                 .anyMatch(role -> role.isTarget() && role.address(family).equals(expected.destination()));
         for (Role role : Role.values()) {
@@ -243,16 +243,16 @@ public final class Step {
             }
             if (role.address(family).equals(expected.destination())) {
                 counting(role, Count.PACKETS_FORWARD, 1).counting(role, Count.BYTES_FORWARD, bytes);
-            } else if (!isForward && role.address(family).equals(arrivedFrom(expected))) {
+            } else if (!isForward && role.address(family).equals(inputSource(expected))) {
                 counting(role, Count.PACKETS_REPLY, 1).counting(role, Count.BYTES_REPLY, bytes);
             }
         }
     }
 
     /** Returns the source IP address of the input frame. {@code expected} only supplies the number of VLAN tags. */
-    private IpAddress arrivedFrom(Packet expected) {
-        int at = 14 + 4 * expected.tags().size() + (family == Family.V4 ? 12 : 8);
-        return IpAddress.ofBytes(Arrays.copyOfRange(frame, at, at + family.bits() / 8));
+    private IpAddress inputSource(Packet expected) {
+        int offset = 14 + 4 * expected.vlanTags().size() + (family == Family.V4 ? 12 : 8);
+        return IpAddress.ofBytes(Arrays.copyOfRange(frame, offset, offset + family.bits() / 8));
     }
 
     /** Returns the source port of the TCP or UDP packet that was sent, for tests that cannot predict the port. */

@@ -9,20 +9,20 @@ import io.weir.model.IpAddress.Family;
 import java.lang.foreign.MemorySegment;
 
 /** One flow record. Its memory segments point into a copy of the flow table's bucket. */
-record StoredRecord(int place, MemorySegment flow, MemorySegment addresses) {
+record StoredRecord(int slot, MemorySegment flow, MemorySegment addresses) {
 
-    int number(Field field) {
+    int getInt(Field field) {
         return field.getInt(flow);
     }
 
     Family family() {
-        return number(FlowAbi.Flow.FAMILY) == BaseAbi.FAMILY_V4 ? Family.V4 : Family.V6;
+        return getInt(FlowAbi.Flow.FAMILY) == BaseAbi.FAMILY_V4 ? Family.V4 : Family.V6;
     }
 
-    private IpAddress address(Family family, Field word, Field whole) {
+    private IpAddress address(Family family, Field v4Field, Field v6Field) {
         return family == Family.V4
-                ? new IpAddress(Family.V4, 0, word.get(flow))
-                : Addresses.get(whole, addresses, Family.V6);
+                ? new IpAddress(Family.V4, 0, v4Field.get(flow))
+                : Addresses.get(v6Field, addresses, Family.V6);
     }
 
     IpAddress client() {
@@ -34,28 +34,28 @@ record StoredRecord(int place, MemorySegment flow, MemorySegment addresses) {
     }
 
     IpAddress target() {
-        boolean crosses = (number(FlowAbi.Flow.MODE) & FlowAbi.MODE_CROSS_FAMILY) != 0;
+        boolean isCrossFamily = (getInt(FlowAbi.Flow.MODE) & FlowAbi.MODE_CROSS_FAMILY) != 0;
         return address(
-                crosses ? Crossing.other(family()) : family(), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
+                isCrossFamily ? CrossFamilyConnection.otherFamily(family()) : family(), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
     }
 
     /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
-    Tables.Key asked() {
+    Tables.Key forwardKey() {
         return new Tables.Key(
                 client(),
-                number(FlowAbi.Flow.CLIENT_PORT),
+                getInt(FlowAbi.Flow.CLIENT_PORT),
                 vip(),
-                number(FlowAbi.Flow.VIP_PORT),
-                number(FlowAbi.Flow.PROTOCOL));
+                getInt(FlowAbi.Flow.VIP_PORT),
+                getInt(FlowAbi.Flow.PROTOCOL));
     }
 
     /** The lookup key (addresses, ports and protocol) of the packets that the target sends. */
-    Tables.Key answered() {
+    Tables.Key replyKey() {
         return new Tables.Key(
                 target(),
-                number(FlowAbi.Flow.PORT),
+                getInt(FlowAbi.Flow.PORT),
                 client(),
-                number(FlowAbi.Flow.CLIENT_PORT),
-                number(FlowAbi.Flow.PROTOCOL));
+                getInt(FlowAbi.Flow.CLIENT_PORT),
+                getInt(FlowAbi.Flow.PROTOCOL));
     }
 }

@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 record SynOptions(int mss, boolean sack, int scale) {
 
     static final int ABSENT = -1;
-    static final SynOptions USUAL = new SynOptions(1460, true, 7);
+    static final SynOptions DEFAULT = new SynOptions(1460, true, 7);
 
-    boolean scales() {
+    boolean hasScale() {
         return scale != ABSENT;
     }
 
@@ -22,9 +22,9 @@ record SynOptions(int mss, boolean sack, int scale) {
      * Returns the TCP options in an awkward but valid encoding. The options are not aligned, a timestamps option is
      * mixed in, and an end-of-list option comes last.
      */
-    byte[] offered() {
+    byte[] unalignedBytes() {
         ByteBuffer bytes = ByteBuffer.allocate(20);
-        if (scales()) {
+        if (hasScale()) {
             bytes.put(new byte[] {3, 3, (byte) scale});
         }
         // A timestamps option. Its value bytes look like other options, to catch a parser that does not skip them.
@@ -39,11 +39,11 @@ record SynOptions(int mss, boolean sack, int scale) {
     }
 
     /** Returns the TCP options in the encoding that the data path uses. */
-    byte[] written() {
+    byte[] dataPathBytes() {
         return ByteBuffer.allocate(12)
                 .putInt(0x02040000 | mss)
                 .putInt(sack ? 0x01010402 : 0x01010101)
-                .putInt(scales() ? 0x01030300 | shift() : 0x01010101)
+                .putInt(hasScale() ? 0x01030300 | shift() : 0x01010101)
                 .array();
     }
 
@@ -51,7 +51,7 @@ record SynOptions(int mss, boolean sack, int scale) {
      * Returns the client's TCP options as Weir passes them to the target. If the client sent no MSS, Weir sends the
      * default MSS (RFC 9293 section 3.7.1).
      */
-    SynOptions remembered(Family family) {
+    SynOptions withDefaultMss(Family family) {
         return new SynOptions(mss != ABSENT ? mss : family == Family.V4 ? 536 : 1220, sack, scale);
     }
 }

@@ -10,14 +10,14 @@ import java.util.Map;
  * @param flows the established flows, with one entry for each direction
  * @param halfOpen the half-open flows, excluding those of {@code :per-datagram} listeners
  * @param totals the packets and bytes of each direction of a flow
- * @param shadows the flows replicated from peers, with entries for the client-to-VIP direction only
+ * @param replicas the flows replicated from peers, with entries for the client-to-VIP direction only
  */
 public record Tables(
         Map<Key, Flow> flows,
         Map<Key, HalfOpen> halfOpen,
         Map<Key, Totals> totals,
-        Map<PieceKey, Piece> pieces,
-        Map<Key, Shadow> shadows) {
+        Map<FragmentKey, Fragment> fragments,
+        Map<Key, Replica> replicas) {
 
     /** The addresses, ports and protocol of a packet. */
     public record Key(IpAddress source, int sourcePort, IpAddress destination, int destinationPort, int protocol) {
@@ -50,36 +50,36 @@ public record Tables(
      * One direction of a flow.
      *
      * @param address the address that NAT writes into the packets
-     * @param reply whether this direction goes from the target to the client
+     * @param isReply whether this direction goes from the target to the client
      * @param proxy the proxy's ID, which is known only for the direction from the client
      * @param flags the bits of {@code enum flow_flag}
-     * @param idle the seconds since the last packet that updated the entry
-     * @param age the seconds since the handshake
+     * @param idleSeconds the seconds since the last packet that updated the entry
+     * @param ageSeconds the seconds since the handshake
      */
     public record Flow(
             IpAddress address,
             int port,
-            boolean reply,
+            boolean isReply,
             State state,
             int target,
             int proxy,
             int flags,
-            int idle,
-            int age) {}
+            int idleSeconds,
+            int ageSeconds) {}
 
     /**
      * A flow whose handshake is incomplete.
      *
      * @param acknowledgment the ACK number that the client must send in response to the target's SYN-ACK
      */
-    public record HalfOpen(State state, int target, int proxy, int acknowledgment, int idle) {}
+    public record HalfOpen(State state, int target, int proxy, int acknowledgment, int idleSeconds) {}
 
     public record Totals(long packets, long bytes) {}
 
-    /** A flow replicated from a peer. {@code age} is the number of seconds since the flow was established there. */
-    public record Shadow(IpAddress target, int targetPort, int proxy, int age) {}
+    /** A flow replicated from a peer. {@code ageSeconds} is the number of seconds since the flow was established there. */
+    public record Replica(IpAddress target, int targetPort, int proxy, int ageSeconds) {}
 
-    public record PieceKey(IpAddress source, IpAddress destination, int identification, int protocol) {}
+    public record FragmentKey(IpAddress source, IpAddress destination, int identification, int protocol) {}
 
-    public record Piece(int sourcePort, int destinationPort, int age) {}
+    public record Fragment(int sourcePort, int destinationPort, int ageSeconds) {}
 }

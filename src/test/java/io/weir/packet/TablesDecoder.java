@@ -22,22 +22,22 @@ final class TablesDecoder {
     private final Map<Tables.Key, Tables.Flow> flows = new HashMap<>();
     private final Map<Tables.Key, Tables.HalfOpen> halfOpen = new HashMap<>();
     private final Map<Tables.Key, Tables.Totals> totals = new HashMap<>();
-    private final Map<Tables.PieceKey, Tables.Piece> pieces = new HashMap<>();
-    private final Map<Tables.Key, Tables.Shadow> shadows = new HashMap<>();
+    private final Map<Tables.FragmentKey, Tables.Fragment> fragments = new HashMap<>();
+    private final Map<Tables.Key, Tables.Replica> replicas = new HashMap<>();
     private final BpfMap totalsMap;
-    private final long now;
+    private final long nowJiffies;
 
-    /** @param now the low 32 bits of the kernel's jiffies, from which ages are computed */
-    TablesDecoder(BpfMap totalsMap, long now) {
+    /** @param nowJiffies the low 32 bits of the kernel's jiffies, from which ages are computed */
+    TablesDecoder(BpfMap totalsMap, long nowJiffies) {
         this.totalsMap = totalsMap;
-        this.now = now;
+        this.nowJiffies = nowJiffies;
     }
 
     void addFlow(StoredRecord record) {
-        int state = record.number(FlowAbi.Flow.STATE);
+        int state = record.getInt(FlowAbi.Flow.STATE);
         if (state == SHADOWED) {
-            if (shadows.put(record.asked(), shadow(record)) != null) {
-                throw new AssertionError("duplicate replica: " + record.asked());
+            if (replicas.put(record.forwardKey(), replica(record)) != null) {
+                throw new AssertionError("duplicate replica: " + record.forwardKey());
             }
         } else if (isHalfOpen(state)) {
             readHalfOpen(record);
@@ -47,11 +47,11 @@ final class TablesDecoder {
     }
 
     void addFragment(MemorySegment key, MemorySegment value) {
-        pieces.put(pieceKey(key), piece(value));
+        fragments.put(fragmentKey(key), fragment(value));
     }
 
     Tables tables() {
-        return new Tables(flows, halfOpen, totals, pieces, shadows);
+        return new Tables(flows, halfOpen, totals, fragments, replicas);
     }
 
     static boolean isHalfOpen(int state) {
@@ -69,12 +69,12 @@ final class TablesDecoder {
         };
     }
 
-    private Tables.Shadow shadow(StoredRecord record) {
-        return new Tables.Shadow(
+    private Tables.Replica replica(StoredRecord record) {
+        return new Tables.Replica(
                 record.target(),
-                record.number(FlowAbi.Flow.PORT),
+                record.getInt(FlowAbi.Flow.PORT),
                 FlowRecords.proxy(record.flow()),
-                seconds(now - FlowAbi.Flow.CREATED.get(record.flow())));
+                seconds(nowJiffies - FlowAbi.Flow.CREATED.get(record.flow())));
     }
 
     /**
@@ -82,27 +82,27 @@ final class TablesDecoder {
      * while, so a live flow may have the same key. The live flow takes precedence.
      */
     private void readConfirmed(StoredRecord record) {
-        boolean gone = record.number(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
+        boolean isReplaced = record.getInt(FlowAbi.Flow.STATE) == Tables.State.REPLACED.ordinal();
         Tables.Flow forward = flow(record, false);
-        if (gone) {
-            flows.putIfAbsent(record.asked(), forward);
+        if (isReplaced) {
+            flows.putIfAbsent(record.forwardKey(), forward);
             return;
         }
-        Tables.Flow other = flows.put(record.asked(), forward);
-        if ((other != null && other.state() != Tables.State.REPLACED)
-                || flows.put(record.answered(), flow(record, true)) != null) {
-            throw new AssertionError("duplicate flow: " + record.asked());
+        Tables.Flow previous = flows.put(record.forwardKey(), forward);
+        if ((previous != null && previous.state() != Tables.State.REPLACED)
+                || flows.put(record.replyKey(), flow(record, true)) != null) {
+            throw new AssertionError("duplicate flow: " + record.forwardKey());
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment value = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
-            totalsMap.lookup(Installation.number(record.place(), arena), value);
+            totalsMap.lookup(SetupWriter.intSegment(record.slot(), arena), value);
             for (int direction = 0; direction < 2; direction++) {
                 int recent = (int) (FlowAbi.Flow.RECENT_TOTALS.get(record.flow()) >>> 32 * direction);
                 long packets = FlowAbi.FlowTotals.PACKETS.get(value, direction) + (recent >>> 22);
                 long bytes = FlowAbi.FlowTotals.BYTES.get(value, direction) + (recent & 0x3fffff);
                 if (packets > 0) {
                     totals.put(
-                            direction == FlowAbi.DIRECTION_FORWARD ? record.asked() : record.answered(),
+                            direction == FlowAbi.DIRECTION_FORWARD ? record.forwardKey() : record.replyKey(),
                             new Tables.Totals(packets, bytes));
                 }
             }
@@ -110,46 +110,46 @@ final class TablesDecoder {
     }
 
     private void readHalfOpen(StoredRecord record) {
-        int state = record.number(FlowAbi.Flow.STATE);
-        long idle = now - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
-        if (idle > Setup.jiffies(halfOpenSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
+        int state = record.getInt(FlowAbi.Flow.STATE);
+        long idleJiffies = nowJiffies - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
+        if (idleJiffies > Setup.jiffies(halfOpenTimeoutSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
             // Skip expired flows. Also skip the flows of :per-datagram listeners, because their keys are not unique.
             return;
         }
-        boolean tcp = record.number(FlowAbi.Flow.PROTOCOL) == Transport.TCP;
+        boolean isTcp = record.getInt(FlowAbi.Flow.PROTOCOL) == Transport.TCP;
         Tables.HalfOpen value = new Tables.HalfOpen(
                 Tables.State.values()[state],
-                record.number(FlowAbi.Flow.TARGET),
+                record.getInt(FlowAbi.Flow.TARGET),
                 FlowRecords.proxy(record.flow()),
-                tcp ? record.number(FlowAbi.Flow.ACKNOWLEDGMENT) : 0,
-                seconds(idle));
-        if (halfOpen.put(record.asked(), value) != null) {
-            throw new AssertionError("duplicate half-open flow: " + record.asked());
+                isTcp ? record.getInt(FlowAbi.Flow.ACKNOWLEDGMENT) : 0,
+                seconds(idleJiffies));
+        if (halfOpen.put(record.forwardKey(), value) != null) {
+            throw new AssertionError("duplicate half-open flow: " + record.forwardKey());
         }
     }
 
-    private static int halfOpenSeconds(StoredRecord record, int state) {
-        if (record.number(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
+    private static int halfOpenTimeoutSeconds(StoredRecord record, int state) {
+        if (record.getInt(FlowAbi.Flow.PROTOCOL) == Transport.UDP) {
             return Setup.UDP_SECONDS;
         }
-        boolean lasts = state == Tables.State.GUEST.ordinal()
-                || (record.number(FlowAbi.Flow.ANSWERED) & (FlowAbi.ANSWERED_UNPROVEN | ANSWERED_HEADER)) != 0;
-        return lasts ? Setup.ESTABLISHED_SECONDS : Setup.SYN_SECONDS;
+        boolean hasLongTimeout = state == Tables.State.GUEST.ordinal()
+                || (record.getInt(FlowAbi.Flow.ANSWERED) & (FlowAbi.ANSWERED_UNPROVEN | ANSWERED_HEADER)) != 0;
+        return hasLongTimeout ? Setup.ESTABLISHED_SECONDS : Setup.SYN_SECONDS;
     }
 
-    private Tables.Flow flow(StoredRecord record, boolean reply) {
+    private Tables.Flow flow(StoredRecord record, boolean isReply) {
         MemorySegment flow = record.flow();
-        int flags = record.number(FlowAbi.Flow.FLAGS);
+        int flags = record.getInt(FlowAbi.Flow.FLAGS);
         return new Tables.Flow(
-                reply ? record.vip() : record.target(),
-                record.number(reply ? FlowAbi.Flow.VIP_PORT : FlowAbi.Flow.PORT),
-                reply,
-                Tables.State.values()[record.number(FlowAbi.Flow.STATE)],
-                record.number(FlowAbi.Flow.TARGET),
-                reply ? 0 : FlowRecords.proxy(flow),
-                reply ? flags & ~FlowAbi.FLOW_REOPENING : flags,
-                seconds(now - FlowAbi.Flow.SEEN.get(flow)),
-                seconds(now - FlowAbi.Flow.CREATED.get(flow)));
+                isReply ? record.vip() : record.target(),
+                record.getInt(isReply ? FlowAbi.Flow.VIP_PORT : FlowAbi.Flow.PORT),
+                isReply,
+                Tables.State.values()[record.getInt(FlowAbi.Flow.STATE)],
+                record.getInt(FlowAbi.Flow.TARGET),
+                isReply ? 0 : FlowRecords.proxy(flow),
+                isReply ? flags & ~FlowAbi.FLOW_REOPENING : flags,
+                seconds(nowJiffies - FlowAbi.Flow.SEEN.get(flow)),
+                seconds(nowJiffies - FlowAbi.Flow.CREATED.get(flow)));
     }
 
     /** Converts a difference of jiffies, modulo 2^32, to whole seconds. */
@@ -157,21 +157,21 @@ final class TablesDecoder {
         return (int) ((jiffies & 0xffffffffL) / Setup.HZ);
     }
 
-    private static Tables.PieceKey pieceKey(MemorySegment key) {
+    private static Tables.FragmentKey fragmentKey(MemorySegment key) {
         Family family = FlowAbi.FragmentKey.FAMILY.get(key) == BaseAbi.FAMILY_V4 ? Family.V4 : Family.V6;
         // For IPv4, the 16-bit identification is in the upper half of this 32-bit field.
         int identification = FlowAbi.FragmentKey.IDENTIFICATION.getInt(key);
-        return new Tables.PieceKey(
+        return new Tables.FragmentKey(
                 Addresses.get(FlowAbi.FragmentKey.SOURCE, key, family),
                 Addresses.get(FlowAbi.FragmentKey.DESTINATION, key, family),
                 family == Family.V4 ? identification >>> 16 : identification,
                 FlowAbi.FragmentKey.PROTOCOL.getInt(key));
     }
 
-    private Tables.Piece piece(MemorySegment value) {
-        return new Tables.Piece(
+    private Tables.Fragment fragment(MemorySegment value) {
+        return new Tables.Fragment(
                 FlowAbi.Fragment.SOURCE_PORT.getInt(value),
                 FlowAbi.Fragment.DESTINATION_PORT.getInt(value),
-                seconds(now - FlowAbi.Fragment.SEEN.get(value)));
+                seconds(nowJiffies - FlowAbi.Fragment.SEEN.get(value)));
     }
 }

@@ -24,7 +24,7 @@ import java.util.List;
  */
 final class Tap implements AutoCloseable {
 
-    private static final byte[] OBJECT = Clang.object("""
+    private static final byte[] OBJECT = Clang.compileBpf("""
             #include <linux/bpf.h>
             #include <linux/pkt_cls.h>
             #include <bpf/bpf_endian.h>
@@ -52,10 +52,10 @@ final class Tap implements AutoCloseable {
             char weir_license[] SEC("license") = "GPL";
             """);
 
-    private static final int MACS = 12;
+    private static final int MAC_PAIR_BYTES = 12;
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    private final BpfProgram mark;
+    private final BpfProgram markerProgram;
     private final RingBuffer frames;
     private final TestRun marker;
 
@@ -63,12 +63,12 @@ final class Tap implements AutoCloseable {
         marker = TestRun.skb(Arrays.copyOf(Side.CLIENTS.mac().bytes(), 64), interfaceIndex, interfaceIndex);
         try (BpfObject object = BpfObject.open("tap", OBJECT)) {
             object.load();
-            mark = object.program("mark").loaded();
-            try (BpfProgram take = object.program("take").loaded();
+            markerProgram = object.program("mark").loaded();
+            try (BpfProgram captureProgram = object.program("take").loaded();
                     BpfMap ring = object.map("frames").loaded()) {
                 frames = new RingBuffer(ring);
                 TcFilter.createClsact(interfaceIndex);
-                new TcFilter(interfaceIndex, TcDirection.INGRESS, 1, 1).attach(take);
+                new TcFilter(interfaceIndex, TcDirection.INGRESS, 1, 1).attach(captureProgram);
             }
         }
     }
@@ -77,17 +77,17 @@ final class Tap implements AutoCloseable {
      * Returns the frames captured since the last call. Frames can arrive late on a busy CPU. To be sure that it has
      * them all, this method sends a marker frame and waits for the marker to arrive.
      */
-    synchronized List<byte[]> take() {
-        List<byte[]> taken = new ArrayList<>();
-        marker.on(mark);
-        long since = System.nanoTime();
-        while (!taken.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
-            if (frames.consume(record -> taken.add(frame(record)), Integer.MAX_VALUE) == 0
-                    && System.nanoTime() - since > TIMEOUT.toNanos()) {
+    synchronized List<byte[]> drain() {
+        List<byte[]> captured = new ArrayList<>();
+        marker.run(markerProgram);
+        long startNanos = System.nanoTime();
+        while (!captured.removeIf(frame -> Arrays.equals(frame, marker.packet()))) {
+            if (frames.consume(record -> captured.add(frame(record)), Integer.MAX_VALUE) == 0
+                    && System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
                 throw new AssertionError("timed out waiting for the marker frame");
             }
         }
-        return taken;
+        return captured;
     }
 
     /** Rebuilds a frame, including the VLAN tag that the kernel stores in its metadata. */
@@ -95,15 +95,15 @@ final class Tap implements AutoCloseable {
         byte[] tag = record.asSlice(4, record.get(JAVA_BYTE, 4) == 0 ? 0 : 4).toArray(JAVA_BYTE);
         byte[] bytes = record.asSlice(8, record.get(JAVA_INT, 0)).toArray(JAVA_BYTE);
         return ByteBuffer.allocate(tag.length + bytes.length)
-                .put(bytes, 0, MACS)
+                .put(bytes, 0, MAC_PAIR_BYTES)
                 .put(tag)
-                .put(bytes, MACS, bytes.length - MACS)
+                .put(bytes, MAC_PAIR_BYTES, bytes.length - MAC_PAIR_BYTES)
                 .array();
     }
 
     @Override
     public void close() {
         frames.close();
-        mark.close();
+        markerProgram.close();
     }
 }

@@ -26,11 +26,11 @@ public sealed interface Transport {
     byte[] bytes(IpAddress source, IpAddress destination);
 
     /** A copy with another source port; unchanged if the protocol has no ports. */
-    default Transport from(int port) {
+    default Transport withSourcePort(int port) {
         return this;
     }
 
-    default Transport to(int port) {
+    default Transport withDestinationPort(int port) {
         return this;
     }
 
@@ -57,32 +57,32 @@ public sealed interface Transport {
         }
 
         /** Reads the segment of a frame whose IP header has no options. */
-        static Tcp in(byte[] frame) {
+        static Tcp parse(byte[] frame) {
             ByteBuffer bytes = ByteBuffer.wrap(frame);
-            int network = bytes.getChar(12) == 0x8100 ? 18 : 14;
-            int at = network + (frame[network] >> 4 == 4 ? 20 : 40);
-            int data = at + (frame[at + 12] >> 4 & 15) * 4;
+            int ipOffset = bytes.getChar(12) == 0x8100 ? 18 : 14;
+            int offset = ipOffset + (frame[ipOffset] >> 4 == 4 ? 20 : 40);
+            int dataOffset = offset + (frame[offset + 12] >> 4 & 15) * 4;
             return new Tcp(
-                    bytes.getChar(at),
-                    bytes.getChar(at + 2),
-                    frame[at + 13] & 0xff,
-                    bytes.getInt(at + 4),
-                    bytes.getInt(at + 8),
-                    bytes.getChar(at + 14),
-                    Arrays.copyOfRange(frame, at + 20, data),
-                    Arrays.copyOfRange(frame, data, frame.length));
+                    bytes.getChar(offset),
+                    bytes.getChar(offset + 2),
+                    frame[offset + 13] & 0xff,
+                    bytes.getInt(offset + 4),
+                    bytes.getInt(offset + 8),
+                    bytes.getChar(offset + 14),
+                    Arrays.copyOfRange(frame, offset + 20, dataOffset),
+                    Arrays.copyOfRange(frame, dataOffset, frame.length));
         }
 
         /**
          * Replaces a TCP checksum of 0xffff, which XDP writes, with the usual 0x0000. Both values mean zero in one's
          * complement, and are equally valid (RFC 1624 section 5).
          */
-        static byte[] withUsualZero(byte[] frame) {
+        static byte[] normalizeZeroChecksum(byte[] frame) {
             boolean v4 = frame[14] >> 4 == 4;
-            int at = v4 ? 50 : 70;
+            int offset = v4 ? 50 : 70;
             ByteBuffer bytes = ByteBuffer.wrap(frame.clone());
-            if (frame[v4 ? 23 : 20] == TCP && at + 2 <= frame.length && bytes.getShort(at) == -1) {
-                bytes.putShort(at, (short) 0);
+            if (frame[v4 ? 23 : 20] == TCP && offset + 2 <= frame.length && bytes.getShort(offset) == -1) {
+                bytes.putShort(offset, (short) 0);
             }
             return bytes.array();
         }
@@ -97,12 +97,12 @@ public sealed interface Transport {
         }
 
         @Override
-        public Transport from(int port) {
+        public Transport withSourcePort(int port) {
             return new Tcp(port, destinationPort, flags, sequence, acknowledgment, window, options, data);
         }
 
         @Override
-        public Transport to(int port) {
+        public Transport withDestinationPort(int port) {
             return new Tcp(sourcePort, port, flags, sequence, acknowledgment, window, options, data);
         }
 
@@ -121,11 +121,11 @@ public sealed interface Transport {
         }
     }
 
-    /** A UDP datagram. If {@code checked} is false, it has no checksum. */
-    record Udp(int sourcePort, int destinationPort, boolean checked, byte[] data) implements Transport {
+    /** A UDP datagram. If {@code hasChecksum} is false, it has no checksum. */
+    record Udp(int sourcePort, int destinationPort, boolean hasChecksum, byte[] data) implements Transport {
 
-        public Udp withData(byte[] other) {
-            return new Udp(sourcePort, destinationPort, checked, other);
+        public Udp withData(byte[] newData) {
+            return new Udp(sourcePort, destinationPort, hasChecksum, newData);
         }
 
         @Override
@@ -134,13 +134,13 @@ public sealed interface Transport {
         }
 
         @Override
-        public Transport from(int port) {
-            return new Udp(port, destinationPort, checked, data);
+        public Transport withSourcePort(int port) {
+            return new Udp(port, destinationPort, hasChecksum, data);
         }
 
         @Override
-        public Transport to(int port) {
-            return new Udp(sourcePort, port, checked, data);
+        public Transport withDestinationPort(int port) {
+            return new Udp(sourcePort, port, hasChecksum, data);
         }
 
         @Override
@@ -148,7 +148,7 @@ public sealed interface Transport {
             ByteBuffer datagram = ByteBuffer.allocate(8 + data.length);
             datagram.putShort((short) sourcePort).putShort((short) destinationPort);
             datagram.putShort((short) datagram.capacity()).putShort((short) 0).put(data);
-            if (checked) {
+            if (hasChecksum) {
                 int sum = new Checksum()
                         .addPseudoHeader(source, destination, UDP, datagram.capacity())
                         .add(datagram.array())
@@ -162,9 +162,9 @@ public sealed interface Transport {
     /**
      * An ICMP or ICMPv6 message.
      *
-     * @param rest the second 32-bit word of the header, which holds the MTU or is unused
+     * @param restOfHeader the second 32-bit word of the header, which holds the MTU or is unused
      */
-    record Icmp(Family family, int type, int code, int rest, byte[] body) implements Transport {
+    record Icmp(Family family, int type, int code, int restOfHeader, byte[] body) implements Transport {
 
         @Override
         public int protocol() {
@@ -177,7 +177,7 @@ public sealed interface Transport {
             message.put((byte) type)
                     .put((byte) code)
                     .putShort((short) 0)
-                    .putInt(rest)
+                    .putInt(restOfHeader)
                     .put(body);
             Checksum sum = new Checksum().add(message.array());
             if (family == Family.V6) {

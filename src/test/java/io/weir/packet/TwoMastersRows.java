@@ -2,7 +2,7 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.OWN_TARGET;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * Test cases for ARP and neighbour discovery when two hosts claim the same IP address, as two VRRP masters do. The
- * disputed address is this host's own address, {@link Role#OWN_TARGET}.
+ * disputed address is this host's own address, {@link Role#LOCAL_TARGET}.
  */
 final class TwoMastersRows {
 
@@ -37,106 +37,106 @@ final class TwoMastersRows {
     static List<Row> all() {
         return Stream.of(
                         List.of(withoutOverride(), insideIpv4()),
-                        dropping(
+                        rowsWithDrops(
                                 "after another master's announcement, each neighbour's request is left to it", link -> {
-                                    link.passes(link.request(TARGET));
-                                    link.passes(link.announcement(OTHER_MASTER));
-                                    link.drops(link.request(TARGET));
-                                    link.drops(link.request(OTHER_TARGET));
+                                    link.expectPassed(link.request(TARGET));
+                                    link.expectPassed(link.announcement(OTHER_MASTER));
+                                    link.expectDropped(link.request(TARGET));
+                                    link.expectDropped(link.request(OTHER_TARGET));
                                 }),
-                        dropping("a retry after a second shows that the other master has failed", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("a retry after a second shows that the other master has failed", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectDropped(link.request(TARGET));
                             link.ageAnnouncements(1);
-                            link.passes(link.request(TARGET));
-                            link.passes(link.request(OTHER_TARGET));
+                            link.expectPassed(link.request(TARGET));
+                            link.expectPassed(link.request(OTHER_TARGET));
                         }),
-                        dropping("two requests in quick succession are both left to the other master", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
+                        rowsWithDrops("two requests in quick succession are both left to the other master", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
                             link.ageAnnouncements(5);
-                            link.drops(link.request(TARGET));
-                            link.drops(link.request(TARGET));
-                            link.drops(link.request(OTHER_TARGET));
+                            link.expectDropped(link.request(TARGET));
+                            link.expectDropped(link.request(TARGET));
+                            link.expectDropped(link.request(OTHER_TARGET));
                         }),
-                        dropping("frequent requests are answered half a second after the first one", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("frequent requests are answered half a second after the first one", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectDropped(link.request(TARGET));
                             link.ageAnnouncements(0.3);
-                            link.drops(link.request(TARGET));
+                            link.expectDropped(link.request(TARGET));
                             link.ageAnnouncements(0.3);
-                            link.passes(link.request(TARGET));
+                            link.expectPassed(link.request(TARGET));
                         }),
-                        dropping("a request after a new announcement does not count as a retry", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("a request after a new announcement does not count as a retry", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectDropped(link.request(TARGET));
                             link.ageAnnouncements(1);
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.drops(link.request(TARGET));
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectDropped(link.request(TARGET));
                         }),
-                        dropping("this host answers requests again after its own announcement", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.drops(link.request(TARGET));
-                            link.sends(link.announcement(OWN_MAC));
-                            link.passes(link.request(OTHER_TARGET));
+                        rowsWithDrops("this host answers requests again after its own announcement", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectDropped(link.request(TARGET));
+                            link.transmit(link.announcement(OWN_MAC));
+                            link.expectPassed(link.request(OTHER_TARGET));
                         }),
-                        dropping("a request that this host sends does not count as an announcement", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.sends(link.request(TARGET));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("a request that this host sends does not count as an announcement", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.transmit(link.request(TARGET));
+                            link.expectDropped(link.request(TARGET));
                         }),
-                        dropping("an announcement affects no unicast request, and no other interface", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.passes(link.message(false, OWN_MAC, TARGET.mac(), TARGET, OWN_TARGET));
-                            new Link(link.story, Side.SERVERS).passes(link.request(TARGET));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("an announcement affects no unicast request, and no other interface", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectPassed(link.message(false, OWN_MAC, TARGET.mac(), TARGET, LOCAL_TARGET));
+                            new Link(link.script, Side.SERVERS).expectPassed(link.request(TARGET));
+                            link.expectDropped(link.request(TARGET));
                         }),
-                        dropping("a probe for a duplicate address is always answered", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.passes(link.probe(TARGET));
-                            link.drops(link.request(TARGET));
+                        rowsWithDrops("a probe for a duplicate address is always answered", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectPassed(link.probe(TARGET));
+                            link.expectDropped(link.request(TARGET));
                         }),
-                        dropping("another master's announcement counts for a minute", link -> {
-                            link.passes(link.announcement(OTHER_MASTER));
+                        rowsWithDrops("another master's announcement counts for a minute", link -> {
+                            link.expectPassed(link.announcement(OTHER_MASTER));
                             link.ageAnnouncements(50);
-                            link.drops(link.request(TARGET));
+                            link.expectDropped(link.request(TARGET));
                             link.ageAnnouncements(11);
-                            link.passes(link.request(OTHER_TARGET));
+                            link.expectPassed(link.request(OTHER_TARGET));
                         }),
-                        passing("this host's announcement does not count on its other interfaces", link -> {
-                            Link other = new Link(link.story, Side.SERVERS);
-                            link.sends(link.announcement(OWN_MAC));
-                            other.passes(link.announcement(OWN_MAC));
-                            other.passes(link.request(TARGET));
+                        rowsWithoutDrops("this host's announcement does not count on its other interfaces", link -> {
+                            Link other = new Link(link.script, Side.SERVERS);
+                            link.transmit(link.announcement(OWN_MAC));
+                            other.expectPassed(link.announcement(OWN_MAC));
+                            other.expectPassed(link.request(TARGET));
                         }),
-                        passing("an announcement from an interface without Weir is not another master's", link -> {
-                            link.passes(link.announcement(Mac.UNATTACHED));
-                            link.passes(link.request(TARGET));
+                        rowsWithoutDrops("an announcement from an interface without Weir is not another master's", link -> {
+                            link.expectPassed(link.announcement(Mac.UNATTACHED));
+                            link.expectPassed(link.request(TARGET));
                         }),
-                        passing("requests are answered after an announcement from a shared virtual MAC", link -> {
-                            link.passes(link.announcement(OWN_MAC));
-                            link.passes(link.request(TARGET));
+                        rowsWithoutDrops("requests are answered after an announcement from a shared virtual MAC", link -> {
+                            link.expectPassed(link.announcement(OWN_MAC));
+                            link.expectPassed(link.request(TARGET));
                         }),
-                        passing("a unicast reply does not count as an announcement", link -> {
-                            link.passes(link.message(true, OWN_MAC, OTHER_MASTER, OWN_TARGET, OWN_TARGET));
-                            link.passes(link.request(TARGET));
+                        rowsWithoutDrops("a unicast reply does not count as an announcement", link -> {
+                            link.expectPassed(link.message(true, OWN_MAC, OTHER_MASTER, LOCAL_TARGET, LOCAL_TARGET));
+                            link.expectPassed(link.request(TARGET));
                         }),
-                        passing("requests for the addresses of other hosts pass", link -> {
-                            link.passes(link.message(true, link.everyone(), OTHER_MASTER, TARGET, TARGET));
-                            link.passes(link.message(false, link.everyone(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
+                        rowsWithoutDrops("requests for the addresses of other hosts pass", link -> {
+                            link.expectPassed(link.message(true, link.allHostsMac(), OTHER_MASTER, TARGET, TARGET));
+                            link.expectPassed(link.message(false, link.allHostsMac(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
                         }),
-                        passing("a node that does not replicate connections passes every request", link -> {
+                        rowsWithoutDrops("a node that does not replicate connections passes every request", link -> {
                             link.setClustered(false);
-                            link.passes(link.announcement(OTHER_MASTER));
-                            link.passes(link.request(TARGET));
+                            link.expectPassed(link.announcement(OTHER_MASTER));
+                            link.expectPassed(link.request(TARGET));
                         }))
                 .flatMap(List::stream)
                 .toList();
     }
 
     private static Row withoutOverride() {
-        return ignored(
+        return ignoredPacketRow(
                 "an advertisement without the Override flag does not count as an announcement",
-                link -> link.discovery(ADVERTISEMENT, 0, OWN_TARGET, OWN_TARGET));
+                link -> link.discovery(ADVERTISEMENT, 0, LOCAL_TARGET, LOCAL_TARGET));
     }
 
     private static Row insideIpv4() {
@@ -145,11 +145,11 @@ final class TwoMastersRows {
                 ADVERTISEMENT,
                 0,
                 OVERRIDE,
-                OWN_TARGET.address(Family.V6).bytes());
-        return ignored(
+                LOCAL_TARGET.address(Family.V6).bytes());
+        return ignoredPacketRow(
                 "an advertisement in an IPv4 packet does not count as an announcement",
-                _ -> Packet.between(Family.V4, THIRD_TARGET, OWN_TARGET, advertisement)
-                        .withHops(255));
+                _ -> Packet.between(Family.V4, THIRD_TARGET, LOCAL_TARGET, advertisement)
+                        .withTtl(255));
     }
 
     /**
@@ -158,12 +158,12 @@ final class TwoMastersRows {
      * <p>When another VRRP master really announces this host's address, the data path starts to drop neighbour
      * solicitations. So the test sends the packet, and then checks that a solicitation still passes.
      */
-    private static Row ignored(String sentence, Function<Link, Packet> packet) {
-        return rows(sentence, link -> {
-                    link.passes(packet.apply(link)
-                            .with(link.everyone(), OTHER_MASTER)
+    private static Row ignoredPacketRow(String description, Function<Link, Packet> packet) {
+        return rows(description, link -> {
+                    link.expectPassed(packet.apply(link)
+                            .with(link.allHostsMac(), OTHER_MASTER)
                             .frame());
-                    link.passes(link.request(TARGET));
+                    link.expectPassed(link.request(TARGET));
                 })
                 .stream()
                 .filter(row -> row.families().contains(Family.V6))
@@ -171,28 +171,28 @@ final class TwoMastersRows {
                 .orElseThrow();
     }
 
-    private static List<Row> dropping(String sentence, Consumer<Link> steps) {
-        return rows(sentence, steps, Reason.OTHER_MASTER);
+    private static List<Row> rowsWithDrops(String description, Consumer<Link> steps) {
+        return rows(description, steps, Reason.OTHER_MASTER);
     }
 
-    private static List<Row> passing(String sentence, Consumer<Link> steps) {
-        return rows(sentence, steps);
+    private static List<Row> rowsWithoutDrops(String description, Consumer<Link> steps) {
+        return rows(description, steps);
     }
 
     /**
      * Returns a separate test case for each address family, because the data path counts different reason codes for ARP
      * and for ICMPv6.
      */
-    private static List<Row> rows(String sentence, Consumer<Link> steps, Reason... drops) {
+    private static List<Row> rows(String description, Consumer<Link> steps, Reason... dropReasons) {
         return Stream.of(Family.values())
-                .map(family -> Row.of(sentence + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), story -> {
-                            DataPathTables.deleteAll(story.path().objects().map(MapShape.ANNOUNCEMENTS));
-                            Link link = new Link(story, Side.CLIENTS);
+                .map(family -> Row.of(description + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), script -> {
+                            DataPathTables.deleteAll(script.path().objects().map(MapShape.ANNOUNCEMENTS));
+                            Link link = new Link(script, Side.CLIENTS);
                             link.setClustered(true);
                             steps.accept(link);
                         })
                         .in(family)
-                        .counting(passedReason(family), drops))
+                        .counting(passedReason(family), dropReasons))
                 .toList();
     }
 
@@ -200,72 +200,72 @@ final class TwoMastersRows {
         return family == Family.V4 ? Reason.NOT_IP : Reason.PROTOCOL;
     }
 
-    private record Link(Story story, Side side) {
+    private record Link(PacketScript script, Side side) {
 
         void setClustered(boolean clustered) {
             try (SettingsTable settings =
-                    new SettingsTable(story.path().objects().map(MapShape.SETTINGS))) {
+                    new SettingsTable(script.path().objects().map(MapShape.SETTINGS))) {
                 settings.writeReplicates(clustered);
             }
         }
 
         void ageAnnouncements(double seconds) {
-            BpfMap map = story.path().objects().map(MapShape.ANNOUNCEMENTS);
+            BpfMap map = script.path().objects().map(MapShape.ANNOUNCEMENTS);
             map.forEach((key, time) -> map.put(key, BpfMap.word(time.get(JAVA_INT, 0) - (int) (seconds * Setup.HZ))));
         }
 
-        void passes(byte[] frame) {
-            story.at(story.hook(), side, frame).withWrongChecksums().passed(passedReason(story.family()));
+        void expectPassed(byte[] frame) {
+            script.injectAt(script.hook(), side, frame).withWrongChecksums().passed(passedReason(script.family()));
         }
 
-        void drops(byte[] frame) {
-            story.at(story.hook(), side, frame).dropped(Reason.OTHER_MASTER);
+        void expectDropped(byte[] frame) {
+            script.injectAt(script.hook(), side, frame).dropped(Reason.OTHER_MASTER);
         }
 
-        void sends(byte[] frame) {
-            story.at(Hook.EGRESS, side, frame).withWrongChecksums().passed(passedReason(story.family()));
+        void transmit(byte[] frame) {
+            script.injectAt(Hook.EGRESS, side, frame).withWrongChecksums().passed(passedReason(script.family()));
         }
 
-        Mac everyone() {
-            return new Mac(story.v4() ? 0xffff_ffff_ffffL : 0x3333_0000_0001L);
+        Mac allHostsMac() {
+            return new Mac(script.isV4() ? 0xffff_ffff_ffffL : 0x3333_0000_0001L);
         }
 
         byte[] request(Role neighbour) {
-            return message(false, everyone(), neighbour.mac(), neighbour, OWN_TARGET);
+            return message(false, allHostsMac(), neighbour.mac(), neighbour, LOCAL_TARGET);
         }
 
         /** Returns an ARP probe or a neighbour solicitation with an unspecified source address. */
         byte[] probe(Role neighbour) {
-            if (story.v4()) {
+            if (script.isV4()) {
                 return ByteBuffer.wrap(request(neighbour)).putInt(28, 0).array();
             }
-            return discovery(SOLICITATION, 0, neighbour, OWN_TARGET)
-                    .outOf(IpAddress.parse("::"), 0)
-                    .with(everyone(), neighbour.mac())
+            return discovery(SOLICITATION, 0, neighbour, LOCAL_TARGET)
+                    .withSource(IpAddress.parse("::"), 0)
+                    .with(allHostsMac(), neighbour.mac())
                     .frame();
         }
 
         byte[] announcement(Mac from) {
-            return message(true, everyone(), from, OWN_TARGET, OWN_TARGET);
+            return message(true, allHostsMac(), from, LOCAL_TARGET, LOCAL_TARGET);
         }
 
         /**
          * Builds an ARP or neighbour discovery message. A request asks for the MAC address of {@code subject}, and an
          * answer supplies it.
          */
-        byte[] message(boolean isAnswer, Mac to, Mac from, Role sender, Role subject) {
-            if (story.v4()) {
+        byte[] message(boolean isReply, Mac to, Mac from, Role sender, Role subject) {
+            if (script.isV4()) {
                 return ByteBuffer.allocate(42)
                         .put(to.bytes())
                         .put(from.bytes())
-                        .put(new byte[] {0x08, 0x06, 0, 1, 0x08, 0, 6, 4, 0, (byte) (isAnswer ? 2 : 1)})
+                        .put(new byte[] {0x08, 0x06, 0, 1, 0x08, 0, 6, 4, 0, (byte) (isReply ? 2 : 1)})
                         .put(from.bytes())
                         .put(sender.address(Family.V4).bytes())
                         .put(Mac.NONE.bytes())
                         .put(subject.address(Family.V4).bytes())
                         .array();
             }
-            return discovery(isAnswer ? ADVERTISEMENT : SOLICITATION, isAnswer ? OVERRIDE : 0, sender, subject)
+            return discovery(isReply ? ADVERTISEMENT : SOLICITATION, isReply ? OVERRIDE : 0, sender, subject)
                     .with(to, from)
                     .frame();
         }
@@ -274,8 +274,8 @@ final class TwoMastersRows {
             Transport icmp = new Transport.Icmp(
                     Family.V6, type, 0, flags, subject.address(Family.V6).bytes());
             return Packet.between(Family.V6, sender, subject, icmp)
-                    .toward(IpAddress.parse("ff02::1"), 0)
-                    .withHops(255);
+                    .withDestination(IpAddress.parse("ff02::1"), 0)
+                    .withTtl(255);
         }
     }
 }

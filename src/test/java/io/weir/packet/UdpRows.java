@@ -20,163 +20,163 @@ final class UdpRows {
 
     static List<Row> all() {
         return List.of(
-                Row.of("one datagram makes a half-open flow", story -> {
-                    story.asks(story.udp(CLIENT, VIP));
-                    assertThat(story.halfOpen(CLIENT, VIP, UDP).orElseThrow().state())
+                Row.of("one datagram makes a half-open flow", script -> {
+                    script.sendRequest(script.udp(CLIENT, VIP));
+                    assertThat(script.halfOpen(CLIENT, VIP, UDP).orElseThrow().state())
                             .isEqualTo(State.UDP_NEW);
-                    assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
+                    assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a flood of unanswered datagrams does not confirm the flow", story -> {
-                    Packet datagram = story.udp(CLIENT, VIP);
+                Row.of("a flood of unanswered datagrams does not confirm the flow", script -> {
+                    Packet datagram = script.udp(CLIENT, VIP);
                     for (int i = 0; i < 5; i++) {
-                        story.asks(datagram);
+                        script.sendRequest(datagram);
                     }
-                    assertThat(story.halfOpen(CLIENT, VIP, UDP).orElseThrow().state())
+                    assertThat(script.halfOpen(CLIENT, VIP, UDP).orElseThrow().state())
                             .isEqualTo(State.UDP_NEW);
-                    assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
+                    assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a request and its replies do not confirm the flow: the client's address may be forged", story -> {
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.answers(story.udp(TARGET, CLIENT));
-                            story.answers(story.udp(TARGET, CLIENT));
-                            assertThat(story.halfOpen(CLIENT, VIP, UDP)
+                Row.of("a request and its replies do not confirm the flow: the client's address may be forged", script -> {
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.sendReply(script.udp(TARGET, CLIENT));
+                            script.sendReply(script.udp(TARGET, CLIENT));
+                            assertThat(script.halfOpen(CLIENT, VIP, UDP)
                                             .orElseThrow()
                                             .state())
                                     .isEqualTo(State.UDP_ANSWERED);
-                            assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
+                            assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
                         })
-                        .everywhere(),
-                Row.of("the client's next datagram after a reply confirms the flow", story -> {
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.answers(story.udp(TARGET, CLIENT));
-                            story.weights(OTHER_TARGET);
-                            Packet another = story.udp(CLIENT, VIP);
-                            story.client(another).confirming(TARGET).sent(story.forwarded(another));
-                            story.asks(another);
-                            story.answers(story.udp(TARGET, CLIENT));
-                            assertThat(story.halfOpen(CLIENT, VIP, UDP)).isEmpty();
-                            assertThat(story.flow(TARGET, CLIENT, UDP)
+                        .atAllHooks(),
+                Row.of("the client's next datagram after a reply confirms the flow", script -> {
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.sendReply(script.udp(TARGET, CLIENT));
+                            script.setTargets(OTHER_TARGET);
+                            Packet secondRequest = script.udp(CLIENT, VIP);
+                            script.fromClient(secondRequest).confirming(TARGET).sent(script.forwarded(secondRequest));
+                            script.sendRequest(secondRequest);
+                            script.sendReply(script.udp(TARGET, CLIENT));
+                            assertThat(script.halfOpen(CLIENT, VIP, UDP)).isEmpty();
+                            assertThat(script.flow(TARGET, CLIENT, UDP)
                                             .orElseThrow()
                                             .state())
                                     .isEqualTo(State.ESTABLISHED);
                         })
-                        .everywhere(),
-                Row.of("a client that is never answered has its flow confirmed after a second", story -> {
-                    Packet datagram = story.udp(CLIENT, VIP);
-                    story.asks(datagram);
-                    story.weights(OTHER_TARGET);
-                    story.later(0.6);
-                    story.asks(datagram);
-                    story.later(0.6);
-                    story.client(datagram).confirming(TARGET).sent(story.forwarded(datagram));
-                    story.asks(datagram);
-                    assertThat(story.halfOpen(CLIENT, VIP, UDP)).isEmpty();
+                        .atAllHooks(),
+                Row.of("a client that is never answered has its flow confirmed after a second", script -> {
+                    Packet datagram = script.udp(CLIENT, VIP);
+                    script.sendRequest(datagram);
+                    script.setTargets(OTHER_TARGET);
+                    script.advanceTime(0.6);
+                    script.sendRequest(datagram);
+                    script.advanceTime(0.6);
+                    script.fromClient(datagram).confirming(TARGET).sent(script.forwarded(datagram));
+                    script.sendRequest(datagram);
+                    assertThat(script.halfOpen(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a target that replies to one request for longer than a second confirms the flow", story -> {
-                            story.asks(story.udp(CLIENT, VIP));
-                            Packet answer = story.udp(TARGET, CLIENT);
-                            story.answers(answer);
-                            story.later(1.1);
-                            story.leaves(story.target(answer).confirming(TARGET), story.returned(answer));
-                            story.answers(answer);
+                Row.of("a target that replies to one request for longer than a second confirms the flow", script -> {
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            Packet reply = script.udp(TARGET, CLIENT);
+                            script.sendReply(reply);
+                            script.advanceTime(1.1);
+                            script.expectSent(script.fromTarget(reply).confirming(TARGET), script.returned(reply));
+                            script.sendReply(reply);
                         })
-                        .everywhere(),
-                Row.of("above the high watermark, UDP flows stay half-open but are still forwarded", story -> {
-                            story.node(setup -> setup.withHighWatermark(1));
-                            story.handshake();
-                            Packet datagram = story.udp(CLIENT, VIP);
-                            story.asks(datagram);
-                            story.answers(story.udp(TARGET, CLIENT));
-                            story.weights(OTHER_TARGET);
+                        .atAllHooks(),
+                Row.of("above the high watermark, UDP flows stay half-open but are still forwarded", script -> {
+                            script.configure(setup -> setup.withHighWatermark(1));
+                            script.handshake();
+                            Packet datagram = script.udp(CLIENT, VIP);
+                            script.sendRequest(datagram);
+                            script.sendReply(script.udp(TARGET, CLIENT));
+                            script.setTargets(OTHER_TARGET);
                             for (int i = 0; i < 2; i++) {
-                                story.client(datagram).noting(Reason.TABLE_FULL).sent(story.forwarded(datagram));
-                                Packet answer = story.udp(TARGET, CLIENT);
-                                story.leaves(story.target(answer).noting(Reason.TABLE_FULL), story.returned(answer));
+                                script.fromClient(datagram).withReason(Reason.TABLE_FULL).sent(script.forwarded(datagram));
+                                Packet reply = script.udp(TARGET, CLIENT);
+                                script.expectSent(script.fromTarget(reply).withReason(Reason.TABLE_FULL), script.returned(reply));
                             }
-                            assertThat(story.halfOpen(CLIENT, VIP, UDP)
+                            assertThat(script.halfOpen(CLIENT, VIP, UDP)
                                             .orElseThrow()
                                             .state())
                                     .isEqualTo(State.GUEST);
-                            story.weights(TARGET);
-                            story.handshake(OTHER_CLIENT, VIP, TARGET);
+                            script.setTargets(TARGET);
+                            script.handshake(OTHER_CLIENT, VIP, TARGET);
                         })
-                        .everywhere()
+                        .atAllHooks()
                         .counting(Reason.TABLE_FULL),
-                Row.of("UDP flows get half of the table, and the rest is for TCP", story -> {
+                Row.of("UDP flows get half of the table, and the rest is for TCP", script -> {
                             // Simulate a table with room for 4 flows, so that UDP may use 2. The data path derives this
                             // limit from the high watermark, which is 3/4 of the table size.
-                            story.node(setup -> setup.withHighWatermark(3));
-                            confirm(story, 5000);
-                            confirm(story, 5001);
-                            Packet third = asked(story, 5002);
-                            story.client(third).noting(Reason.TABLE_FULL).sent(story.forwarded(third));
-                            story.handshake();
+                            script.configure(setup -> setup.withHighWatermark(3));
+                            confirm(script, 5000);
+                            confirm(script, 5001);
+                            Packet third = exchangeOnce(script, 5002);
+                            script.fromClient(third).withReason(Reason.TABLE_FULL).sent(script.forwarded(third));
+                            script.handshake();
                         })
                         .counting(Reason.TABLE_FULL),
-                Row.of("an empty group does not affect datagrams of an existing flow", story -> {
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.weights();
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.client(story.udp(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
+                Row.of("an empty group does not affect datagrams of an existing flow", script -> {
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.setTargets();
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.fromClient(script.udp(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
-                Row.of("a reply on the clients' interface does not confirm the flow", story -> {
-                            story.asks(story.udp(CLIENT, VIP));
-                            Packet forged = story.udp(TARGET, CLIENT);
-                            story.leaves(
-                                    story.here(Side.CLIENTS, forged).noting(Reason.REPLY_UNPROVEN),
-                                    story.returned(forged));
-                            story.asks(story.udp(CLIENT, VIP));
-                            assertThat(story.flow(CLIENT, VIP, UDP)).isEmpty();
+                Row.of("a reply on the clients' interface does not confirm the flow", script -> {
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            Packet forged = script.udp(TARGET, CLIENT);
+                            script.expectSent(
+                                    script.inject(Side.CLIENTS, forged).withReason(Reason.REPLY_UNPROVEN),
+                                    script.returned(forged));
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
                         })
-                        .everywhere()
+                        .atAllHooks()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a datagram continues a flow that has timed out but was not removed yet", story -> {
-                            story.exchange();
-                            story.weights(OTHER_TARGET);
-                            story.later(Setup.UDP_SECONDS + 1);
-                            story.asks(story.udp(CLIENT, VIP));
-                            story.answers(story.udp(TARGET, CLIENT));
+                Row.of("a datagram continues a flow that has timed out but was not removed yet", script -> {
+                            script.establishUdp();
+                            script.setTargets(OTHER_TARGET);
+                            script.advanceTime(Setup.UDP_SECONDS + 1);
+                            script.sendRequest(script.udp(CLIENT, VIP));
+                            script.sendReply(script.udp(TARGET, CLIENT));
                         })
-                        .everywhere(),
-                Row.of("replies keep a UDP flow alive", story -> {
-                    story.exchange();
-                    story.weights(OTHER_TARGET);
+                        .atAllHooks(),
+                Row.of("replies keep a UDP flow alive", script -> {
+                    script.establishUdp();
+                    script.setTargets(OTHER_TARGET);
                     for (int i = 0; i < 3; i++) {
-                        story.later(Setup.UDP_SECONDS - 1);
-                        story.answers(story.udp(TARGET, CLIENT));
+                        script.advanceTime(Setup.UDP_SECONDS - 1);
+                        script.sendReply(script.udp(TARGET, CLIENT));
                     }
-                    story.asks(story.udp(CLIENT, VIP));
+                    script.sendRequest(script.udp(CLIENT, VIP));
                 }),
-                Row.of("a datagram without a checksum is forwarded without one", story -> {
-                            Packet bare = unchecked(story.udp(CLIENT, VIP));
-                            story.asks(bare);
-                            story.answers(unchecked(story.udp(TARGET, CLIENT)));
+                Row.of("a datagram without a checksum is forwarded without one", script -> {
+                            Packet noChecksum = withoutChecksum(script.udp(CLIENT, VIP));
+                            script.sendRequest(noChecksum);
+                            script.sendReply(withoutChecksum(script.udp(TARGET, CLIENT)));
                         })
-                        .everywhere()
+                        .atAllHooks()
                         .in(Family.V4),
-                Row.of("a checksum that becomes zero is sent as 0xffff", story -> {
-                            story.asks(summingToZero(
-                                    story.udp(CLIENT, VIP),
-                                    story.udp(CLIENT, VIP).toward(TARGET)));
-                            Packet answer = summingToZero(
-                                    story.udp(TARGET, CLIENT),
-                                    story.udp(TARGET, CLIENT).outOf(VIP));
-                            story.answers(answer);
+                Row.of("a checksum that becomes zero is sent as 0xffff", script -> {
+                            script.sendRequest(summingToZero(
+                                    script.udp(CLIENT, VIP),
+                                    script.udp(CLIENT, VIP).withDestination(TARGET)));
+                            Packet reply = summingToZero(
+                                    script.udp(TARGET, CLIENT),
+                                    script.udp(TARGET, CLIENT).withSource(VIP));
+                            script.sendReply(reply);
                         })
-                        .everywhere(),
-                Row.of("a wrong checksum stays wrong by the same difference", story -> {
-                    byte[] frame = story.udp(CLIENT, VIP).frame();
+                        .atAllHooks(),
+                Row.of("a wrong checksum stays wrong by the same difference", script -> {
+                    byte[] frame = script.udp(CLIENT, VIP).frame();
                     frame[frame.length - 1] ^= 1;
-                    DataPath.Outcome outcome = story.path().run(story.hook(), Side.CLIENTS, frame);
+                    DataPath.Outcome outcome = script.path().run(script.hook(), Side.CLIENTS, frame);
                     assertThat(Dissector.wrongChecksums(outcome.frame())).containsExactly("udp checksum");
                     outcome.frame()[frame.length - 1] ^= 1;
                     assertThat(outcome.frame())
-                            .isEqualTo(story.forwarded(story.udp(CLIENT, VIP)).frame());
+                            .isEqualTo(script.forwarded(script.udp(CLIENT, VIP)).frame());
                 }));
     }
 
-    static Packet unchecked(Packet packet) {
+    static Packet withoutChecksum(Packet packet) {
         Transport.Udp udp = (Transport.Udp) packet.transport();
         return packet.with(new Transport.Udp(udp.sourcePort(), udp.destinationPort(), false, udp.data()));
     }
@@ -196,11 +196,11 @@ final class UdpRows {
                         .with(((Transport.Udp) translated.transport()).withData(data))
                         .transportBytes())
                 .as("the translation's checksum")
-                .startsWith(startOf(translated, data));
+                .startsWith(expectedUdpHeader(translated, data));
         return chosen;
     }
 
-    private static byte[] startOf(Packet translated, byte[] data) {
+    private static byte[] expectedUdpHeader(Packet translated, byte[] data) {
         Transport.Udp udp = ((Transport.Udp) translated.transport()).withData(data);
         return new byte[] {
             (byte) (udp.sourcePort() >>> 8),
@@ -215,15 +215,15 @@ final class UdpRows {
     }
 
     /** Sends a datagram from the given client port, lets the target answer once, and returns the datagram. */
-    private static Packet asked(Story story, int port) {
-        Packet question = story.udp(CLIENT, VIP).outOf(CLIENT.address(story.family()), port);
-        story.asks(question);
-        story.answers(story.udp(TARGET, CLIENT).toward(CLIENT.address(story.family()), port));
-        return question;
+    private static Packet exchangeOnce(PacketScript script, int port) {
+        Packet request = script.udp(CLIENT, VIP).withSource(CLIENT.address(script.family()), port);
+        script.sendRequest(request);
+        script.sendReply(script.udp(TARGET, CLIENT).withDestination(CLIENT.address(script.family()), port));
+        return request;
     }
 
-    private static void confirm(Story story, int port) {
-        Packet next = asked(story, port);
-        story.client(next).confirming(TARGET).sent(story.forwarded(next));
+    private static void confirm(PacketScript script, int port) {
+        Packet next = exchangeOnce(script, port);
+        script.fromClient(next).confirming(TARGET).sent(script.forwarded(next));
     }
 }

@@ -37,42 +37,42 @@ class CheckShareTest {
     void the_assignment_of_health_checks_to_nodes_is_stable_across_versions(String nodes, int count, String checkers) {
         ProxyTarget target = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
 
-        assertThat(CheckShare.checkers(target, names(nodes), count))
-                .containsExactlyInAnyOrderElementsOf(names(checkers));
+        assertThat(CheckerSelection.checkers(target, nodeIds(nodes), count))
+                .containsExactlyInAnyOrderElementsOf(nodeIds(checkers));
     }
 
-    private static List<NodeId> names(String names) {
+    private static List<NodeId> nodeIds(String names) {
         return Arrays.stream(names.split(" ")).map(NodeId::new).toList();
     }
 
     @Test
     void the_order_of_the_node_list_does_not_affect_which_nodes_check_a_target() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             List<NodeId> nodes = nodes(1 + random.nextInt(12));
             List<NodeId> shuffled = new ArrayList<>(nodes);
             Collections.shuffle(shuffled, random);
             int count = 2 + random.nextInt(4);
             ProxyTarget target = target(random.nextInt(1 << 16));
-            Set<NodeId> checkers = CheckShare.checkers(target, nodes, count);
+            Set<NodeId> checkers = CheckerSelection.checkers(target, nodes, count);
 
             assertThat(checkers).hasSize(Math.min(count, nodes.size()));
-            assertThat(CheckShare.checkers(target, shuffled, count)).isEqualTo(checkers);
+            assertThat(CheckerSelection.checkers(target, shuffled, count)).isEqualTo(checkers);
         });
     }
 
     @Test
     void removing_a_node_does_not_reassign_the_checks_of_other_nodes() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             List<NodeId> nodes = nodes(3 + random.nextInt(10));
-            NodeId gone = nodes.get(random.nextInt(nodes.size()));
-            List<NodeId> rest =
-                    nodes.stream().filter(node -> !node.equals(gone)).toList();
+            NodeId removed = nodes.get(random.nextInt(nodes.size()));
+            List<NodeId> remaining =
+                    nodes.stream().filter(node -> !node.equals(removed)).toList();
             ProxyTarget target = target(random.nextInt(1 << 16));
-            Set<NodeId> before = CheckShare.checkers(target, nodes, 2);
+            Set<NodeId> before = CheckerSelection.checkers(target, nodes, 2);
             Set<NodeId> kept =
-                    before.stream().filter(node -> !node.equals(gone)).collect(Collectors.toSet());
+                    before.stream().filter(node -> !node.equals(removed)).collect(Collectors.toSet());
 
-            assertThat(CheckShare.checkers(target, rest, 2)).hasSize(2).containsAll(kept);
+            assertThat(CheckerSelection.checkers(target, remaining, 2)).hasSize(2).containsAll(kept);
         });
     }
 
@@ -82,7 +82,7 @@ class CheckShareTest {
         int targets = 10_000;
         Map<NodeId, Integer> checks = new HashMap<>();
         for (int i = 0; i < targets; i++) {
-            CheckShare.checkers(target(i), nodes, 2).forEach(node -> checks.merge(node, 1, Integer::sum));
+            CheckerSelection.checkers(target(i), nodes, 2).forEach(node -> checks.merge(node, 1, Integer::sum));
         }
 
         assertThat(checks).hasSize(5);

@@ -22,10 +22,10 @@ class CircuitLoopTest {
 
     @Test
     void an_opened_circuit_breaker_stays_open_for_at_least_its_reset_timeout() {
-        Seed.times(500, CircuitLoopTest::opensSlowly);
+        Seed.runCases(500, CircuitLoopTest::assertStaysOpen);
     }
 
-    private static void opensSlowly(Random random) {
+    private static void assertStaysOpen(Random random) {
         CircuitBreaker breaker = new CircuitBreaker(
                 true,
                 1 + random.nextInt(10),
@@ -35,13 +35,13 @@ class CircuitLoopTest {
                 1 + random.nextInt(20),
                 Duration.ofMillis(1000 + random.nextInt(120_000)));
         long resetMs = breaker.resetTimeout().toMillis();
-        double badness = random.nextDouble();
+        double errorRate = random.nextDouble();
         Circuit circuit = Circuit.CLOSED;
         long openedAt = Long.MIN_VALUE / 2;
         long now = 0;
         for (int step = 0; step < 400; step++) {
             now += 100 + random.nextInt(random.nextBoolean() ? 1000 : 20_000);
-            Circuit next = circuit.on(new Event.Counted(seen(random, badness)), breaker, now)
+            Circuit next = circuit.on(new Event.Counted(randomSample(random, errorRate)), breaker, now)
                     .state();
             if (next instanceof Open != circuit instanceof Open) {
                 assertThat(now - openedAt)
@@ -56,14 +56,14 @@ class CircuitLoopTest {
         }
     }
 
-    private static Sample seen(Random random, double badness) {
+    private static Sample randomSample(Random random, double errorRate) {
         int started = random.nextInt(8);
-        int concluded = random.nextInt(8);
+        int finished = random.nextInt(8);
         int errors = 0;
-        for (int i = 0; i < concluded; i++) {
-            errors += random.nextDouble() < badness ? 1 : 0;
+        for (int i = 0; i < finished; i++) {
+            errors += random.nextDouble() < errorRate ? 1 : 0;
         }
-        return new Sample(started, concluded, errors);
+        return new Sample(started, finished, errors);
     }
 
     /** How the simulated target responds to new connections. */
@@ -74,25 +74,25 @@ class CircuitLoopTest {
         /** The target accepts each connection and resets it within a second. */
         RESETS_EARLY,
         /** The target never answers. Each error is counted 30 seconds later, when the handshake times out. */
-        ANSWERS_NOTHING
+        TIMES_OUT
     }
 
     @ParameterizedTest
     @EnumSource(names = "GOOD", mode = EnumSource.Mode.EXCLUDE)
     void the_circuit_breaker_sends_only_trial_connections_to_a_failing_target(Behavior behavior) {
-        Loop loop = new Loop(20);
-        loop.run(behavior, 120);
-        assertThat(loop.circuit).isNotInstanceOf(Closed.class);
-        long before = loop.sent;
+        Simulation simulation = new Simulation(20);
+        simulation.run(behavior, 120);
+        assertThat(simulation.circuit).isNotInstanceOf(Closed.class);
+        long before = simulation.sent;
 
-        loop.run(behavior, 600);
+        simulation.run(behavior, 600);
 
-        assertThat(loop.closings).isZero();
+        assertThat(simulation.closings).isZero();
         long trials = 600 / 30;
         // Each time the circuit is half-open, the target should get 3 trial connections. But the breaker reads the
         // counters only once a second, so allow one more second of traffic. During that second, the target gets at most
         // a quarter of its usual 20 connections.
-        assertThat(loop.sent - before).isBetween(3L, trials * (3 + 20 / 4));
+        assertThat(simulation.sent - before).isBetween(3L, trials * (3 + 20 / 4));
     }
 
     @ParameterizedTest(name = "with {0} connections a second, recovered after {1} seconds")
@@ -100,70 +100,70 @@ class CircuitLoopTest {
     void the_circuit_breaker_closes_exactly_once_after_the_target_recovers(double perSecond, int seconds) {
         for (Behavior behavior : Behavior.values()) {
             if (behavior != Behavior.GOOD) {
-                Loop loop = new Loop(perSecond);
-                loop.run(behavior, seconds);
-                assertThat(loop.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
+                Simulation simulation = new Simulation(perSecond);
+                simulation.run(behavior, seconds);
+                assertThat(simulation.circuit).as("%s", behavior).isNotInstanceOf(Closed.class);
 
                 // Run long enough for the circuit to close:
                 // - 30 s for the pending handshakes to time out
                 // - 30 s for the circuit breaker's reset timeout
                 // - 21 s for the trial traffic to ramp up while the circuit is half-open
                 // - 31 s for the results of the trial connections
-                loop.run(Behavior.GOOD, 30 + 30 + 21 + 31);
+                simulation.run(Behavior.GOOD, 30 + 30 + 21 + 31);
 
-                assertThat(loop.circuit).as("%s", behavior).isInstanceOf(Closed.class);
-                assertThat(loop.closings).as("%s", behavior).isEqualTo(1);
+                assertThat(simulation.circuit).as("%s", behavior).isInstanceOf(Closed.class);
+                assertThat(simulation.closings).as("%s", behavior).isEqualTo(1);
             }
         }
     }
 
     @Test
     void the_circuit_stays_closed_at_an_error_rate_of_25_percent() {
-        Loop loop = new Loop(50);
+        Simulation simulation = new Simulation(50);
         for (int second = 0; second < 300; second++) {
-            loop.run(second % 4 == 3 ? Behavior.REFUSES : Behavior.GOOD, 1);
+            simulation.run(second % 4 == 3 ? Behavior.REFUSES : Behavior.GOOD, 1);
         }
-        assertThat(loop.openings).isZero();
+        assertThat(simulation.openings).isZero();
     }
 
     /** Simulates a target, its circuit breaker and its connection counters in steps of one second. */
-    private static final class Loop {
-        private static final int HANDSHAKE_TIMEOUT = 30;
+    private static final class Simulation {
+        private static final int HANDSHAKE_TIMEOUT_SECONDS = 30;
 
         private final double perSecond;
         // The number of unanswered SYNs in each of the last 30 seconds, as a ring buffer.
-        private final long[] timeouts = new long[HANDSHAKE_TIMEOUT];
+        private final long[] timeouts = new long[HANDSHAKE_TIMEOUT_SECONDS];
         private Circuit circuit = Circuit.CLOSED;
         private int second;
-        private double due;
-        private long resetsToCome;
+        private double pendingSyns;
+        private long pendingResets;
         private long sent;
         private int openings;
         private int closings;
 
-        Loop(double perSecond) {
+        Simulation(double perSecond) {
             this.perSecond = perSecond;
         }
 
         void run(Behavior behavior, int seconds) {
             for (int i = 0; i < seconds; i++) {
-                turn(behavior);
+                tick(behavior);
             }
         }
 
-        private void turn(Behavior behavior) {
+        private void tick(Behavior behavior) {
             second++;
             Candidate candidate = circuit.applied(Candidate.of(100), BREAKER, second * 1000L);
-            due += candidate.exclusions().isEmpty()
+            pendingSyns += candidate.exclusions().isEmpty()
                     ? perSecond * candidate.halfOpenShare().orElse(1)
                     : 0;
-            long syns = (long) due;
-            due -= syns;
+            long syns = (long) pendingSyns;
+            pendingSyns -= syns;
             sent += syns;
-            long timedOut = timeouts[second % HANDSHAKE_TIMEOUT];
-            long earlyResets = resetsToCome;
-            timeouts[second % HANDSHAKE_TIMEOUT] = behavior == Behavior.ANSWERS_NOTHING ? syns : 0;
-            resetsToCome = behavior == Behavior.RESETS_EARLY ? syns : 0;
+            long timedOut = timeouts[second % HANDSHAKE_TIMEOUT_SECONDS];
+            long earlyResets = pendingResets;
+            timeouts[second % HANDSHAKE_TIMEOUT_SECONDS] = behavior == Behavior.TIMES_OUT ? syns : 0;
+            pendingResets = behavior == Behavior.RESETS_EARLY ? syns : 0;
             long handshakes = behavior == Behavior.GOOD || behavior == Behavior.RESETS_EARLY ? syns : 0;
             long refused = behavior == Behavior.REFUSES ? syns : 0;
             Circuit next = circuit.on(

@@ -23,12 +23,12 @@ class CircuitTest {
     private static final CircuitBreaker BREAKER =
             new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
 
-    private static final CircuitBreaker OFF =
+    private static final CircuitBreaker DISABLED =
             new CircuitBreaker(false, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofMinutes(1));
 
     @Test
     void every_event_in_every_state_follows_the_transition_table() {
-        new Matrix("""
+        new TransitionTable("""
                 state      a second  30 s       5 errors  3 good     off     ForceOpen  ForceClose  Reset
                 CLOSED     CLOSED    CLOSED     OPEN      CLOSED     CLOSED  HELD       refused     CLOSED
                 OPEN       OPEN      HALF_OPEN  OPEN      OPEN       CLOSED  HELD       CLOSED      CLOSED
@@ -48,8 +48,8 @@ class CircuitTest {
                 default -> new Event.Counted(Sample.NONE);
             };
             long now = eventName.equals("30 s") ? 30_000 : 1000;
-            return Matrix.cell(
-                    before.on(event, eventName.equals("off") ? OFF : BREAKER, now), before, CircuitTest::name);
+            return TransitionTable.cell(
+                    before.on(event, eventName.equals("off") ? DISABLED : BREAKER, now), before, CircuitTest::name);
         });
     }
 
@@ -90,16 +90,16 @@ class CircuitTest {
             counters restart after a reset         | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
-    void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(String situation, String script, String trail) {
-        List<String> seen = new ArrayList<>();
+    void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(String description, String script, String expectedStates) {
+        List<String> states = new ArrayList<>();
         Circuit circuit = Circuit.CLOSED;
         for (String step : script.split(" ")) {
-            String[] sides = step.split(":", 2);
-            circuit = circuit.on(event(sides[1]), BREAKER, Long.parseLong(sides[0]) * 1000)
+            String[] parts = step.split(":", 2);
+            circuit = circuit.on(event(parts[1]), BREAKER, Long.parseLong(parts[0]) * 1000)
                     .state();
-            seen.add(name(circuit).equals("HELD") ? "O" : name(circuit).substring(0, 1));
+            states.add(name(circuit).equals("HELD") ? "O" : name(circuit).substring(0, 1));
         }
-        assertThat(seen).containsExactly(trail.split(" "));
+        assertThat(states).containsExactly(expectedStates.split(" "));
     }
 
     @Test
@@ -143,8 +143,8 @@ class CircuitTest {
             no baseline               | 0       | 0  | 25
             """)
     void a_half_open_circuit_admits_little_traffic_at_first_and_then_doubles_it(
-            String situation, long usual, long seconds, long percent) {
-        Circuit halfOpen = new HalfOpen(Trial.start(usual, 3, 5000), usual);
+            String description, long baseline, long seconds, long percent) {
+        Circuit halfOpen = new HalfOpen(Trial.start(baseline, 3, 5000), baseline);
 
         double share = halfOpen.applied(Candidate.of(50), BREAKER, 5000 + seconds * 1000)
                 .halfOpenShare()
@@ -155,11 +155,11 @@ class CircuitTest {
 
     @Test
     void a_half_open_circuit_gets_no_more_traffic_once_all_trial_connections_have_started() {
-        Circuit filled = new HalfOpen(Trial.start(60, 3, 5000), 60)
+        Circuit allTrialsStarted = new HalfOpen(Trial.start(60, 3, 5000), 60)
                 .on(new Event.Counted(new Sample(3, 1, 0)), BREAKER, 6000)
                 .state();
 
-        assertThat(filled.applied(Candidate.of(50), BREAKER, 7000).halfOpenShare())
+        assertThat(allTrialsStarted.applied(Candidate.of(50), BREAKER, 7000).halfOpenShare())
                 .hasValue(0);
     }
 

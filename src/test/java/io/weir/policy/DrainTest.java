@@ -21,15 +21,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DrainTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final long IN_TIME = 30_999;
-    private static final long DEADLINE = 31_000;
+    private static final long BEFORE_DEADLINE_MS = 30_999;
+    private static final long DEADLINE_MS = 31_000;
 
     /** A sample drain. It started at time 1,000 ms with 10 connections, and 3 of them are still open. */
-    private static final Course COURSE = new Course(1000, TIMEOUT, 10, 3, Set.of());
+    private static final Course PROGRESS = new Course(1000, TIMEOUT, 10, 3, Set.of());
 
     @Test
     void every_drain_event_in_every_state_follows_the_transition_table() {
-        new Matrix("""
+        new TransitionTable("""
                 state      start     none left  some in time  some too late  undrain
                 DRAINING   refused   COMPLETED  DRAINING      TIMED_OUT      CANCELLED
                 COMPLETED  refused   COMPLETED  COMPLETED     COMPLETED      CANCELLED
@@ -43,8 +43,8 @@ class DrainTest {
                 case "some in time", "some too late" -> new Event.Counted(2);
                 default -> new Event.Undrain();
             };
-            return Matrix.cell(
-                    before.on(event, eventName.endsWith("late") ? DEADLINE : IN_TIME), before, DrainTest::name);
+            return TransitionTable.cell(
+                    before.on(event, eventName.endsWith("late") ? DEADLINE_MS : BEFORE_DEADLINE_MS), before, DrainTest::name);
         });
     }
 
@@ -64,20 +64,20 @@ class DrainTest {
             drain, undrain, drain      | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
             connections after the end  | 1000:0 2000:4                   | COMPLETED COMPLETED
             """)
-    void sequences_of_drain_events_lead_to_the_expected_states(String situation, String script, String trail) {
-        List<String> seen = new ArrayList<>();
+    void sequences_of_drain_events_lead_to_the_expected_states(String description, String script, String expectedStates) {
+        List<String> states = new ArrayList<>();
         Drain drain = Drain.start(new Event.Start(TIMEOUT, 10), 0);
-        for (String line : script.split(" ")) {
-            String[] sides = line.split(":");
-            Event event = switch (sides[1]) {
+        for (String step : script.split(" ")) {
+            String[] parts = step.split(":");
+            Event event = switch (parts[1]) {
                 case "START" -> new Event.Start(TIMEOUT, 2);
                 case "UNDRAIN" -> new Event.Undrain();
-                default -> new Event.Counted(Long.parseLong(sides[1]));
+                default -> new Event.Counted(Long.parseLong(parts[1]));
             };
-            drain = drain.on(event, Long.parseLong(sides[0])).state();
-            seen.add(name(drain));
+            drain = drain.on(event, Long.parseLong(parts[0])).state();
+            states.add(name(drain));
         }
-        assertThat(seen).containsExactly(trail.split(" "));
+        assertThat(states).containsExactly(expectedStates.split(" "));
     }
 
     @Test
@@ -90,7 +90,7 @@ class DrainTest {
     @Test
     void a_running_drain_has_a_deadline_and_a_finished_drain_has_an_end_time() {
         assertThat(state("DRAINING").endedAt()).isEmpty();
-        assertThat(state("DRAINING").nextChange()).hasValue(DEADLINE);
+        assertThat(state("DRAINING").nextChange()).hasValue(DEADLINE_MS);
         for (String name : List.of("COMPLETED", "TIMED_OUT", "CANCELLED")) {
             assertThat(state(name).endedAt()).hasValue(9000);
             assertThat(state(name).nextChange()).isEmpty();
@@ -105,22 +105,22 @@ class DrainTest {
 
     @Test
     void the_message_for_a_timed_out_drain_includes_the_remaining_connections() {
-        assertThat(state("DRAINING").on(new Event.Counted(2), DEADLINE).why())
+        assertThat(state("DRAINING").on(new Event.Counted(2), DEADLINE_MS).why())
                 .isEqualTo("2 connections were left after 30000 ms");
     }
 
     @Test
     void a_negative_connection_count_is_refused() {
-        assertThatThrownBy(() -> state("DRAINING").on(new Event.Counted(-1), IN_TIME))
+        assertThatThrownBy(() -> state("DRAINING").on(new Event.Counted(-1), BEFORE_DEADLINE_MS))
                 .hasMessage("connections cannot be -1");
     }
 
     private static Drain state(String name) {
         return switch (name) {
-            case "DRAINING" -> new Draining(COURSE);
-            case "COMPLETED" -> new Completed(COURSE, 9000);
-            case "TIMED_OUT" -> new TimedOut(COURSE, 9000);
-            default -> new Cancelled(COURSE, 9000);
+            case "DRAINING" -> new Draining(PROGRESS);
+            case "COMPLETED" -> new Completed(PROGRESS, 9000);
+            case "TIMED_OUT" -> new TimedOut(PROGRESS, 9000);
+            default -> new Cancelled(PROGRESS, 9000);
         };
     }
 

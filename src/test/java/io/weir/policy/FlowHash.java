@@ -11,9 +11,9 @@ import java.util.Optional;
  */
 public final class FlowHash {
 
-    private static final long GOLDEN = 0x9E3779B97F4A7C15L;
-    private static final long FIRST = 0xBF58476D1CE4E5B9L;
-    private static final long LAST = 0x94D049BB133111EBL;
+    private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
+    private static final long WORD_MULTIPLIER = 0xBF58476D1CE4E5B9L;
+    private static final long FINAL_MULTIPLIER = 0x94D049BB133111EBL;
 
     private final int seed;
     private final Optional<HashKey> key;
@@ -27,14 +27,14 @@ public final class FlowHash {
      * @param seed the 32-bit unsigned seed, which is used if there is no key
      * @param key the cluster's secret hash key, if one is configured
      */
-    public static FlowHash by(int seed, Optional<HashKey> key) {
+    public static FlowHash create(int seed, Optional<HashKey> key) {
         return new FlowHash(seed, key);
     }
 
     /** Returns the hash of a flow's 5-tuple, computed without a secret key. */
     public static int of(
             int seed, IpAddress source, int sourcePort, IpAddress destination, int destinationPort, Protocol protocol) {
-        return by(seed, Optional.empty()).of(source, sourcePort, destination, destinationPort, protocol);
+        return create(seed, Optional.empty()).of(source, sourcePort, destination, destinationPort, protocol);
     }
 
     /**
@@ -58,7 +58,7 @@ public final class FlowHash {
 
     /** Returns the hash of a client's address, computed without a secret key. */
     public static int ofClient(int seed, IpAddress client) {
-        return by(seed, Optional.empty()).ofClient(client);
+        return create(seed, Optional.empty()).ofClient(client);
     }
 
     /** Maps a hash to a table slot. It uses multiply-and-shift instead of modulo, to avoid a division. */
@@ -70,12 +70,12 @@ public final class FlowHash {
         if (key.isPresent()) {
             return (int) (sipHash(key.get(), words) >>> 32);
         }
-        long bits = (seed & 0xffffffffL) ^ GOLDEN;
+        long bits = (seed & 0xffffffffL) ^ GOLDEN_RATIO;
         for (long word : words) {
-            bits = (bits ^ word) * FIRST;
+            bits = (bits ^ word) * WORD_MULTIPLIER;
             bits ^= bits >>> 32;
         }
-        return (int) (bits * LAST >>> 32);
+        return (int) (bits * FINAL_MULTIPLIER >>> 32);
     }
 
     /** SipHash-1-3 of little-endian words. */

@@ -32,15 +32,15 @@ class FlowHashTest {
         List<Integer> guessed = targets("the seed that was guessed");
         List<Integer> real = targets("the seed that is used");
         assertThat(real).as("the same on all nodes").isEqualTo(targets("the seed that is used"));
-        long alike = IntStream.range(0, real.size())
+        long matches = IntStream.range(0, real.size())
                 .filter(port -> real.get(port).equals(guessed.get(port)))
                 .count();
-        assertThat(alike).as("ports with the same of 4 targets, of 1,000").isBetween(180L, 320L);
+        assertThat(matches).as("ports with the same of 4 targets, of 1,000").isBetween(180L, 320L);
     }
 
     /** Returns which of four targets is chosen for each of 1,000 source ports. */
     private static List<Integer> targets(String seed) {
-        FlowHash hash = FlowHash.by(0, Optional.of(new HashSeed(seed).key()));
+        FlowHash hash = FlowHash.create(0, Optional.of(new HashSeed(seed).key()));
         return IntStream.range(10_000, 11_000)
                 .map(port -> FlowHash.slot(hash.of(CLIENT, port, VIP, 443, Protocol.TCP), 4))
                 .boxed()

@@ -37,11 +37,11 @@ class FlowSpreadTest {
                 new Random(8).ints(1000, 1, 65536).toArray());
         return vectors.stream()
                 .flatMap(weights ->
-                        Stream.of(Flows.values()).map(flows -> Arguments.of(describe(weights), weights, flows)));
+                        Stream.of(FlowPattern.values()).map(pattern -> Arguments.of(describe(weights), weights, pattern)));
     }
 
     /** Address patterns of the flows: random, or sequential as they often are in practice. */
-    enum Flows {
+    enum FlowPattern {
         RANDOM_V4,
         RANDOM_V6,
         /** A single client that uses consecutive source ports, as a proxy or a load generator would. */
@@ -62,17 +62,17 @@ class FlowSpreadTest {
 
     @ParameterizedTest(name = "{0}, {2}")
     @MethodSource("rows")
-    void flows_are_distributed_according_to_the_weights(String described, int[] weights, Flows flows) {
+    void flows_are_distributed_according_to_the_weights(String description, int[] weights, FlowPattern pattern) {
         List<Endpoint> targets = MaglevTest.targets(weights.length);
         int size = TableSize.choices(weights).getFirst();
         int[] slots = Maglev.slots(Maglev.names(targets), weights, size);
         int[] counts = new int[weights.length];
         Random random = new Random(42);
         for (int i = 0; i < FLOWS; i++) {
-            counts[slots[FlowHash.slot(flows.hash(i, random), size)]]++;
+            counts[slots[FlowHash.slot(pattern.hash(i, random), size)]]++;
         }
 
-        assertThat(chiSquare(counts, weights)).isLessThan(critical(weights.length - 1));
+        assertThat(chiSquare(counts, weights)).isLessThan(criticalValue(weights.length - 1));
     }
 
     private static double chiSquare(int[] counts, int[] weights) {
@@ -86,9 +86,9 @@ class FlowSpreadTest {
     }
 
     /** Returns the critical chi-square value for p = 0.001, using the Wilson-Hilferty approximation. */
-    private static double critical(int degrees) {
-        double part = 2.0 / (9 * degrees);
-        return degrees * Math.pow(1 - part + SIGNIFICANCE_Z * Math.sqrt(part), 3);
+    private static double criticalValue(int degrees) {
+        double variance = 2.0 / (9 * degrees);
+        return degrees * Math.pow(1 - variance + SIGNIFICANCE_Z * Math.sqrt(variance), 3);
     }
 
     private static String describe(int[] weights) {

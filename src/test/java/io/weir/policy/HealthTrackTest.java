@@ -39,12 +39,12 @@ class HealthTrackTest {
             UNHEALTHY | 0 | 9 | failure | UNHEALTHY | 0 | 10
             """)
     void a_check_result_updates_the_health_status_and_the_success_and_failure_counts(
-            Status status, int successes, int failures, String result, Status next, int good, int bad) {
+            Status status, int successes, int failures, String result, Status next, int nextSuccesses, int nextFailures) {
         HealthTrack track = new HealthTrack(CHECK, status, successes, failures, OptionalLong.of(7));
 
         HealthTrack after = track.after(result.equals("success"), 100);
 
-        assertThat(after).isEqualTo(new HealthTrack(CHECK, next, good, bad, OptionalLong.of(next == status ? 7 : 100)));
+        assertThat(after).isEqualTo(new HealthTrack(CHECK, next, nextSuccesses, nextFailures, OptionalLong.of(next == status ? 7 : 100)));
     }
 
     /**
@@ -61,17 +61,17 @@ class HealthTrackTest {
             recovery needs two passes  | ---+-+-++  | UUUUUUUUH
             """)
     void the_health_status_follows_a_series_of_passed_and_failed_checks(
-            String situation, String results, String trail) {
-        StringBuilder seen = new StringBuilder();
+            String description, String results, String expectedStatuses) {
+        StringBuilder statuses = new StringBuilder();
         HealthTrack track = HealthTrack.of(CHECK);
         for (int i = 0; i < results.length(); i++) {
             track = track.after(results.charAt(i) == '+', i);
-            seen.append(
+            statuses.append(
                     track.status() == Status.UNKNOWN
                             ? '?'
                             : track.status().name().charAt(0));
         }
-        assertThat(seen).hasToString(trail);
+        assertThat(statuses).hasToString(expectedStatuses);
     }
 
     @Test
@@ -94,11 +94,11 @@ class HealthTrackTest {
     void changing_the_health_check_thresholds_keeps_the_health_status() {
         HealthTrack down = HealthTrack.of(CHECK).after(false, 1).after(false, 2).after(false, 3);
 
-        HealthTrack patient = down.under(check(HealthCheck.Type.HTTP, 5, 5));
+        HealthTrack reconfigured = down.under(check(HealthCheck.Type.HTTP, 5, 5));
 
-        assertThat(patient.status()).isEqualTo(Status.UNHEALTHY);
-        assertThat(patient.since()).hasValue(1);
-        assertThat(patient.after(true, 4).after(true, 5).status()).isEqualTo(Status.UNHEALTHY);
+        assertThat(reconfigured.status()).isEqualTo(Status.UNHEALTHY);
+        assertThat(reconfigured.since()).hasValue(1);
+        assertThat(reconfigured.after(true, 4).after(true, 5).status()).isEqualTo(Status.UNHEALTHY);
     }
 
     @Test

@@ -23,8 +23,8 @@ class ImbalanceTest {
             a group without connections is even  | 1 2   | 0 0         | - -      | 0   | 0 0
             """)
     void the_surplus_of_a_target_is_its_actual_connection_count_minus_its_ideal_count(
-            String name, String weights, String open, String room, int absent, String surplus) {
-        assertThat(imbalance(weights, open, room, absent).surplus()).isEqualTo(numbers(surplus));
+            String name, String weights, String open, String capacity, int absent, String surplus) {
+        assertThat(imbalance(weights, open, capacity, absent).surplus()).isEqualTo(numbers(surplus));
     }
 
     @ParameterizedTest
@@ -42,15 +42,15 @@ class ImbalanceTest {
         // Normally, that weight is the number of connections that the target lacks. With the least-connections
         // algorithm, steering(true), it is the configured weight.
         Imbalance imbalance = imbalance("7 7 7 7", "250 100 50 0", "- - - -", 0);
-        assertThat(imbalance.steering(false)).containsExactly(0, 0, 50, 100);
-        assertThat(imbalance.steering(true)).containsExactly(0, 0, 7, 7);
+        assertThat(imbalance.steeringWeights(false)).containsExactly(0, 0, 50, 100);
+        assertThat(imbalance.steeringWeights(true)).containsExactly(0, 0, 7, 7);
     }
 
     @Test
     void a_limit_on_connection_resets_is_divided_proportionally_among_the_targets() {
-        assertThat(Imbalance.limited(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
-        assertThat(Imbalance.limited(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
-        assertThat(Imbalance.limited(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
+        assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 8)).containsExactly(6, 0, 2);
+        assertThat(Imbalance.capTotal(new int[] {30, 0, 10}, 0)).containsExactly(0, 0, 0);
+        assertThat(Imbalance.capTotal(new int[] {3, 0, 1}, 8)).containsExactly(3, 0, 1);
     }
 
     @Test
@@ -60,10 +60,10 @@ class ImbalanceTest {
         assertThat(Imbalance.slots(new int[] {0, 0, 333}, 4099)).containsExactly(1, 1, 4097);
     }
 
-    private static Imbalance imbalance(String weights, String open, String room, int absent) {
+    private static Imbalance imbalance(String weights, String open, String capacity, int absent) {
         return new Imbalance(
                 IntStream.range(0, numbers(weights).length)
-                        .mapToObj(i -> new Imbalance.Load(numbers(weights)[i], numbers(open)[i], numbers(room)[i]))
+                        .mapToObj(i -> new Imbalance.Load(numbers(weights)[i], numbers(open)[i], numbers(capacity)[i]))
                         .toList(),
                 absent);
     }

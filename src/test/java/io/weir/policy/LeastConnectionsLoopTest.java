@@ -42,20 +42,20 @@ class LeastConnectionsLoopTest {
         double[] weights = Arrays.stream(weightsText.split(" "))
                 .mapToDouble(Double::parseDouble)
                 .toArray();
-        Loop loop = new Loop(weights, weighted);
-        loop.counts[0] = ARRIVALS * Math.max(1, lifetime);
-        List<Double> distances = new ArrayList<>();
+        Simulation simulation = new Simulation(weights, weighted);
+        simulation.counts[0] = ARRIVALS * Math.max(1, lifetime);
+        List<Double> deviations = new ArrayList<>();
         for (int update = 0; update < 60 + 20 * lifetime; update++) {
-            loop.update(new Fluid(
+            simulation.update(new SteadyTraffic(
                     DoubleStream.generate(() -> lifetime).limit(weights.length).toArray()));
-            double share = loop.held(0) * loop.wanted(0);
-            distances.add(Math.log(share / (1 - share)) - Math.log(loop.wanted(0) / (1 - loop.wanted(0))));
+            double share = simulation.relativeLoad(0) * simulation.idealShare(0);
+            deviations.add(Math.log(share / (1 - share)) - Math.log(simulation.idealShare(0) / (1 - simulation.idealShare(0))));
         }
 
-        assertThat(distances.getLast()).isCloseTo(0, within(0.1));
-        List<Double> swings = swings(distances);
-        for (int i = 1; i < swings.size(); i++) {
-            assertThat(swings.get(i)).as("%s", swings).isLessThan(swings.get(i - 1) / 2);
+        assertThat(deviations.getLast()).isCloseTo(0, within(0.1));
+        List<Double> peaks = swingPeaks(deviations);
+        for (int i = 1; i < peaks.size(); i++) {
+            assertThat(peaks.get(i)).as("%s", peaks).isLessThan(peaks.get(i - 1) / 2);
         }
     }
 
@@ -64,50 +64,50 @@ class LeastConnectionsLoopTest {
      * swings above and below the ideal, and returns the peak of each swing. Deviations of up to 0.1 are within the
      * algorithm's precision, so they do not start a new swing.
      *
-     * @param distances the deviation from the ideal after each weight update. Shares are measured as {@code log(share /
+     * @param deviations the deviation from the ideal after each weight update. Shares are measured as {@code log(share /
      *     (1 - share))}
      */
-    private static List<Double> swings(List<Double> distances) {
-        List<Double> swings = new ArrayList<>();
+    private static List<Double> swingPeaks(List<Double> deviations) {
+        List<Double> peaks = new ArrayList<>();
         // The peak is the largest distance from the ideal share in the current swing. The target starts with a share
         // of 100 %, whose log-odds would be infinite. So start with a large finite value.
-        double furthest = Math.log(1000);
+        double peak = Math.log(1000);
         boolean above = true;
-        for (double distance : distances) {
-            if (Math.abs(distance) > 0.1 && distance > 0 != above) {
-                swings.add(furthest);
-                furthest = 0;
+        for (double deviation : deviations) {
+            if (Math.abs(deviation) > 0.1 && deviation > 0 != above) {
+                peaks.add(peak);
+                peak = 0;
                 above = !above;
             }
-            furthest = Math.max(furthest, Math.abs(distance));
+            peak = Math.max(peak, Math.abs(deviation));
         }
-        swings.add(furthest);
-        return swings;
+        peaks.add(peak);
+        return peaks;
     }
 
     @Test
     void a_target_with_longer_lived_connections_ends_up_with_more_open_connections() {
         // Connections to the first target live 8 times as long as those to the second. With fixed weights, the ratio of
         // open connections would be 8 to 1. LeastConnections reduces this ratio to its cube root, 2 to 1.
-        Loop loop = new Loop(new double[] {1, 1}, true);
+        Simulation simulation = new Simulation(new double[] {1, 1}, true);
         for (int update = 0; update < 400; update++) {
-            loop.update(new Fluid(8, 1));
+            simulation.update(new SteadyTraffic(8, 1));
         }
-        assertThat(loop.counts[0] / loop.counts[1]).isCloseTo(2, within(0.1));
+        assertThat(simulation.counts[0] / simulation.counts[1]).isCloseTo(2, within(0.1));
     }
 
     @Test
     void least_connections_stays_balanced_when_connections_open_and_close_at_random() {
-        Seed.times(30, random -> {
+        Seed.runCases(30, random -> {
             double[] weights = random.doubles(2 + random.nextInt(5), 1, 10).toArray();
             double lifetime = 0.5 + 20 * random.nextDouble();
-            Loop loop = new Loop(weights, random.nextBoolean());
+            Simulation simulation = new Simulation(weights, random.nextBoolean());
             for (int update = 0; update < 100 + 10 * lifetime; update++) {
-                loop.update(new Chance(random, lifetime));
+                simulation.update(new RandomTraffic(random, lifetime));
                 if (update > 50 + 10 * lifetime) {
                     for (int i = 0; i < weights.length; i++) {
-                        double deviation = 1 / Math.sqrt(loop.counts[i]);
-                        assertThat(loop.held(i))
+                        double deviation = 1 / Math.sqrt(simulation.counts[i]);
+                        assertThat(simulation.relativeLoad(i))
                                 .as("target %s of %s, lifetime %s", i, Arrays.toString(weights), lifetime)
                                 .isCloseTo(1, within(0.08 + 5 * deviation));
                     }
@@ -117,61 +117,61 @@ class LeastConnectionsLoopTest {
     }
 
     /** Simulates how a target's number of connections changes between two runs of the balancing algorithm. */
-    private interface Course {
-        double after(int target, double count, double arrivals);
+    private interface TrafficModel {
+        double nextCount(int target, double count, double arrivals);
     }
 
     /** A model in which connections open and close at steady rates, so any oscillation is caused by the algorithm. */
-    private record Fluid(double... lifetimes) implements Course {
+    private record SteadyTraffic(double... lifetimes) implements TrafficModel {
         @Override
-        public double after(int target, double count, double arrivals) {
-            double left = Math.exp(-1 / lifetimes[target]);
-            return count * left + arrivals * lifetimes[target] * (1 - left);
+        public double nextCount(int target, double count, double arrivals) {
+            double survivalRate = Math.exp(-1 / lifetimes[target]);
+            return count * survivalRate + arrivals * lifetimes[target] * (1 - survivalRate);
         }
     }
 
-    private record Chance(Random random, double lifetime) implements Course {
+    private record RandomTraffic(Random random, double lifetime) implements TrafficModel {
         @Override
-        public double after(int target, double count, double arrivals) {
-            double left = Math.exp(-1 / lifetime);
-            double stay = count * left + Math.sqrt(count * left * (1 - left)) * random.nextGaussian();
-            double come = arrivals + Math.sqrt(arrivals) * random.nextGaussian();
-            return Math.max(0, Math.rint(stay)) + Math.max(0, Math.rint(come));
+        public double nextCount(int target, double count, double arrivals) {
+            double survivalRate = Math.exp(-1 / lifetime);
+            double survivors = count * survivalRate + Math.sqrt(count * survivalRate * (1 - survivalRate)) * random.nextGaussian();
+            double newConnections = arrivals + Math.sqrt(arrivals) * random.nextGaussian();
+            return Math.max(0, Math.rint(survivors)) + Math.max(0, Math.rint(newConnections));
         }
     }
 
-    private static final class Loop {
+    private static final class Simulation {
         private final double[] weights;
         private final boolean weighted;
         private final double[] counts;
-        private LeastConnections rule = LeastConnections.START;
+        private LeastConnections algorithm = LeastConnections.START;
 
-        Loop(double[] weights, boolean weighted) {
+        Simulation(double[] weights, boolean weighted) {
             this.weights = weights;
             this.weighted = weighted;
             this.counts = new double[weights.length];
         }
 
-        void update(Course course) {
+        void update(TrafficModel model) {
             Map<Endpoint, Load> loads = new LinkedHashMap<>();
             for (int i = 0; i < weights.length; i++) {
                 loads.put(LeastConnectionsTest.endpoint(i), new Load(weights[i], Math.round(counts[i])));
             }
-            rule = rule.after(loads, weighted);
-            double[] shares = LeastConnectionsTest.shares(rule, loads, weighted);
+            algorithm = algorithm.after(loads, weighted);
+            double[] shares = LeastConnectionsTest.shares(algorithm, loads, weighted);
             for (int i = 0; i < counts.length; i++) {
-                counts[i] = course.after(i, counts[i], ARRIVALS * shares[i]);
+                counts[i] = model.nextCount(i, counts[i], ARRIVALS * shares[i]);
             }
         }
 
         /** The share of all connections that the target should have. */
-        double wanted(int target) {
+        double idealShare(int target) {
             return weighted ? weights[target] / Arrays.stream(weights).sum() : 1.0 / weights.length;
         }
 
         /** Returns the target's actual share of connections divided by its ideal share. */
-        double held(int target) {
-            return counts[target] / Arrays.stream(counts).sum() / wanted(target);
+        double relativeLoad(int target) {
+            return counts[target] / Arrays.stream(counts).sum() / idealShare(target);
         }
     }
 }

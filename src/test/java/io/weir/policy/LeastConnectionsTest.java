@@ -31,7 +31,7 @@ class LeastConnectionsTest {
             one of three is full                           | 1000/34 10/33 10/33 | true  | 6 47 47
             """)
     void least_connections_gives_less_loaded_targets_a_larger_share_of_new_connections(
-            String situation, String loads, boolean weighted, String expected) {
+            String description, String loads, boolean weighted, String expected) {
         Map<Endpoint, Load> group = loads(loads);
 
         double[] shares = shares(LeastConnections.START.after(group, weighted), group, weighted);
@@ -46,10 +46,10 @@ class LeastConnectionsTest {
         for (int i = 0; i < 20; i++) {
             uneven = uneven.after(loads("100/1 1/1"), true);
         }
-        LeastConnections without = uneven.after(loads("100/1"), true);
+        LeastConnections afterRemoval = uneven.after(loads("100/1"), true);
 
-        assertThat(without.levels()).containsOnlyKeys(endpoint(0));
-        assertThat(without.factor(endpoint(1), 1, true)).isEqualTo(1);
+        assertThat(afterRemoval.levels()).containsOnlyKeys(endpoint(0));
+        assertThat(afterRemoval.factor(endpoint(1), 1, true)).isEqualTo(1);
     }
 
     @Test
@@ -60,10 +60,10 @@ class LeastConnectionsTest {
         assertThat(even.after(loads("110/1 90/1"), true)).isNotEqualTo(even);
     }
 
-    static double[] shares(LeastConnections rule, Map<Endpoint, Load> loads, boolean weighted) {
+    static double[] shares(LeastConnections algorithm, Map<Endpoint, Load> loads, boolean weighted) {
         double[] parts = loads.entrySet().stream()
                 .mapToDouble(entry -> entry.getValue().weight()
-                        * rule.factor(entry.getKey(), entry.getValue().weight(), weighted))
+                        * algorithm.factor(entry.getKey(), entry.getValue().weight(), weighted))
                 .toArray();
         double sum = Arrays.stream(parts).sum();
         return Arrays.stream(parts).map(part -> part / sum).toArray();

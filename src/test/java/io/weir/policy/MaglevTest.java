@@ -54,9 +54,9 @@ class MaglevTest {
     @Test
     void targets_on_the_same_host_get_different_hash_keys() {
         // Two targets share the address 10.0.0.1. The one with the higher port gets the suffix "#2".
-        List<Endpoint> two =
+        List<Endpoint> sharedHost =
                 List.of(Endpoint.of("10.0.0.1", 81), Endpoint.of("10.0.0.1", 80), Endpoint.of("fe80::1%a", 80));
-        assertThat(Maglev.hosts(two)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
+        assertThat(Maglev.hosts(sharedHost)).containsExactly("10.0.0.1#2", "10.0.0.1", "fe80::1%a");
     }
 
     private static List<Endpoint> onPorts(int... ports) {
@@ -80,14 +80,14 @@ class MaglevTest {
         List<Endpoint> targets = targets(count);
         int size = TableSize.choices(IntStream.generate(() -> 1).limit(count).toArray())
                 .getFirst();
-        int[] all = IntStream.generate(() -> 1).limit(count).toArray();
-        int[] without = all.clone();
-        without[count / 2] = 0;
+        int[] equalWeights = IntStream.generate(() -> 1).limit(count).toArray();
+        int[] oneRemoved = equalWeights.clone();
+        oneRemoved[count / 2] = 0;
 
-        int[] before = Maglev.slots(Maglev.names(targets), all, size);
-        int[] after = Maglev.slots(Maglev.names(targets), without, size);
+        int[] before = Maglev.slots(Maglev.names(targets), equalWeights, size);
+        int[] after = Maglev.slots(Maglev.names(targets), oneRemoved, size);
 
-        assertThat(moved(before, after, count / 2)).isLessThan(0.02);
+        assertThat(movedFraction(before, after, count / 2)).isLessThan(0.02);
     }
 
     /**
@@ -99,18 +99,18 @@ class MaglevTest {
     void a_weight_change_causes_few_unnecessary_slot_moves(String change) {
         int[] before = numbers(change.split(" > ")[0]);
         int[] after = numbers(change.split(" > ")[1]);
-        int[] old = Maglev.slots(Maglev.names(targets(before.length)), before, 16411);
-        int[] fresh = Maglev.slots(Maglev.names(targets(before.length)), after, 16411);
+        int[] oldSlots = Maglev.slots(Maglev.names(targets(before.length)), before, 16411);
+        int[] newSlots = Maglev.slots(Maglev.names(targets(before.length)), after, 16411);
 
-        int[] had = counts(old, before.length);
-        int[] has = counts(fresh, before.length);
-        long must = IntStream.range(0, had.length)
-                .map(i -> Math.max(0, has[i] - had[i]))
+        int[] oldCounts = counts(oldSlots, before.length);
+        int[] newCounts = counts(newSlots, before.length);
+        long requiredMoves = IntStream.range(0, oldCounts.length)
+                .map(i -> Math.max(0, newCounts[i] - oldCounts[i]))
                 .sum();
         long moved =
-                IntStream.range(0, old.length).filter(i -> old[i] != fresh[i]).count();
+                IntStream.range(0, oldSlots.length).filter(i -> oldSlots[i] != newSlots[i]).count();
 
-        assertThat((moved - must) / 16411.0).isLessThanOrEqualTo(0.10);
+        assertThat((moved - requiredMoves) / 16411.0).isLessThanOrEqualTo(0.10);
     }
 
     @Test
@@ -128,7 +128,7 @@ class MaglevTest {
     }
 
     /** Returns the fraction of all slots that changed their target, not counting the slots of the removed target. */
-    private static double moved(int[] before, int[] after, int removed) {
+    private static double movedFraction(int[] before, int[] after, int removed) {
         long count = IntStream.range(0, before.length)
                 .filter(i -> before[i] != removed && before[i] != after[i])
                 .count();

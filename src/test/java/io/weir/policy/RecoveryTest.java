@@ -24,7 +24,7 @@ class RecoveryTest {
             the clock of another node is ahead | 10000 | 4000    | 25  | 15000
             """)
     void the_weight_of_a_recovered_target_rises_from_25_to_100_percent_in_equal_steps(
-            String situation, long stepMs, long now, int percent, String next) {
+            String description, long stepMs, long now, int percent, String next) {
         Duration step = Duration.ofMillis(stepMs);
 
         assertThat(Recovery.percent(5000, step, now)).isEqualTo(percent);

@@ -18,19 +18,19 @@ class RoundRobinTableTest {
 
     @Test
     void round_robin_follows_the_weights_from_any_starting_slot() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             int[] weights = random.ints(2 + random.nextInt(7), 1, 20).toArray();
-            int round = IntStream.of(weights).sum();
+            int cycleLength = IntStream.of(weights).sum();
             int[] slots = RoundRobinTable.slots(
                     weights, RoundRobinTable.sizes(weights, List.of(4099)).getFirst());
             int first = random.nextInt(slots.length);
-            int[] taken = new int[weights.length];
-            for (int turn = 1; turn <= 2 * slots.length; turn++) {
-                taken[slots[(first + turn) % slots.length]]++;
+            int[] counts = new int[weights.length];
+            for (int picks = 1; picks <= 2 * slots.length; picks++) {
+                counts[slots[(first + picks) % slots.length]]++;
                 for (int target = 0; target < weights.length; target++) {
-                    double share = (double) weights[target] / round;
-                    assertThat(Math.abs(taken[target] - turn * share))
-                            .isLessThan(turn % round == 0 ? 1e-6 : 1 + share * weights.length);
+                    double share = (double) weights[target] / cycleLength;
+                    assertThat(Math.abs(counts[target] - picks * share))
+                            .isLessThan(picks % cycleLength == 0 ? 1e-6 : 1 + share * weights.length);
                 }
             }
         });

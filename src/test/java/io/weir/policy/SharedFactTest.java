@@ -22,77 +22,77 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class SharedFactTest {
 
-    private static final NodeId ONE = new NodeId("lb-1");
-    private static final NodeId TWO = new NodeId("lb-2");
+    private static final NodeId NODE_1 = new NodeId("lb-1");
+    private static final NodeId NODE_2 = new NodeId("lb-2");
 
     @ParameterizedTest
     @EnumSource
     void merge_is_commutative(Kind kind) {
-        Seed.times(2_000, random -> {
-            SharedFact one = fact(kind, random);
-            SharedFact other = fact(kind, random);
-            assertThat(SharedFact.merge(one, other)).isEqualTo(SharedFact.merge(other, one));
+        Seed.runCases(2_000, random -> {
+            SharedFact first = randomFact(kind, random);
+            SharedFact second = randomFact(kind, random);
+            assertThat(SharedFact.merge(first, second)).isEqualTo(SharedFact.merge(second, first));
         });
     }
 
     @ParameterizedTest
     @EnumSource
     void merge_is_associative(Kind kind) {
-        Seed.times(2_000, random -> {
-            SharedFact one = fact(kind, random);
-            SharedFact two = fact(kind, random);
-            SharedFact three = fact(kind, random);
-            assertThat(SharedFact.merge(SharedFact.merge(one, two), three))
-                    .isEqualTo(SharedFact.merge(one, SharedFact.merge(two, three)));
+        Seed.runCases(2_000, random -> {
+            SharedFact first = randomFact(kind, random);
+            SharedFact second = randomFact(kind, random);
+            SharedFact third = randomFact(kind, random);
+            assertThat(SharedFact.merge(SharedFact.merge(first, second), third))
+                    .isEqualTo(SharedFact.merge(first, SharedFact.merge(second, third)));
         });
     }
 
     @ParameterizedTest
     @EnumSource
     void merge_is_idempotent(Kind kind) {
-        Seed.times(2_000, random -> {
-            SharedFact one = fact(kind, random);
-            SharedFact both = SharedFact.merge(one, fact(kind, random));
-            assertThat(SharedFact.merge(both, one)).isEqualTo(both);
-            assertThat(SharedFact.merge(one, one)).isEqualTo(one);
+        Seed.runCases(2_000, random -> {
+            SharedFact first = randomFact(kind, random);
+            SharedFact merged = SharedFact.merge(first, randomFact(kind, random));
+            assertThat(SharedFact.merge(merged, first)).isEqualTo(merged);
+            assertThat(SharedFact.merge(first, first)).isEqualTo(first);
         });
     }
 
     @ParameterizedTest
     @EnumSource
     void nodes_that_receive_the_same_updates_agree_regardless_of_order_and_duplicates(Kind kind) {
-        Seed.times(500, random -> {
-            List<SharedFact> said = new ArrayList<>();
+        Seed.runCases(500, random -> {
+            List<SharedFact> updates = new ArrayList<>();
             for (int i = 0; i < 8; i++) {
-                said.add(fact(kind, random));
+                updates.add(randomFact(kind, random));
             }
-            assertThat(heard(said, random)).isEqualTo(heard(said, random));
+            assertThat(mergeInRandomOrder(updates, random)).isEqualTo(mergeInRandomOrder(updates, random));
         });
     }
 
-    private static SharedFact heard(List<SharedFact> said, Random random) {
-        List<SharedFact> order = new ArrayList<>(said);
-        order.addAll(said.subList(0, random.nextInt(said.size())));
-        Collections.shuffle(order, random);
-        return order.stream().reduce(SharedFact::merge).orElseThrow();
+    private static SharedFact mergeInRandomOrder(List<SharedFact> updates, Random random) {
+        List<SharedFact> shuffled = new ArrayList<>(updates);
+        shuffled.addAll(updates.subList(0, random.nextInt(updates.size())));
+        Collections.shuffle(shuffled, random);
+        return shuffled.stream().reduce(SharedFact::merge).orElseThrow();
     }
 
     /**
      * Returns a random {@link SharedFact} of the given kind. Its fields have few possible values, so that merges often
      * conflict. Two facts may even have the same timestamp, as can happen after a node's clock jumps back.
      */
-    private static SharedFact fact(Kind kind, Random random) {
+    private static SharedFact randomFact(Kind kind, Random random) {
         return switch (kind) {
             case FORCED ->
                 new SharedFact.Forced(
-                        Optional.of(random.nextBoolean()).filter(_ -> random.nextBoolean()), time(random));
+                        Optional.of(random.nextBoolean()).filter(_ -> random.nextBoolean()), randomTime(random));
             case HEALTH ->
                 new Health(
                         random.nextBoolean(),
                         "error " + random.nextInt(2),
                         random.nextBoolean(),
                         random.nextBoolean(),
-                        time(random));
+                        randomTime(random));
             case CIRCUIT -> {
                 boolean open = random.nextBoolean();
                 yield new Circuit(
@@ -100,18 +100,18 @@ class SharedFactTest {
                         open,
                         open && random.nextBoolean(),
                         "why " + random.nextInt(2),
-                        time(random));
+                        randomTime(random));
             }
             case DRAIN ->
                 new Drain(
-                        time(random),
+                        randomTime(random),
                         Duration.ofSeconds(1 + random.nextInt(2)),
-                        random.nextBoolean() ? Optional.of(time(random)) : Optional.empty());
+                        random.nextBoolean() ? Optional.of(randomTime(random)) : Optional.empty());
         };
     }
 
-    private static HybridTime time(Random random) {
-        return new HybridTime(random.nextInt(3), random.nextInt(2), random.nextBoolean() ? ONE : TWO);
+    private static HybridTime randomTime(Random random) {
+        return new HybridTime(random.nextInt(3), random.nextInt(2), random.nextBoolean() ? NODE_1 : NODE_2);
     }
 
     /**
@@ -129,61 +129,61 @@ class SharedFactTest {
             the later of two equal states wins      | 1 OPEN 1   | 1 OPEN 2   | 1 OPEN 2
             """)
     void merging_two_circuit_breaker_states_keeps_the_state_with_the_higher_precedence(
-            String rule, String one, String other, String merged) {
-        assertThat(SharedFact.merge(circuit(one), circuit(other))).isEqualTo(circuit(merged));
+            String rule, String first, String second, String merged) {
+        assertThat(SharedFact.merge(circuit(first), circuit(second))).isEqualTo(circuit(merged));
     }
 
     private static Circuit circuit(String text) {
         String[] words = text.split(" ");
         boolean held = words[1].equals("HELD");
         return new Circuit(
-                Long.parseLong(words[0]), held || words[1].equals("OPEN"), held, "", at(Long.parseLong(words[2]), ONE));
+                Long.parseLong(words[0]), held || words[1].equals("OPEN"), held, "", timestamp(Long.parseLong(words[2]), NODE_1));
     }
 
     @Test
     void the_latest_health_report_wins_a_merge() {
-        Health down = new Health(false, "connection refused", at(5, ONE));
-        Health up = new Health(true, "", at(6, TWO));
+        Health down = new Health(false, "connection refused", timestamp(5, NODE_1));
+        Health up = new Health(true, "", timestamp(6, NODE_2));
         assertThat(SharedFact.merge(down, up)).isEqualTo(up);
     }
 
     @Test
     void all_nodes_break_a_tie_between_simultaneous_health_reports_in_the_same_way() {
-        Health one = new Health(false, "connection refused", at(5, ONE));
-        Health two = new Health(true, "", at(5, TWO));
-        assertThat(SharedFact.merge(one, two))
-                .isEqualTo(SharedFact.merge(two, one))
-                .isEqualTo(two);
+        Health first = new Health(false, "connection refused", timestamp(5, NODE_1));
+        Health second = new Health(true, "", timestamp(5, NODE_2));
+        assertThat(SharedFact.merge(first, second))
+                .isEqualTo(SharedFact.merge(second, first))
+                .isEqualTo(second);
     }
 
     @Test
     void an_undrain_does_not_cancel_a_concurrent_drain_from_another_node() {
-        Drain known = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
-        Drain undone = new Drain(known.began(), known.timeout(), Optional.of(known.at()));
-        Drain meanwhile = new Drain(at(5, TWO), Duration.ofSeconds(9), Optional.empty());
+        Drain drained = new Drain(timestamp(5, NODE_1), Duration.ofSeconds(30), Optional.empty());
+        Drain undrained = new Drain(drained.startedAt(), drained.timeout(), Optional.of(drained.at()));
+        Drain concurrent = new Drain(timestamp(5, NODE_2), Duration.ofSeconds(9), Optional.empty());
 
-        assertThat(undone.isDrained()).isFalse();
-        Drain both = (Drain) SharedFact.merge(undone, meanwhile);
-        assertThat(both.isDrained()).isTrue();
-        assertThat(both.timeout()).isEqualTo(Duration.ofSeconds(9));
+        assertThat(undrained.isDrained()).isFalse();
+        Drain merged = (Drain) SharedFact.merge(undrained, concurrent);
+        assertThat(merged.isDrained()).isTrue();
+        assertThat(merged.timeout()).isEqualTo(Duration.ofSeconds(9));
     }
 
     @Test
     void an_outdated_drain_message_does_not_override_a_later_undrain() {
-        Drain drained = new Drain(at(5, ONE), Duration.ofSeconds(30), Optional.empty());
-        Drain undone = new Drain(drained.began(), drained.timeout(), Optional.of(drained.at()));
+        Drain drained = new Drain(timestamp(5, NODE_1), Duration.ofSeconds(30), Optional.empty());
+        Drain undrained = new Drain(drained.startedAt(), drained.timeout(), Optional.of(drained.at()));
 
-        assertThat(((Drain) SharedFact.merge(undone, drained)).isDrained()).isFalse();
+        assertThat(((Drain) SharedFact.merge(undrained, drained)).isDrained()).isFalse();
     }
 
     @Test
     void different_kinds_of_target_state_are_not_merged() {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> SharedFact.merge(circuit("1 OPEN 1"), new Health(true, "", at(1, ONE))))
+                .isThrownBy(() -> SharedFact.merge(circuit("1 OPEN 1"), new Health(true, "", timestamp(1, NODE_1))))
                 .withMessage("CIRCUIT is not merged with HEALTH");
     }
 
-    private static HybridTime at(long millis, NodeId node) {
+    private static HybridTime timestamp(long millis, NodeId node) {
         return new HybridTime(millis, 0, node);
     }
 }

@@ -27,11 +27,11 @@ class VipRoleTest {
         "STOP,   FAULT,  fault,  was stopped",
         "STOP,   STOP,   stopped, stays",
     })
-    void a_nodes_vrrp_role_follows_the_state_that_keepalived_reports(Told from, Told told, String word, String why) {
-        Transition<VipRole> transition = VipRole.first(from, 10).on(told, 20);
-        assertThat(transition.state().word()).isEqualTo(word);
-        assertThat(transition.isChange()).isEqualTo(!why.equals("stays"));
-        assertThat(transition.why()).isEqualTo(why.equals("stays") ? "" : why);
+    void a_nodes_vrrp_role_follows_the_state_that_keepalived_reports(Told initial, Told reported, String label, String reason) {
+        Transition<VipRole> transition = VipRole.first(initial, 10).on(reported, 20);
+        assertThat(transition.state().word()).isEqualTo(label);
+        assertThat(transition.isChange()).isEqualTo(!reason.equals("stays"));
+        assertThat(transition.why()).isEqualTo(reason.equals("stays") ? "" : reason);
         assertThat(transition.state().since()).isEqualTo(transition.isChange() ? 20 : 10);
     }
 }

@@ -19,19 +19,19 @@ class WeightSharesTest {
     @Test
     void the_effective_weights_add_up_to_the_total_configured_weight() {
         // Expect a total weight of 0 for a group without usable targets.
-        everyGroup((candidates, effective) -> {
-            int whole = candidates.stream().mapToInt(Candidate::weight).sum();
-            boolean anyLeft = !candidates.stream().allMatch(Candidate::isFirmlyOut);
-            assertThat(effective.stream().mapToInt(Effective::weight).sum()).isEqualTo(anyLeft ? whole : 0);
+        forRandomGroups((candidates, effective) -> {
+            int totalWeight = candidates.stream().mapToInt(Candidate::weight).sum();
+            boolean anyUsable = !candidates.stream().allMatch(Candidate::isHardExcluded);
+            assertThat(effective.stream().mapToInt(Effective::weight).sum()).isEqualTo(anyUsable ? totalWeight : 0);
         });
     }
 
     @Test
     void failed_targets_keep_getting_traffic_if_all_targets_have_failed() {
-        everyGroup((candidates, effective) -> {
-            boolean allFailed = candidates.stream().noneMatch(Candidate::isSound);
+        forRandomGroups((candidates, effective) -> {
+            boolean allFailed = candidates.stream().noneMatch(Candidate::isAvailable);
             for (int i = 0; i < candidates.size(); i++) {
-                if (candidates.get(i).isFirmlyOut()) {
+                if (candidates.get(i).isHardExcluded()) {
                     assertThat(effective.get(i).parts()).isZero();
                     assertThat(effective.get(i).weight()).isZero();
                 } else if (allFailed) {
@@ -44,18 +44,18 @@ class WeightSharesTest {
 
     @Test
     void rounding_changes_each_weight_by_less_than_1() {
-        everyGroup((candidates, effective) -> {
-            double parts = effective.stream().mapToLong(Effective::parts).sum();
-            int whole = effective.stream().mapToInt(Effective::weight).sum();
+        forRandomGroups((candidates, effective) -> {
+            double totalParts = effective.stream().mapToLong(Effective::parts).sum();
+            int totalWeight = effective.stream().mapToInt(Effective::weight).sum();
             assertThat(effective)
-                    .allSatisfy(one -> assertThat(Math.abs(one.weight() - whole * (one.parts() / Math.max(1, parts))))
+                    .allSatisfy(target -> assertThat(Math.abs(target.weight() - totalWeight * (target.parts() / Math.max(1, totalParts))))
                             .isLessThan(1));
         });
     }
 
     @Test
     void a_fully_available_target_never_gets_less_than_its_configured_weight() {
-        everyGroup((candidates, effective) -> {
+        forRandomGroups((candidates, effective) -> {
             for (int i = 0; i < candidates.size(); i++) {
                 if (candidates.get(i).cause().isEmpty()) {
                     assertThat(effective.get(i).weight())
@@ -65,19 +65,19 @@ class WeightSharesTest {
         });
     }
 
-    private static void everyGroup(Law law) {
-        Seed.times(GROUPS, random -> {
+    private static void forRandomGroups(Invariant invariant) {
+        Seed.runCases(GROUPS, random -> {
             List<Candidate> candidates = new ArrayList<>();
-            int trouble = random.nextInt(4); // the higher this is, the more of the group's targets fail
+            int faultLevel = random.nextInt(4); // the higher this is, the more of the group's targets fail
             RandomWeights.of(random, 1 + random.nextInt(50), 1)
-                    .forEach(weight -> candidates.add(candidate(weight, random, trouble)));
-            law.check(candidates, Weights.effective(candidates, WhenNoTarget.DROP));
+                    .forEach(weight -> candidates.add(candidate(weight, random, faultLevel)));
+            invariant.check(candidates, Weights.effective(candidates, WhenNoTarget.DROP));
         });
     }
 
-    private static Candidate candidate(int weight, Random random, int trouble) {
+    private static Candidate candidate(int weight, Random random, int faultLevel) {
         Candidate candidate = Candidate.of(weight);
-        for (int i = 0; i < trouble; i++) {
+        for (int i = 0; i < faultLevel; i++) {
             candidate = switch (random.nextInt(12)) {
                 case 0 -> candidate.excluded(Exclusion.DRAINED);
                 case 1 -> candidate.excluded(Exclusion.UNRESOLVED);
@@ -91,7 +91,7 @@ class WeightSharesTest {
         return candidate;
     }
 
-    private interface Law {
+    private interface Invariant {
         void check(List<Candidate> candidates, List<Effective> effective);
     }
 }

@@ -60,7 +60,7 @@ class WeightsTest {
             one address of a name is unhealthy     | 50 50-s2 50-s2u   | 67 33 0
             """)
     void the_weight_of_an_unavailable_target_is_divided_among_the_other_targets(
-            String situation, String candidates, String expected) {
+            String description, String candidates, String expected) {
         assertThat(Weights.effective(candidates(candidates), WhenNoTarget.DROP))
                 .extracting(Effective::weight)
                 .containsExactlyElementsOf(
@@ -76,11 +76,11 @@ class WeightsTest {
             """)
     void reject_mode_never_falls_back_to_unhealthy_targets(String candidates, String weights, String reasons) {
         List<Effective> effective = Weights.effective(candidates(candidates), WhenNoTarget.REJECT);
-        assertThat(effective.stream().map(each -> String.valueOf(each.weight())))
+        assertThat(effective.stream().map(target -> String.valueOf(target.weight())))
                 .containsExactly(weights.split(" "));
         assertThat(String.join(
                         "; ",
-                        effective.stream().map(each -> each.reason().text()).toList()))
+                        effective.stream().map(target -> target.reason().text()).toList()))
                 .isEqualTo(reasons);
     }
 
@@ -171,9 +171,9 @@ class WeightsTest {
     private static Candidate candidate(String text) {
         String[] parts = text.split("-", 2);
         Candidate candidate = Candidate.of(Integer.parseInt(parts[0]));
-        for (String mark : parts.length == 1 ? new String[0] : parts[1].split("(?=[a-z])")) {
-            String number = mark.substring(1);
-            candidate = switch (mark.charAt(0)) {
+        for (String flag : parts.length == 1 ? new String[0] : parts[1].split("(?=[a-z])")) {
+            String number = flag.substring(1);
+            candidate = switch (flag.charAt(0)) {
                 case 'd' -> candidate.excluded(Exclusion.DRAINED);
                 case 'a' -> candidate.excluded(Exclusion.ADMINISTRATIVELY_DOWN);
                 case 'n' -> candidate.excluded(Exclusion.UNRESOLVED);
@@ -184,7 +184,7 @@ class WeightsTest {
                 case 'r' -> candidate.recovering(Integer.parseInt(number));
                 case 'f' -> candidate.leastConnections(Double.parseDouble(number));
                 case 's' -> candidate.sharedAmong(Integer.parseInt(number));
-                default -> throw new IllegalArgumentException("unknown flag: " + mark);
+                default -> throw new IllegalArgumentException("unknown flag: " + flag);
             };
         }
         return candidate;

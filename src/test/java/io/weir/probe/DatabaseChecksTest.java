@@ -7,7 +7,7 @@ import io.weir.config.ConfigFile;
 import io.weir.model.Endpoint;
 import io.weir.model.Proxy;
 import io.weir.node.host.Reachability;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -43,7 +43,7 @@ class DatabaseChecksTest {
         try (ServerSocket server = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
             Endpoint target = Endpoint.of("127.0.0.1", server.getLocalPort());
             assertThat(run(target, ":type :tcp")).isInstanceOf(CheckResult.Passed.class);
-            assertThat(Reachability.of(target)).isEmpty();
+            assertThat(Reachability.connectError(target)).isEmpty();
 
             try (Socket client = new Socket(server.getInetAddress(), server.getLocalPort());
                     Socket first = server.accept()) {
@@ -64,7 +64,7 @@ class DatabaseChecksTest {
             login.complete(receiveMysql(connection, 1));
             sendMysql(connection, 2, mysqlError(1045));
         })) {
-            assertThat(checks.run(new Probe(server.endpoint(), Edns.check(":type :tcp")).behind(proxy)))
+            assertThat(checks.run(new Probe(server.endpoint(), EdnFixtures.healthCheck(":type :tcp")).behind(proxy)))
                     .isInstanceOf(CheckResult.Passed.class);
             assertThat(login.get(5, TimeUnit.SECONDS)).contains("weir\0");
         }
@@ -87,30 +87,30 @@ class DatabaseChecksTest {
             :user "app" | ''                         | 1524 | ''   | false
             """)
     void a_MySQL_check_without_a_configured_user_passes_even_if_the_login_is_refused(
-            String keys, String methods, int error, String answerLengths, boolean passes) {
+            String options, String methods, int error, String replyLengths, boolean passes) {
         // The check tolerates login errors, but fails on server errors such as 1040 (too many connections).
         List<String> lengths = new CopyOnWriteArrayList<>();
         try (FakeServer server = FakeServer.of((connection, _) -> {
             sendMysql(connection, 0, MYSQL_GREETING);
             receiveMysql(connection, 1);
-            int number = 2;
+            int sequenceId = 2;
             for (String method : methods.isEmpty() ? new String[0] : methods.split(" ")) {
-                sendMysql(connection, number++, (char) 0xfe + method + "\0scramble");
-                lengths.add(String.valueOf(receiveMysql(connection, number++).length()));
+                sendMysql(connection, sequenceId++, (char) 0xfe + method + "\0scramble");
+                lengths.add(String.valueOf(receiveMysql(connection, sequenceId++).length()));
             }
-            sendMysql(connection, number, mysqlError(error));
+            sendMysql(connection, sequenceId, mysqlError(error));
         })) {
-            CheckResult result = run(server.endpoint(), ":type :mysql " + keys);
+            CheckResult result = run(server.endpoint(), ":type :mysql " + options);
             assertThat(result).isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
             assertThat(result.message()).isEqualTo(passes ? "MySQL takes connections" : "MySQL: error " + error);
-            assertThat(String.join(" ", lengths)).isEqualTo(answerLengths);
+            assertThat(String.join(" ", lengths)).isEqualTo(replyLengths);
         }
     }
 
     @ParameterizedTest
     @CsvSource({"-LOADING, master, :primary", "-MASTERDOWN, slave, :replica"})
     void a_Redis_check_fails_if_the_server_has_the_right_role_but_refuses_commands(
-            String error, String role, String wanted) {
+            String error, String role, String requiredRole) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -120,7 +120,7 @@ class DatabaseChecksTest {
                         line.equals("ROLE") ? "*3\r\n$" + role.length() + "\r\n" + role + "\r\n" : error + "\r\n");
             }
         })) {
-            assertThat(run(server.endpoint(), ":type :redis :role " + wanted))
+            assertThat(run(server.endpoint(), ":type :redis :role " + requiredRole))
                     .isInstanceOfSatisfying(
                             CheckResult.Failed.class,
                             failed -> assertThat(failed.message()).isEqualTo("Redis: " + error));
@@ -154,29 +154,29 @@ class DatabaseChecksTest {
             ''                         | E | 57P03 | false | PostgreSQL: state 57P03
             """)
     void a_PostgreSQL_check_tolerates_harmless_notices_and_errors(
-            String keys, String type, String state, boolean passes, String message) {
+            String options, String type, String sqlState, boolean passes, String message) {
         // The error 42501 (access denied) fails the health check only if the check specifies a user or role.
         try (FakeServer server = FakeServer.of((connection, _) -> {
             DataInputStream in = new DataInputStream(connection.getInputStream());
             in.skipNBytes(in.readInt() - 4);
             send(
                     connection,
-                    postgres("R", "\0\0\0\0") + postgres(type, "SLEVEL\0C" + state + "\0Mstate " + state + "\0\0"));
+                    postgresMessage("R", "\0\0\0\0") + postgresMessage(type, "SLEVEL\0C" + sqlState + "\0Mstate " + sqlState + "\0\0"));
             if (type.equals("N")) {
-                send(connection, postgres("Z", "I"));
+                send(connection, postgresMessage("Z", "I"));
                 while (in.read() == 'Q') {
                     in.skipNBytes(in.readInt() - 4);
-                    send(connection, postgres("D", "\0\1\0\0\0\1f") + postgres("C", "SELECT 1\0") + postgres("Z", "I"));
+                    send(connection, postgresMessage("D", "\0\1\0\0\0\1f") + postgresMessage("C", "SELECT 1\0") + postgresMessage("Z", "I"));
                 }
             }
         })) {
-            CheckResult result = run(server.endpoint(), ":type :postgres " + keys);
+            CheckResult result = run(server.endpoint(), ":type :postgres " + options);
             assertThat(result).isInstanceOf(passes ? CheckResult.Passed.class : CheckResult.Failed.class);
             assertThat(result.message()).isEqualTo(message);
         }
     }
 
-    private static String postgres(String type, String body) {
+    private static String postgresMessage(String type, String body) {
         return type + "\0\0\0" + (char) (body.length() + 4) + body;
     }
 
@@ -184,14 +184,14 @@ class DatabaseChecksTest {
         return "" + (char) 0xff + (char) (code % 256) + (char) (code / 256) + "#HY000error " + code;
     }
 
-    private static void sendMysql(Socket connection, int number, String body) throws IOException {
-        send(connection, (char) body.length() + "\0\0" + (char) number + body);
+    private static void sendMysql(Socket connection, int sequenceId, String body) throws IOException {
+        send(connection, (char) body.length() + "\0\0" + (char) sequenceId + body);
     }
 
-    private static String receiveMysql(Socket connection, int number) throws IOException {
+    private static String receiveMysql(Socket connection, int sequenceId) throws IOException {
         byte[] header = connection.getInputStream().readNBytes(4);
-        if (header.length < 4 || header[3] != number) {
-            throw new IOException("packet " + number + " is missing");
+        if (header.length < 4 || header[3] != sequenceId) {
+            throw new IOException("packet " + sequenceId + " is missing");
         }
         return new String(connection.getInputStream().readNBytes(header[0]), StandardCharsets.ISO_8859_1);
     }
@@ -200,7 +200,7 @@ class DatabaseChecksTest {
         connection.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    private CheckResult run(Endpoint target, String keys) {
-        return checks.run(new Probe(target, Edns.check(keys)));
+    private CheckResult run(Endpoint target, String options) {
+        return checks.run(new Probe(target, EdnFixtures.healthCheck(options)));
     }
 }

@@ -65,11 +65,11 @@ class DnsCacheFileTest {
     void the_dns_cache_file_has_a_name_limit_and_an_address_limit() throws Exception {
         DnsCacheFile file = new DnsCacheFile(directory.resolve("names"));
         SortedMap<String, List<IpAddress>> names = new TreeMap<>();
-        List<IpAddress> many = IntStream.range(0, 300)
+        List<IpAddress> manyAddresses = IntStream.range(0, 300)
                 .mapToObj(i -> new IpAddress(IpAddress.Family.V4, 0, 0x0A000000L + i))
                 .toList();
-        IntStream.range(0, DnsCacheFile.MAX_NAMES + 10).forEach(i -> names.put("n" + i, many.subList(0, 1)));
-        names.put("a", many);
+        IntStream.range(0, DnsCacheFile.MAX_NAMES + 10).forEach(i -> names.put("n" + i, manyAddresses.subList(0, 1)));
+        names.put("a", manyAddresses);
         file.write(names);
         assertThat(file.read()).hasSize(DnsCacheFile.MAX_NAMES);
         assertThat(file.read().get("a")).hasSize(DnsCacheFile.MAX_ADDRESSES);

@@ -17,7 +17,7 @@ final class FakeServer implements AutoCloseable {
 
     /** Defines how the fake server handles a connection. The server closes the connection afterwards. */
     interface Behavior {
-        void treat(Socket connection, FakeServer server) throws Exception;
+        void handle(Socket connection, FakeServer server) throws Exception;
     }
 
     private final ServerSocket listener;
@@ -39,8 +39,8 @@ final class FakeServer implements AutoCloseable {
     static FakeServer of(String address, Behavior behavior) {
         try {
             return new FakeServer(new ServerSocket(0, 50, InetAddress.ofLiteral(address)), behavior);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 
@@ -49,16 +49,16 @@ final class FakeServer implements AutoCloseable {
             return new FakeServer(
                     context.getServerSocketFactory().createServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1")),
                     behavior);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 
     /** Reads the request, then answers. */
-    static Behavior answering(String answer) {
+    static Behavior responding(String response) {
         return (connection, server) -> {
             server.readRequest(connection);
-            connection.getOutputStream().write(answer.getBytes(StandardCharsets.ISO_8859_1));
+            connection.getOutputStream().write(response.getBytes(StandardCharsets.ISO_8859_1));
         };
     }
 
@@ -100,16 +100,16 @@ final class FakeServer implements AutoCloseable {
             try {
                 Socket connection = listener.accept();
                 connections.add(connection);
-                Thread.ofVirtual().start(() -> treat(connection));
-            } catch (IOException gone) {
+                Thread.ofVirtual().start(() -> handle(connection));
+            } catch (IOException listenerClosed) {
                 return;
             }
         }
     }
 
-    private void treat(Socket connection) {
+    private void handle(Socket connection) {
         try (connection) {
-            behavior.treat(connection, this);
+            behavior.handle(connection, this);
         } catch (Exception clientGone) {
             // Ignore errors on the server side, because the tests assert only what the client sees.
         }
@@ -123,8 +123,8 @@ final class FakeServer implements AutoCloseable {
             for (Socket connection : connections) {
                 connection.close();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.probe;
 
-import static io.weir.probe.FakeServer.answering;
+import static io.weir.probe.FakeServer.responding;
 import static io.weir.probe.FakeServer.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -39,8 +39,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs single health checks against fake servers on the loopback interface. */
 class HealthChecksTest {
 
-    private static final Duration AMPLE = Duration.ofSeconds(10);
-    private static final Duration SHORT = Duration.ofMillis(200);
+    private static final Duration LONG_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
 
     private static Certificates certificates;
 
@@ -59,46 +59,46 @@ class HealthChecksTest {
     @Test
     void a_tcp_check_passes_if_the_server_answers_the_SYN() {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
-            CheckResult result = checks.tcp(server.endpoint(), AMPLE);
+            CheckResult result = checks.tcp(server.endpoint(), LONG_TIMEOUT);
             assertThat(result).isInstanceOf(CheckResult.Passed.class);
-            assertThat(((CheckResult.Passed) result).latency()).isPositive().isLessThan(AMPLE);
+            assertThat(((CheckResult.Passed) result).latency()).isPositive().isLessThan(LONG_TIMEOUT);
         }
     }
 
     @Test
     void a_tcp_check_passes_over_ipv6() {
         try (FakeServer server = FakeServer.of("::1", FakeServer.SILENT)) {
-            assertThat(checks.tcp(server.endpoint(), AMPLE)).isInstanceOf(CheckResult.Passed.class);
+            assertThat(checks.tcp(server.endpoint(), LONG_TIMEOUT)).isInstanceOf(CheckResult.Passed.class);
         }
     }
 
     @Test
     void a_closed_port_fails_as_connection_refused() {
-        assertFailed(checks.tcp(closedPort(), AMPLE), CheckError.CONNECTION_REFUSED, "connection refused");
+        assertFailed(checks.tcp(closedPort(), LONG_TIMEOUT), CheckError.CONNECTION_REFUSED, "connection refused");
     }
 
     @Test
     void a_tcp_check_reports_a_timeout_if_the_host_does_not_answer() throws Exception {
         try (ServerSocket full = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            List<Socket> filling = fill(full);
-            Endpoint place = Endpoint.of("127.0.0.1", full.getLocalPort());
-            assertFailed(checks.tcp(place, SHORT), CheckError.TIMEOUT, "no answer to the connection within 200 ms");
-            for (Socket socket : filling) {
+            List<Socket> queued = fillBacklog(full);
+            Endpoint endpoint = Endpoint.of("127.0.0.1", full.getLocalPort());
+            assertFailed(checks.tcp(endpoint, SHORT_TIMEOUT), CheckError.TIMEOUT, "no answer to the connection within 200 ms");
+            for (Socket socket : queued) {
                 socket.close();
             }
         }
     }
 
     /** Fills the server's backlog, so that the kernel silently drops new connections. */
-    private static List<Socket> fill(ServerSocket listener) throws Exception {
-        List<Socket> filling = new ArrayList<>();
+    private static List<Socket> fillBacklog(ServerSocket listener) throws Exception {
+        List<Socket> queued = new ArrayList<>();
         while (true) {
             Socket socket = new Socket();
-            filling.add(socket);
+            queued.add(socket);
             try {
                 socket.connect(listener.getLocalSocketAddress(), 300);
             } catch (java.net.SocketTimeoutException full) {
-                return filling;
+                return queued;
             }
         }
     }
@@ -106,20 +106,20 @@ class HealthChecksTest {
     @Test
     void the_check_of_a_link_local_target_fails_if_its_interface_does_not_exist() {
         assertFailed(
-                checks.tcp(Endpoint.of("fe80::1%none0", 80), AMPLE),
+                checks.tcp(Endpoint.of("fe80::1%none0", 80), LONG_TIMEOUT),
                 CheckError.NO_INTERFACE,
                 "this host has no interface none0");
     }
 
-    static Stream<Arguments> httpAnswers() {
+    static Stream<Arguments> httpResponses() {
         String ok = status(200);
         return Stream.of(
-                Arguments.of("an expected status", answering(ok), Optional.empty(), "HTTP 200"),
-                Arguments.of("HTTP/1.0", answering("HTTP/1.0 204 \r\n\r\n"), Optional.empty(), "HTTP 204"),
-                Arguments.of("no reason phrase, bare LF", answering("HTTP/1.1 200\n\n"), Optional.empty(), "HTTP 200"),
+                Arguments.of("an expected status", responding(ok), Optional.empty(), "HTTP 200"),
+                Arguments.of("HTTP/1.0", responding("HTTP/1.0 204 \r\n\r\n"), Optional.empty(), "HTTP 204"),
+                Arguments.of("no reason phrase, bare LF", responding("HTTP/1.1 200\n\n"), Optional.empty(), "HTTP 200"),
                 Arguments.of(
                         "an interim response before the final one",
-                        answering("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + ok),
+                        responding("HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + ok),
                         Optional.empty(),
                         "HTTP 200"),
                 Arguments.of(
@@ -127,25 +127,25 @@ class HealthChecksTest {
                         (FakeServer.Behavior) HealthChecksTest::endlessBody,
                         Optional.empty(),
                         "HTTP 200"),
-                Arguments.of("500", answering(status(500)), Optional.of(CheckError.UNEXPECTED_STATUS), "HTTP 500"),
+                Arguments.of("500", responding(status(500)), Optional.of(CheckError.UNEXPECTED_STATUS), "HTTP 500"),
                 Arguments.of(
                         "a redirect is not followed",
-                        answering("HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\n\r\n"),
+                        responding("HTTP/1.1 302 Found\r\nLocation: /elsewhere\r\n\r\n"),
                         Optional.of(CheckError.UNEXPECTED_STATUS),
                         "HTTP 302"),
                 Arguments.of(
                         "another protocol",
-                        answering("SSH-2.0-OpenSSH_9.2\r\n"),
+                        responding("SSH-2.0-OpenSSH_9.2\r\n"),
                         Optional.of(CheckError.BAD_RESPONSE),
                         "the answer is not HTTP"),
                 Arguments.of(
                         "oversized headers",
-                        answering("HTTP/1.1 200 OK\r\n" + "X: y\r\n".repeat(5_000)),
+                        responding("HTTP/1.1 200 OK\r\n" + "X: y\r\n".repeat(5_000)),
                         Optional.of(CheckError.BAD_RESPONSE),
                         "the head of the answer is longer than 16384 bytes"),
                 Arguments.of(
                         "truncated headers",
-                        answering("HTTP/1.1 200 OK\r\nX: "),
+                        responding("HTTP/1.1 200 OK\r\nX: "),
                         Optional.of(CheckError.CONNECTION_CLOSED),
                         "connected, but the connection was closed before the answer"),
                 Arguments.of(
@@ -156,11 +156,11 @@ class HealthChecksTest {
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("httpAnswers")
+    @MethodSource("httpResponses")
     void an_http_check_classifies_the_response(
             String name, FakeServer.Behavior behavior, Optional<CheckError> error, String message) {
         try (FakeServer server = FakeServer.of(behavior)) {
-            CheckResult result = checks.http(server.endpoint(), "/health", AMPLE, List.of(200, 204));
+            CheckResult result = checks.http(server.endpoint(), "/health", LONG_TIMEOUT, List.of(200, 204));
             error.ifPresentOrElse(
                     expected -> assertFailed(result, expected, message), () -> assertPassed(result, message));
         }
@@ -179,7 +179,7 @@ class HealthChecksTest {
     void an_http_check_times_out_if_the_server_accepts_but_never_responds() {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
             assertFailed(
-                    checks.http(server.endpoint(), "/", SHORT, List.of(200)),
+                    checks.http(server.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
                     "connected, but no whole answer within 200 ms");
         }
@@ -187,16 +187,16 @@ class HealthChecksTest {
 
     @Test
     void a_server_that_trickles_bytes_hits_the_overall_timeout() {
-        try (FakeServer server = FakeServer.of((connection, itself) -> {
-            itself.readRequest(connection);
+        try (FakeServer server = FakeServer.of((connection, self) -> {
+            self.readRequest(connection);
             connection.getOutputStream().write("HTTP/1.1 200 OK\r\n".getBytes(StandardCharsets.ISO_8859_1));
-            while (!itself.isClosed()) {
+            while (!self.isClosed()) {
                 connection.getOutputStream().write('x');
                 TimeUnit.MILLISECONDS.sleep(10);
             }
         })) {
             assertFailed(
-                    checks.http(server.endpoint(), "/", SHORT, List.of(200)),
+                    checks.http(server.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
                     "connected, but no whole answer within 200 ms");
         }
@@ -204,7 +204,7 @@ class HealthChecksTest {
 
     @Test
     void the_request_of_an_http_check_has_the_configured_path_and_host() {
-        try (FakeServer server = FakeServer.of(answering(status(200)))) {
+        try (FakeServer server = FakeServer.of(responding(status(200)))) {
             checks.run(new Probe(server.endpoint(), check(Type.HTTP, "/up?x=1", Optional.empty(), Optional.empty())));
             checks.run(new Probe(
                     Endpoint.of("127.0.0.1", 9),
@@ -242,12 +242,12 @@ class HealthChecksTest {
     void a_check_sends_the_host_name_of_its_target_as_the_host_header_and_tls_name() {
         Target named =
                 new Target(new Destination.Named("shop.example", 80, Duration.ofSeconds(30)), 100, Optional.empty());
-        Endpoint usual = Endpoint.of("10.0.0.1", 80);
-        Endpoint other = Endpoint.of("10.0.0.1", 8080);
-        assertThat(Probe.of(named, usual, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example");
-        assertThat(Probe.of(named, other, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example:8080");
-        assertThat(Probe.of(named, other, HealthCheck.DEFAULT).tlsPeer()).isEqualTo("shop.example");
-        assertThat(Probe.of(Target.of(other), other, HealthCheck.DEFAULT).hostHeader())
+        Endpoint defaultPort = Endpoint.of("10.0.0.1", 80);
+        Endpoint otherPort = Endpoint.of("10.0.0.1", 8080);
+        assertThat(Probe.of(named, defaultPort, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example");
+        assertThat(Probe.of(named, otherPort, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example:8080");
+        assertThat(Probe.of(named, otherPort, HealthCheck.DEFAULT).tlsPeer()).isEqualTo("shop.example");
+        assertThat(Probe.of(Target.of(otherPort), otherPort, HealthCheck.DEFAULT).hostHeader())
                 .isEqualTo("10.0.0.1:8080");
     }
 
@@ -274,12 +274,12 @@ class HealthChecksTest {
     }
 
     private static Optional<CheckError> httpsError(SSLContext server, SSLContext trusted, String host, boolean verify) {
-        Optional<String> name = Optional.of(host).filter(given -> !given.isEmpty());
-        try (FakeServer running = FakeServer.tls(server, answering(status(200)));
+        Optional<String> name = Optional.of(host).filter(value -> !value.isEmpty());
+        try (FakeServer tlsServer = FakeServer.tls(server, responding(status(200)));
                 HealthChecks verifying =
                         new HealthChecks(new Tls(Optional.of(trusted)), DsrCheckRouter.NONE, Map::of)) {
-            HealthCheck check = check(Type.HTTPS, "/", name, Optional.empty(), verify, AMPLE);
-            return verifying.run(new Probe(running.endpoint(), check)) instanceof CheckResult.Failed failed
+            HealthCheck check = check(Type.HTTPS, "/", name, Optional.empty(), verify, LONG_TIMEOUT);
+            return verifying.run(new Probe(tlsServer.endpoint(), check)) instanceof CheckResult.Failed failed
                     ? Optional.of(failed.error())
                     : Optional.empty();
         }
@@ -287,39 +287,39 @@ class HealthChecksTest {
 
     @Test
     void sni_is_sent_only_for_valid_host_names() {
-        List<String> asked = new CopyOnWriteArrayList<>();
-        try (FakeServer server = FakeServer.tls(certificates.server(), (connection, itself) -> {
-            itself.readRequest(connection);
-            asked.add(((ExtendedSSLSession) ((SSLSocket) connection).getSession())
+        List<String> serverNames = new CopyOnWriteArrayList<>();
+        try (FakeServer server = FakeServer.tls(certificates.server(), (connection, self) -> {
+            self.readRequest(connection);
+            serverNames.add(((ExtendedSSLSession) ((SSLSocket) connection).getSession())
                     .getRequestedServerNames()
                     .toString());
             connection.getOutputStream().write(status(200).getBytes(StandardCharsets.ISO_8859_1));
         })) {
             for (String host : List.of("web.example:8443", "_odd.example", "10.0.0.9", "[::1]:443", "")) {
-                Optional<String> name = Optional.of(host).filter(given -> !given.isEmpty());
+                Optional<String> name = Optional.of(host).filter(value -> !value.isEmpty());
                 assertPassed(
                         checks.run(new Probe(server.endpoint(), check(Type.HTTPS, "/", name, Optional.empty()))),
                         "HTTP 200");
             }
         }
-        assertThat(asked).hasSize(5);
-        assertThat(asked.get(0)).contains("value=web.example");
-        assertThat(asked.subList(1, 5)).containsOnly("[]");
+        assertThat(serverNames).hasSize(5);
+        assertThat(serverNames.get(0)).contains("value=web.example");
+        assertThat(serverNames.subList(1, 5)).containsOnly("[]");
     }
 
     @Test
     void a_non_tls_server_and_a_hanging_handshake_give_different_errors() {
-        try (FakeServer plain = FakeServer.of(answering(status(200) + "\r\n\r\n"));
+        try (FakeServer plain = FakeServer.of(responding(status(200) + "\r\n\r\n"));
                 FakeServer hanging = FakeServer.of(FakeServer.SILENT);
-                FakeServer rude = FakeServer.of((connection, server) ->
+                FakeServer garbage = FakeServer.of((connection, server) ->
                         connection.getOutputStream().write("no TLS".getBytes(StandardCharsets.ISO_8859_1)))) {
-            assertThat(errorOf(checks.https(rude.endpoint(), "/", AMPLE, List.of(200))))
+            assertThat(errorOf(checks.https(garbage.endpoint(), "/", LONG_TIMEOUT, List.of(200))))
                     .isEqualTo(CheckError.TLS_FAILED);
             assertFailed(
-                    checks.https(hanging.endpoint(), "/", SHORT, List.of(200)),
+                    checks.https(hanging.endpoint(), "/", SHORT_TIMEOUT, List.of(200)),
                     CheckError.TIMEOUT,
                     "connected, but the TLS handshake did not end within 200 ms");
-            assertThat(errorOf(checks.https(plain.endpoint(), "/", SHORT, List.of(200))))
+            assertThat(errorOf(checks.https(plain.endpoint(), "/", SHORT_TIMEOUT, List.of(200))))
                     .isIn(CheckError.TLS_FAILED, CheckError.TIMEOUT);
         }
     }
@@ -327,18 +327,18 @@ class HealthChecksTest {
     @Test
     void close_cancels_running_checks() throws Exception {
         try (FakeServer server = FakeServer.of(FakeServer.SILENT)) {
-            CompletableFuture<CheckResult> answer = checks.start(new Probe(
+            CompletableFuture<CheckResult> result = checks.start(new Probe(
                     server.endpoint(),
                     check(Type.HTTP, "/", Optional.empty(), Optional.empty(), false, Duration.ofMinutes(1))));
             checks.close();
-            assertThat(answer.get(30, TimeUnit.SECONDS))
+            assertThat(result.get(30, TimeUnit.SECONDS))
                     .isEqualTo(new CheckResult.NotMade("health checks have been stopped"));
-            assertThat(checks.tcp(server.endpoint(), AMPLE)).isInstanceOf(CheckResult.NotMade.class);
+            assertThat(checks.tcp(server.endpoint(), LONG_TIMEOUT)).isInstanceOf(CheckResult.NotMade.class);
         }
     }
 
     private static HealthCheck check(Type type, String path, Optional<String> host, Optional<Integer> port) {
-        return check(type, path, host, port, false, AMPLE);
+        return check(type, path, host, port, false, LONG_TIMEOUT);
     }
 
     private static HealthCheck check(

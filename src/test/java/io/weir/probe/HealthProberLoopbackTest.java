@@ -25,10 +25,10 @@ class HealthProberLoopbackTest {
 
     private final HealthProber.Sink sink = new HealthProber.Sink() {
         @Override
-        public void result(ProxyTarget target, CheckResult result) {}
+        public void onResult(ProxyTarget target, CheckResult result) {}
 
         @Override
-        public void changed(ProxyTarget target, HealthTrack track) {
+        public void onChange(ProxyTarget target, HealthTrack track) {
             reported.add(track.status());
         }
     };
@@ -36,10 +36,10 @@ class HealthProberLoopbackTest {
     @Test
     void a_server_is_reported_unhealthy_when_it_hangs_and_healthy_when_it_recovers() throws Exception {
         AtomicBoolean hangs = new AtomicBoolean();
-        try (FakeServer server = FakeServer.of((connection, itself) -> (hangs.get()
+        try (FakeServer server = FakeServer.of((connection, self) -> (hangs.get()
                                 ? FakeServer.SILENT
-                                : FakeServer.answering(FakeServer.status(200)))
-                        .treat(connection, itself));
+                                : FakeServer.responding(FakeServer.status(200)))
+                        .handle(connection, self));
                 HealthChecks checks = new HealthChecks();
                 HealthProber prober = new HealthProber(sink, checks).start()) {
             ProxyTarget target = new ProxyTarget("web", server.endpoint());

@@ -25,29 +25,29 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the health prober with a simulated clock and simulated targets. */
 class HealthProberTest {
 
-    private static final long MILLI = 1_000_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
     private static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.parse("10.0.0.1:80"));
     private static final ProxyTarget OTHER = new ProxyTarget("web", Endpoint.parse("10.0.0.2:80"));
 
-    private final World world = new World(new Random(7));
+    private final Simulation simulation = new Simulation(new Random(7));
 
     /** Simulates the prober's clock and targets, and records what the prober reports. Times are in milliseconds. */
-    private static final class World implements HealthProber.Sink {
+    private static final class Simulation implements HealthProber.Sink {
 
-        private record Due(long at, Runnable what) {}
+        private record ScheduledTask(long timeMs, Runnable action) {}
 
-        private record Change(ProxyTarget target, Status status, long at) {}
+        private record Change(ProxyTarget target, Status status, long timeMs) {}
 
-        private final PriorityQueue<Due> pending = new PriorityQueue<>((a, b) -> Long.compare(a.at, b.at));
-        private final Map<Endpoint, CheckResult> answers = new HashMap<>();
+        private final PriorityQueue<ScheduledTask> pending = new PriorityQueue<>((a, b) -> Long.compare(a.timeMs, b.timeMs));
+        private final Map<Endpoint, CheckResult> nextResults = new HashMap<>();
         private final List<Change> changes = new ArrayList<>();
         private final List<CheckResult> results = new ArrayList<>();
-        private final List<Long> asked = new ArrayList<>();
+        private final List<Long> checkTimes = new ArrayList<>();
         private final HealthProber prober;
-        private long now = 1_000_000;
+        private long nowMs = 1_000_000;
 
-        World(Random random) {
-            prober = new HealthProber(this, this::check, () -> now * MILLI, random);
+        Simulation(Random random) {
+            prober = new HealthProber(this, this::check, () -> nowMs * NANOS_PER_MILLI, random);
         }
 
         /**
@@ -55,18 +55,18 @@ class HealthProberTest {
          * arrive at once.
          */
         private CompletableFuture<CheckResult> check(Probe probe) {
-            CheckResult answer = answers.getOrDefault(probe.target(), passed());
-            boolean slow = answer instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
+            CheckResult result = nextResults.getOrDefault(probe.target(), passed());
+            boolean timesOut = result instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
             CompletableFuture<CheckResult> future = new CompletableFuture<>();
-            asked.add(now);
-            pending.add(new Due(now + (slow ? probe.check().timeout().toMillis() : 1), () -> future.complete(answer)));
+            checkTimes.add(nowMs);
+            pending.add(new ScheduledTask(nowMs + (timesOut ? probe.check().timeout().toMillis() : 1), () -> future.complete(result)));
             return future;
         }
 
-        void pass(long millis) {
-            for (long end = now + millis; now < end; now++) {
-                while (!pending.isEmpty() && pending.peek().at <= now) {
-                    pending.remove().what.run();
+        void advance(long millis) {
+            for (long end = nowMs + millis; nowMs < end; nowMs++) {
+                while (!pending.isEmpty() && pending.peek().timeMs <= nowMs) {
+                    pending.remove().action.run();
                 }
                 synchronized (prober) {
                     prober.runner.runOnce();
@@ -74,8 +74,8 @@ class HealthProberTest {
             }
         }
 
-        void answer(ProxyTarget target, CheckResult answer) {
-            answers.put(target.endpoint(), answer);
+        void setResult(ProxyTarget target, CheckResult result) {
+            nextResults.put(target.endpoint(), result);
         }
 
         List<Status> statuses(ProxyTarget target) {
@@ -86,13 +86,13 @@ class HealthProberTest {
         }
 
         @Override
-        public void result(ProxyTarget target, CheckResult result) {
+        public void onResult(ProxyTarget target, CheckResult result) {
             results.add(result);
         }
 
         @Override
-        public void changed(ProxyTarget target, HealthTrack track) {
-            changes.add(new Change(target, track.status(), now));
+        public void onChange(ProxyTarget target, HealthTrack track) {
+            changes.add(new Change(target, track.status(), nowMs));
         }
     }
 
@@ -104,57 +104,57 @@ class HealthProberTest {
         return new CheckResult.Failed(error, Duration.ofMillis(1), error.word());
     }
 
-    private static HealthCheck check(Type type, int interval, int timeout, int healthy, int unhealthy) {
+    private static HealthCheck check(Type type, int intervalMs, int timeoutMs, int healthyThreshold, int unhealthyThreshold) {
         return new HealthCheck(
                 type,
                 "/",
-                Duration.ofMillis(interval),
-                Duration.ofMillis(timeout),
-                healthy,
-                unhealthy,
+                Duration.ofMillis(intervalMs),
+                Duration.ofMillis(timeoutMs),
+                healthyThreshold,
+                unhealthyThreshold,
                 List.of(200),
                 Optional.empty(),
                 Optional.empty(),
                 false);
     }
 
-    private static Map<ProxyTarget, Probe> both(HealthCheck check) {
+    private static Map<ProxyTarget, Probe> twoProbes(HealthCheck check) {
         return Map.of(TARGET, new Probe(TARGET.endpoint(), check), OTHER, new Probe(OTHER.endpoint(), check));
     }
 
-    private static Map<ProxyTarget, Probe> one(HealthCheck check) {
+    private static Map<ProxyTarget, Probe> oneProbe(HealthCheck check) {
         return Map.of(TARGET, new Probe(TARGET.endpoint(), check));
     }
 
     @ParameterizedTest(name = "interval {0} ms, timeout {1} ms, threshold {2}")
     @CsvSource({"1000,1000,1", "1000,100,3", "2000,2000,3", "10000,3000,3", "1500,700,10"})
-    void a_dead_target_is_reported_as_unhealthy_in_time(int interval, int timeout, int threshold) {
+    void a_dead_target_is_reported_as_unhealthy_in_time(int intervalMs, int timeoutMs, int threshold) {
         // The prober must detect the dead target within (interval * threshold + timeout) milliseconds.
-        Random random = new Random(interval + threshold);
+        Random random = new Random(intervalMs + threshold);
         for (int round = 0; round < 40; round++) {
-            World fresh = new World(random);
+            Simulation fresh = new Simulation(random);
             fresh.prober.setTargets(
-                    both(check(Type.TCP, interval, timeout, 2, threshold)), Set.of(), _ -> Status.UNKNOWN);
-            fresh.pass(3L * interval + random.nextInt(interval));
-            long death = fresh.now;
-            fresh.answer(TARGET, failed(round % 2 == 0 ? CheckError.TIMEOUT : CheckError.CONNECTION_REFUSED));
-            fresh.pass((long) interval * threshold + timeout + 2);
+                    twoProbes(check(Type.TCP, intervalMs, timeoutMs, 2, threshold)), Set.of(), _ -> Status.UNKNOWN);
+            fresh.advance(3L * intervalMs + random.nextInt(intervalMs));
+            long failedAt = fresh.nowMs;
+            fresh.setResult(TARGET, failed(round % 2 == 0 ? CheckError.TIMEOUT : CheckError.CONNECTION_REFUSED));
+            fresh.advance((long) intervalMs * threshold + timeoutMs + 2);
 
             assertThat(fresh.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
-            assertThat(fresh.changes.getLast().at - death).isLessThanOrEqualTo((long) interval * threshold + timeout);
+            assertThat(fresh.changes.getLast().timeMs - failedAt).isLessThanOrEqualTo((long) intervalMs * threshold + timeoutMs);
             assertThat(fresh.statuses(OTHER)).containsExactly(Status.HEALTHY);
         }
     }
 
     @Test
     void a_target_recovers_after_reaching_its_healthy_threshold() {
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(4000);
-        world.answer(TARGET, passed());
-        world.pass(3000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
-        assertThat(world.prober.standings().get(TARGET).last()).contains(passed());
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(4000);
+        simulation.setResult(TARGET, passed());
+        simulation.advance(3000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(simulation.prober.standings().get(TARGET).last()).contains(passed());
     }
 
     @ParameterizedTest(name = "after {0} and then {1}, {2} passed checks")
@@ -168,200 +168,200 @@ class HealthProberTest {
             CheckError first, CheckError second, int passedChecks) {
         // The target normally needs five passed checks to become healthy again. It needs only one if all its failures
         // were caused by this host's network link.
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(2000);
-        world.answer(TARGET, failed(first));
-        world.pass(3000);
-        world.answer(TARGET, failed(second));
-        world.pass(3000);
-        world.answer(TARGET, passed());
-        world.results.clear();
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 5, 2)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(2000);
+        simulation.setResult(TARGET, failed(first));
+        simulation.advance(3000);
+        simulation.setResult(TARGET, failed(second));
+        simulation.advance(3000);
+        simulation.setResult(TARGET, passed());
+        simulation.results.clear();
 
-        while (world.statuses(TARGET).size() < 3 && world.results.size() < 10) {
-            world.pass(1);
+        while (simulation.statuses(TARGET).size() < 3 && simulation.results.size() < 10) {
+            simulation.advance(1);
         }
 
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY, Status.HEALTHY);
-        assertThat(world.results).filteredOn(passed()::equals).hasSize(passedChecks);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(simulation.results).filteredOn(passed()::equals).hasSize(passedChecks);
     }
 
     @Test
     void a_health_check_that_times_out_while_the_link_recovers_is_retried() {
-        world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
-        world.answer(OTHER, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(both(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(5000);
-        world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.checkUnreachableTargets();
-        world.pass(100);
-        world.results.clear();
+        simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
+        simulation.setResult(OTHER, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.setTargets(twoProbes(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(5000);
+        simulation.setResult(TARGET, failed(CheckError.TIMEOUT));
+        simulation.prober.checkUnreachableTargets();
+        simulation.advance(100);
+        simulation.results.clear();
 
-        world.answer(TARGET, passed());
-        world.prober.checkUnreachableTargets();
-        world.pass(500);
+        simulation.setResult(TARGET, passed());
+        simulation.prober.checkUnreachableTargets();
+        simulation.advance(500);
 
-        assertThat(world.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
-        assertThat(world.results).containsExactly(passed());
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(simulation.results).containsExactly(passed());
     }
 
     @ParameterizedTest
     @CsvSource({"TIMEOUT, true", "NO_ROUTE, true", "TIMEOUT, false"})
     void an_unanswered_health_check_is_retried_once_if_the_link_has_just_come_back(
             CheckError error, boolean isTargetUp) {
-        world.answer(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
-        world.prober.setTargets(one(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(5000);
-        world.results.clear();
-        world.answer(TARGET, failed(error));
-        world.prober.checkUnreachableTargets();
+        simulation.setResult(TARGET, failed(CheckError.NETWORK_UNREACHABLE));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(5000);
+        simulation.results.clear();
+        simulation.setResult(TARGET, failed(error));
+        simulation.prober.checkUnreachableTargets();
 
         CheckResult second = isTargetUp ? passed() : failed(error);
-        world.answer(TARGET, second);
-        world.pass(2000);
+        simulation.setResult(TARGET, second);
+        simulation.advance(2000);
 
-        assertThat(world.results).containsExactly(second);
-        assertThat(world.statuses(TARGET)).endsWith(isTargetUp ? Status.HEALTHY : Status.UNHEALTHY);
+        assertThat(simulation.results).containsExactly(second);
+        assertThat(simulation.statuses(TARGET)).endsWith(isTargetUp ? Status.HEALTHY : Status.UNHEALTHY);
     }
 
     @Test
     void a_health_check_cancelled_by_shutdown_records_no_result() {
         CompletableFuture<CheckResult> running = new CompletableFuture<>();
-        HealthProber prober = new HealthProber(world, _ -> running, () -> world.now * MILLI, new Random(1));
-        prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        var answer = prober.checkNow(TARGET).orElseThrow();
+        HealthProber prober = new HealthProber(simulation, _ -> running, () -> simulation.nowMs * NANOS_PER_MILLI, new Random(1));
+        prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        var result = prober.checkNow(TARGET).orElseThrow();
 
         prober.close();
         running.complete(Check.CANCELLED);
 
-        assertThat(answer).isCompleted();
+        assertThat(result).isCompleted();
         assertThat(prober.standings().get(TARGET).last()).isEmpty();
     }
 
     @Test
     void a_check_that_could_not_run_does_not_change_the_status() {
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(2000);
-        world.answer(TARGET, new CheckResult.NotMade("too many open files"));
-        world.pass(10_000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
-        assertThat(world.results).contains(new CheckResult.NotMade("too many open files"));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(2000);
+        simulation.setResult(TARGET, new CheckResult.NotMade("too many open files"));
+        simulation.advance(10_000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY);
+        assertThat(simulation.results).contains(new CheckResult.NotMade("too many open files"));
     }
 
     @Test
     void a_target_keeps_its_health_status_when_its_check_thresholds_change() {
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(5000);
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 2, 1)), Set.of(), _ -> Status.UNKNOWN);
-        assertThat(world.prober.standings().get(TARGET).track().status()).isEqualTo(Status.HEALTHY);
-        world.pass(1000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(5000);
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.setTargets(oneProbe(check(Type.HTTP, 1000, 500, 2, 1)), Set.of(), _ -> Status.UNKNOWN);
+        assertThat(simulation.prober.standings().get(TARGET).track().status()).isEqualTo(Status.HEALTHY);
+        simulation.advance(1000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
     }
 
     @Test
     void the_result_of_a_check_with_outdated_settings_is_ignored() {
-        world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 10_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(2000); // the first check has started and is waiting for its timeout
-        world.answer(TARGET, passed());
-        world.prober.setTargets(one(check(Type.HTTP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(20_000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
+        simulation.setResult(TARGET, failed(CheckError.TIMEOUT));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 10_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(2000); // the first check has started and is waiting for its timeout
+        simulation.setResult(TARGET, passed());
+        simulation.prober.setTargets(oneProbe(check(Type.HTTP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(20_000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY);
     }
 
     @Test
     void a_target_counts_as_healthy_after_its_checks_are_disabled() {
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(2000);
-        int asked = world.asked.size();
-        world.prober.setTargets(one(check(Type.NONE, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(5000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
-        assertThat(world.asked).hasSize(asked);
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(2000);
+        int checkCount = simulation.checkTimes.size();
+        simulation.prober.setTargets(oneProbe(check(Type.NONE, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(5000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.UNHEALTHY, Status.HEALTHY);
+        assertThat(simulation.checkTimes).hasSize(checkCount);
     }
 
     @Test
     void a_target_that_is_removed_and_added_again_starts_fresh() {
-        world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(1001); // a check has started and is waiting for its timeout
-        world.prober.setTargets(Map.of(), Set.of(), _ -> Status.UNKNOWN);
-        world.answer(TARGET, passed());
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(3000);
-        assertThat(world.statuses(TARGET)).endsWith(Status.HEALTHY);
-        assertThat(world.prober.standings().get(TARGET).track().failures()).isZero();
+        simulation.setResult(TARGET, failed(CheckError.TIMEOUT));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(1001); // a check has started and is waiting for its timeout
+        simulation.prober.setTargets(Map.of(), Set.of(), _ -> Status.UNKNOWN);
+        simulation.setResult(TARGET, passed());
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(3000);
+        assertThat(simulation.statuses(TARGET)).endsWith(Status.HEALTHY);
+        assertThat(simulation.prober.standings().get(TARGET).track().failures()).isZero();
     }
 
     @Test
     void a_manual_check_reuses_a_running_check_of_the_same_target() {
-        world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 60_000, 60_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(1001);
-        assertThat(world.asked).hasSize(1);
+        simulation.setResult(TARGET, failed(CheckError.TIMEOUT));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 60_000, 60_000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(1001);
+        assertThat(simulation.checkTimes).hasSize(1);
         CompletableFuture<CheckResult> joined =
-                world.prober.checkNow(TARGET).orElseThrow().toCompletableFuture();
-        assertThat(world.asked).hasSize(1);
-        world.pass(60_000);
+                simulation.prober.checkNow(TARGET).orElseThrow().toCompletableFuture();
+        assertThat(simulation.checkTimes).hasSize(1);
+        simulation.advance(60_000);
         assertThat(joined).isCompletedWithValue(failed(CheckError.TIMEOUT));
     }
 
     @Test
     void a_manual_check_affects_the_health_status_but_not_the_schedule() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(20_000);
-        long phase = world.asked.getLast() % 10_000;
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.pass(10);
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(20_000);
+        long phase = simulation.checkTimes.getLast() % 10_000;
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.advance(10);
         CompletableFuture<CheckResult> forced =
-                world.prober.checkNow(TARGET).orElseThrow().toCompletableFuture();
-        world.pass(2);
+                simulation.prober.checkNow(TARGET).orElseThrow().toCompletableFuture();
+        simulation.advance(2);
         assertThat(forced).isCompletedWithValue(failed(CheckError.CONNECTION_REFUSED));
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
-        world.pass(10_000);
-        assertThat(world.asked.getLast() % 10_000).isEqualTo(phase);
-        assertThat(world.prober.checkNow(OTHER)).isEmpty();
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
+        simulation.advance(10_000);
+        assertThat(simulation.checkTimes.getLast() % 10_000).isEqualTo(phase);
+        assertThat(simulation.prober.checkNow(OTHER)).isEmpty();
     }
 
     @Test
     void a_requested_recheck_reports_the_status_even_if_it_is_unchanged() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(30_000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 2, 2)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(30_000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY);
 
-        int checks = world.asked.size();
-        world.prober.checkAnew(Set.of(TARGET, OTHER));
-        world.pass(2);
-        assertThat(world.asked).hasSize(checks + 1);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.HEALTHY);
-        assertThat(world.statuses(OTHER)).isEmpty();
+        int checks = simulation.checkTimes.size();
+        simulation.prober.resetAndCheck(Set.of(TARGET, OTHER));
+        simulation.advance(2);
+        assertThat(simulation.checkTimes).hasSize(checks + 1);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.HEALTHY);
+        assertThat(simulation.statuses(OTHER)).isEmpty();
     }
 
     @Test
     void a_recheck_does_not_reuse_the_result_of_a_check_that_was_already_running() {
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(30_000);
-        world.prober.checkNow(TARGET);
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(30_000);
+        simulation.prober.checkNow(TARGET);
 
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.checkAnew(Set.of(TARGET));
-        world.pass(4);
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.resetAndCheck(Set.of(TARGET));
+        simulation.advance(4);
 
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
     }
 
     @Test
     void a_target_that_starts_as_healthy_stays_healthy_until_the_failure_threshold() {
-        world.answer(TARGET, failed(CheckError.CONNECTION_REFUSED));
-        world.prober.setTargets(one(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
+        simulation.setResult(TARGET, failed(CheckError.CONNECTION_REFUSED));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 10_000, 500, 2, 3)), Set.of(), _ -> Status.HEALTHY);
 
-        world.pass(2);
-        assertThat(world.results).hasSize(1);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY);
+        simulation.advance(2);
+        assertThat(simulation.results).hasSize(1);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY);
 
-        world.pass(20_000);
-        assertThat(world.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
+        simulation.advance(20_000);
+        assertThat(simulation.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
     }
 
     @Test
@@ -370,27 +370,27 @@ class HealthProberTest {
         Map<ProxyTarget, Probe> probes = new HashMap<>();
         for (int port = 1; port <= count; port++) {
             ProxyTarget silent = new ProxyTarget("web", Endpoint.of("10.0.0.1", port));
-            world.answer(silent, failed(CheckError.TIMEOUT));
+            simulation.setResult(silent, failed(CheckError.TIMEOUT));
             probes.put(silent, new Probe(silent.endpoint(), check(Type.TCP, 60_000, 5_000, 2, 3)));
         }
-        world.prober.setTargets(probes, Set.of(), _ -> Status.UNKNOWN);
+        simulation.prober.setTargets(probes, Set.of(), _ -> Status.UNKNOWN);
 
-        world.pass(4_999);
-        assertThat(world.asked).hasSize(HealthProber.MAX_RUNNING);
+        simulation.advance(4_999);
+        assertThat(simulation.checkTimes).hasSize(HealthProber.MAX_RUNNING);
 
-        world.pass(6_000);
-        assertThat(world.changes).hasSize(count);
+        simulation.advance(6_000);
+        assertThat(simulation.changes).hasSize(count);
     }
 
     @Test
     void a_closed_prober_reports_nothing() {
-        world.answer(TARGET, failed(CheckError.TIMEOUT));
-        world.prober.setTargets(one(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
-        world.pass(500);
-        assertThat(world.asked).hasSize(1);
-        world.prober.close();
-        world.pass(5000);
-        assertThat(world.results).isEmpty();
-        assertThat(world.changes).isEmpty();
+        simulation.setResult(TARGET, failed(CheckError.TIMEOUT));
+        simulation.prober.setTargets(oneProbe(check(Type.TCP, 1000, 1000, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
+        simulation.advance(500);
+        assertThat(simulation.checkTimes).hasSize(1);
+        simulation.prober.close();
+        simulation.advance(5000);
+        assertThat(simulation.results).isEmpty();
+        assertThat(simulation.changes).isEmpty();
     }
 }

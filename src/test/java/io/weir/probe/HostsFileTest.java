@@ -78,10 +78,10 @@ class HostsFileTest {
         Files.writeString(path, TEXT.replace("10.0.0.1 ", "10.0.0.8 ")); // same file size, and possibly the same mtime
         assertThat(file.addresses("web")).hasToString("[10.0.0.8]");
 
-        Path next = directory.resolve("next");
-        Files.writeString(next, TEXT.replace("10.0.0.1 ", "10.0.0.9 "));
-        Files.setLastModifiedTime(next, earlier);
-        Files.move(next, path, StandardCopyOption.REPLACE_EXISTING);
+        Path replacement = directory.resolve("next");
+        Files.writeString(replacement, TEXT.replace("10.0.0.1 ", "10.0.0.9 "));
+        Files.setLastModifiedTime(replacement, earlier);
+        Files.move(replacement, path, StandardCopyOption.REPLACE_EXISTING);
         assertThat(file.addresses("web")).hasToString("[10.0.0.9]");
 
         Files.delete(path);

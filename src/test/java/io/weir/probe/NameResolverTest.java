@@ -9,15 +9,15 @@ import org.junit.jupiter.api.Test;
 
 class NameResolverTest {
 
-    private static Result of(String... addresses) {
+    private static Result resultOf(String... addresses) {
         return NameResolver.of(List.of(addresses).stream().map(IpAddress::parse).toList(), "none");
     }
 
     @Test
     void unusable_addresses_are_refused_with_a_reason_and_the_others_are_kept() {
-        Result found = of("fe80::2", "2001:db8::1", "ff02::1", "2001:db8::1");
-        assertThat(found.addresses()).containsExactly(IpAddress.parse("2001:db8::1"));
-        assertThat(found.refused())
+        Result result = resultOf("fe80::2", "2001:db8::1", "ff02::1", "2001:db8::1");
+        assertThat(result.addresses()).containsExactly(IpAddress.parse("2001:db8::1"));
+        assertThat(result.refused())
                 .containsExactlyInAnyOrder(
                         "fe80::2: a link-local address needs an interface, which DNS cannot provide:"
                                 + " write the target as :ip \"fe80::2%INTERFACE\"",
@@ -26,9 +26,9 @@ class NameResolverTest {
 
     @Test
     void a_name_with_only_unusable_addresses_resolves_to_nothing() {
-        assertThat(of("fe80::2").addresses()).isEmpty();
-        assertThat(of("fe80::2").hasFailed()).isFalse();
-        assertThat(of("fe80::2").refused()).singleElement().asString().startsWith("fe80::2: a link-local address");
-        assertThat(of()).isEqualTo(Result.nothing("none"));
+        assertThat(resultOf("fe80::2").addresses()).isEmpty();
+        assertThat(resultOf("fe80::2").hasFailed()).isFalse();
+        assertThat(resultOf("fe80::2").refused()).singleElement().asString().startsWith("fe80::2: a link-local address");
+        assertThat(resultOf()).isEqualTo(Result.notFound("none"));
     }
 }

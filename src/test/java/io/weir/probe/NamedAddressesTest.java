@@ -36,18 +36,18 @@ class NamedAddressesTest {
                 "after eleven it is forgotten                  | 1 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2 | 2 | ''"
             })
     void the_addresses_of_a_host_name_come_from_its_last_few_dns_answers(
-            String why, String answers, String used, String former) {
+            String description, String answers, String used, String former) {
         NamedAddresses addresses = NamedAddresses.NONE;
         for (String answer : answers.split(", ")) {
-            addresses = addresses.after(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));
+            addresses = addresses.withAnswer(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));
         }
-        assertThat(text(addresses.used())).as(why).isEqualTo(used);
-        assertThat(text(addresses.former())).as(why).isEqualTo(former);
+        assertThat(text(addresses.used())).as(description).isEqualTo(used);
+        assertThat(text(addresses.former())).as(description).isEqualTo(former);
     }
 
     private static List<IpAddress> addresses(String answer) {
         return Stream.of(answer.split(" "))
-                .map(last -> IpAddress.parse("10.0.0." + last))
+                .map(lastOctet -> IpAddress.parse("10.0.0." + lastOctet))
                 .toList();
     }
 

@@ -26,26 +26,26 @@ class OverlappingRunsTest implements HealthProber.Sink {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final CheckResult TIMEOUT = new CheckResult.Failed(CheckError.TIMEOUT, SECOND, "no answer");
 
-    private long now;
+    private long nowNanos;
     private final List<CompletableFuture<CheckResult>> checks = new ArrayList<>();
-    private final List<CheckResult> counted = new ArrayList<>();
-    private final HealthProber prober = new HealthProber(this, _ -> start(checks), () -> now, new Random(1));
+    private final List<CheckResult> results = new ArrayList<>();
+    private final HealthProber prober = new HealthProber(this, _ -> start(checks), () -> nowNanos, new Random(1));
 
     @Override
-    public void result(ProxyTarget target, CheckResult result) {
-        counted.add(result);
+    public void onResult(ProxyTarget target, CheckResult result) {
+        results.add(result);
     }
 
     @Override
-    public void changed(ProxyTarget target, HealthTrack track) {}
+    public void onChange(ProxyTarget target, HealthTrack track) {}
 
     private static <T> CompletableFuture<T> start(List<CompletableFuture<T>> runs) {
         runs.add(new CompletableFuture<>());
         return runs.getLast();
     }
 
-    private void passSecond(ScheduleRunner<?> runner) {
-        now += SECOND.toNanos();
+    private void advanceOneSecond(ScheduleRunner<?> runner) {
+        nowNanos += SECOND.toNanos();
         runner.runOnce();
     }
 
@@ -53,13 +53,13 @@ class OverlappingRunsTest implements HealthProber.Sink {
         HealthCheck check = new HealthCheck(
                 type, "/", interval, SECOND, 2, 2, List.of(200), Optional.empty(), Optional.empty(), false);
         prober.setTargets(Map.of(TARGET, new Probe(TARGET.endpoint(), check)), Set.of(), _ -> Status.HEALTHY);
-        passSecond(prober.runner);
+        advanceOneSecond(prober.runner);
     }
 
     private void assertSecondCheckWaitsForFirst() {
         assertThat(checks).hasSize(1);
         checks.getFirst().complete(TIMEOUT);
-        passSecond(prober.runner);
+        advanceOneSecond(prober.runner);
         assertThat(checks).hasSize(2);
     }
 
@@ -70,9 +70,9 @@ class OverlappingRunsTest implements HealthProber.Sink {
         watch(Type.TCP, SECOND);
         checks.forEach(check -> check.complete(TIMEOUT));
 
-        assertThat(counted).hasSize(1);
+        assertThat(results).hasSize(1);
         assertThat(prober.standings().get(TARGET).track().status()).isEqualTo(Status.HEALTHY);
-        passSecond(prober.runner);
+        advanceOneSecond(prober.runner);
         assertThat(checks).hasSize(2);
     }
 
@@ -83,7 +83,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
         checks.getFirst().complete(TIMEOUT);
         watch(Type.TCP, SECOND);
 
-        assertThat(counted).isEmpty();
+        assertThat(results).isEmpty();
         assertThat(checks).hasSize(2);
     }
 
@@ -107,7 +107,7 @@ class OverlappingRunsTest implements HealthProber.Sink {
     @Test
     void a_health_check_does_not_start_while_the_previous_check_is_running() {
         watch(Type.TCP, SECOND);
-        passSecond(prober.runner);
+        advanceOneSecond(prober.runner);
         prober.checkNow(TARGET);
 
         assertSecondCheckWaitsForFirst();
@@ -117,16 +117,16 @@ class OverlappingRunsTest implements HealthProber.Sink {
     void only_one_dns_lookup_of_a_name_runs_at_a_time() {
         List<CompletableFuture<NameResolver.Answer>> lookups = new ArrayList<>();
         NameWatch names = new NameWatch(
-                _ -> {}, _ -> start(lookups), Optional.empty(), () -> now, InstantSource.system(), new Random(1));
+                _ -> {}, _ -> start(lookups), Optional.empty(), () -> nowNanos, InstantSource.system(), new Random(1));
         names.setNames(Map.of("web", Duration.ofMinutes(1)));
         names.setNames(Map.of("web", Duration.ofMillis(500)));
-        passSecond(names.runner);
+        advanceOneSecond(names.runner);
         names.resolveNow("web");
         assertThat(lookups).hasSize(1);
 
-        NameResolver.Result nothing = NameResolver.Result.nothing("no such name");
-        lookups.getFirst().complete(new NameResolver.Answer(nothing, nothing));
-        passSecond(names.runner);
+        NameResolver.Result notFound = NameResolver.Result.notFound("no such name");
+        lookups.getFirst().complete(new NameResolver.Answer(notFound, notFound));
+        advanceOneSecond(names.runner);
         assertThat(lookups).hasSize(2);
     }
 }

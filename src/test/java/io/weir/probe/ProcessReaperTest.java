@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.lab.Await;
 import io.weir.model.Endpoint;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,14 +53,14 @@ class ProcessReaperTest {
     @Test
     void a_timeout_kills_all_children_of_the_check_program() throws Exception {
         assertThat(start(2000).get()).isInstanceOf(CheckResult.Failed.class);
-        awaitEnd(children);
+        awaitExit(children);
     }
 
     @Test
     void shutdown_cancels_a_health_check_and_kills_its_child_processes() throws Exception {
         CompletableFuture<CheckResult> result = start(20_000);
         checks.close();
-        awaitEnd(children);
+        awaitExit(children);
         assertThat(result.get()).isInstanceOf(CheckResult.NotMade.class);
     }
 
@@ -69,7 +69,7 @@ class ProcessReaperTest {
         CompletableFuture<CheckResult> result = start(20_000);
         Files.createFile(directory.resolve("end"));
         assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);
-        awaitEnd(children.subList(0, 2));
+        awaitExit(children.subList(0, 2));
         checks.close();
         assertThat(isRunning(children.getLast())).isTrue();
     }
@@ -77,7 +77,7 @@ class ProcessReaperTest {
     private CompletableFuture<CheckResult> start(int timeoutMs) throws IOException {
         CompletableFuture<CheckResult> result = checks.start(new Probe(
                 Endpoint.of("127.0.0.1", 1),
-                Edns.check(":type :command :command \"probe\" :interval-ms 30000 :timeout-ms " + timeoutMs)));
+                EdnFixtures.healthCheck(":type :command :command \"probe\" :interval-ms 30000 :timeout-ms " + timeoutMs)));
         for (String name : List.of("plain", "group", "daemon")) {
             Path file = directory.resolve(name);
             Await.until("the child " + name + " runs", () -> Files.exists(file));
@@ -86,7 +86,7 @@ class ProcessReaperTest {
         return result;
     }
 
-    private static void awaitEnd(List<ProcessHandle> processes) {
+    private static void awaitExit(List<ProcessHandle> processes) {
         Await.until("the children have ended", () -> processes.stream().noneMatch(ProcessReaperTest::isRunning));
     }
 

@@ -19,9 +19,9 @@ class ProgramTest {
     /** Runs a script, and kills it once it has created the file {@code stop}. */
     private String run(String script) throws Exception {
         try (ProcessReaper reaper = new ProcessReaper()) {
-            List<String> words = List.of("/bin/bash", "-c", "cd " + directory + "; " + script);
+            List<String> command = List.of("/bin/bash", "-c", "cd " + directory + "; " + script);
             return Program.run(
-                            words,
+                            command,
                             Map.of(),
                             Duration.ofMinutes(1),
                             reaper,

@@ -8,7 +8,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.HealthCheck;
 import io.weir.model.Proxy;
 import io.weir.model.ProxyProtocol;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -30,7 +30,7 @@ class ProxyHeaderTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
-    void a_health_check_puts_its_own_addresses_into_the_proxy_protocol_header(String address, int family, String kind)
+    void a_health_check_puts_its_own_addresses_into_the_proxy_protocol_header(String address, int family, String familyAndLengthHex)
             throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
                 HealthChecks checks = new HealthChecks()) {
@@ -49,7 +49,7 @@ class ProxyHeaderTest {
                 assertThat(HexFormat.of().formatHex(received(check)))
                         .isEqualTo(
                                 "0d0a0d0a000d0a515549540a21%s%s%<s%04x%04x",
-                                kind,
+                                familyAndLengthHex,
                                 HexFormat.of().formatHex(check.getInetAddress().getAddress()),
                                 check.getPort(),
                                 check.getLocalPort());
@@ -65,10 +65,10 @@ class ProxyHeaderTest {
         ":v2, :port 8080,                       V2"
     })
     void a_health_check_can_override_whether_it_sends_a_proxy_protocol_header(
-            String ofProxy, String keys, ProxyProtocol sent) {
-        Probe probe = new Probe(Endpoint.of("10.0.0.1", 8080), Edns.check(keys));
+            String proxySetting, String options, ProxyProtocol expected) {
+        Probe probe = new Probe(Endpoint.of("10.0.0.1", 8080), EdnFixtures.healthCheck(options));
 
-        assertThat(probe.behind(proxy(ofProxy)).clientPath().header()).isEqualTo(Optional.ofNullable(sent));
+        assertThat(probe.behind(proxy(proxySetting)).clientPath().header()).isEqualTo(Optional.ofNullable(expected));
     }
 
     @Test
@@ -101,21 +101,21 @@ class ProxyHeaderTest {
     @Test
     void a_health_check_on_a_separate_port_sends_no_proxy_protocol_header() {
         Endpoint target = Endpoint.of("10.0.0.1", 8080);
-        HealthCheck usual = HealthCheck.DEFAULT;
-        HealthCheck elsewhere = new HealthCheck(
-                usual.type(),
-                usual.path(),
-                usual.interval(),
-                usual.timeout(),
+        HealthCheck defaults = HealthCheck.DEFAULT;
+        HealthCheck onOtherPort = new HealthCheck(
+                defaults.type(),
+                defaults.path(),
+                defaults.interval(),
+                defaults.timeout(),
                 1,
                 1,
-                usual.expectedCodes(),
+                defaults.expectedCodes(),
                 Optional.empty(),
                 Optional.of(8081),
                 false);
-        Probe probe = new Probe(target, usual);
+        Probe probe = new Probe(target, defaults);
 
-        assertThat(new Probe(target, elsewhere)
+        assertThat(new Probe(target, onOtherPort)
                         .behind(proxy(":v1"))
                         .clientPath()
                         .header())

@@ -64,7 +64,7 @@ final class Report {
     synchronized void printProgress(int classes) {
         out.printf(
                 "weir: %s %d of %d classes finished, %d tests passed, %d failed; running %s%n",
-                clock(),
+                elapsedText(),
                 durations.size(),
                 classes,
                 count(Kind.PASSED),
@@ -94,7 +94,7 @@ final class Report {
         if (results.isEmpty()) {
             out.println("weir: no test ran");
         } else {
-            out.println("weir: took " + clock() + "; slowest: " + slowest());
+            out.println("weir: took " + elapsedText() + "; slowest: " + slowest());
             out.println("weir: the output of each class is in " + logs);
         }
         out.printf("%d passed, %d failed, %d skipped%n", count(Kind.PASSED), count(Kind.FAILED), count(Kind.SKIPPED));
@@ -114,7 +114,7 @@ final class Report {
         return results.stream().filter(result -> result.kind() == kind).count();
     }
 
-    private String clock() {
+    private String elapsedText() {
         Duration elapsed = elapsed();
         return "%d:%02d".formatted(elapsed.toMinutes(), elapsed.toSecondsPart());
     }

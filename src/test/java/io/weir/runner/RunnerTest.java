@@ -128,7 +128,7 @@ class RunnerTest {
     }
 
     private Report run(String names, Class<?>... classes) throws Exception {
-        List<String> worker = BuiltProgram.wordsOfClass(Worker.class);
+        List<String> worker = BuiltProgram.commandForClass(Worker.class);
         worker.addAll(1, List.of("-Dweir.excluded=slow", "-Dweir.tests=" + names));
         Report report = report(names);
         new Runner(worker, report).run(new Schedule(List.of(classes)));

@@ -24,7 +24,7 @@ final class Schedule {
      * The slowest test classes, in the order in which they start. SystemTest needs a lot of CPU for its six nodes. The
      * second and third entries run at the same time as SystemTest, so choose classes that need little CPU for them.
      */
-    private static final List<String> LONGEST =
+    private static final List<String> SLOWEST =
             List.of("SystemTest", "OldestKernelTest", "SharedNodeTest", "TakeoverTest", "TwoArmTest");
 
     private final Deque<Class<?>> queue = new ArrayDeque<>();
@@ -38,15 +38,15 @@ final class Schedule {
 
     /** Classes with a lower rank are nearer to the front of the queue. */
     private static int rank(Class<?> type) {
-        if (LONGEST.contains(type.getSimpleName())) {
-            return LONGEST.indexOf(type.getSimpleName());
+        if (SLOWEST.contains(type.getSimpleName())) {
+            return SLOWEST.indexOf(type.getSimpleName());
         }
         if (hasTag(type, "lab")) {
-            return LONGEST.size();
+            return SLOWEST.size();
         }
         // Queue the cluster tests directly after the lab tests. Cluster tests wait for gossip timers, so they would
         // leave the CPUs idle if they ran last.
-        return LONGEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
+        return SLOWEST.size() + (type.getName().startsWith("io.weir.cluster.") ? 1 : 2);
     }
 
     /** Takes the first test class from the queue. The lab tests are at the front. */

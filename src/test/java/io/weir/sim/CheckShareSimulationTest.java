@@ -24,10 +24,10 @@ class CheckShareSimulationTest {
      * The time allowed for all nodes to learn of a target failure. It covers two failed checks at one-second intervals,
      * plus the time to notify the peers.
      */
-    private static final int DETECTED_MS = 3_500;
+    private static final int TARGET_DETECTION_MS = 3_500;
 
     /** The time until all nodes have declared a node dead and reassigned its checks. */
-    private static final int NOTICED_MS = 4_000;
+    private static final int NODE_DETECTION_MS = 4_000;
 
     private static FactCluster cluster(Random random, int nodes) {
         FactCluster cluster = new FactCluster(random, nodes, OptionalInt.of(CHECKERS));
@@ -37,61 +37,61 @@ class CheckShareSimulationTest {
 
     @Test
     void all_nodes_learn_of_a_target_failure_although_only_two_nodes_check_the_target() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 3 + random.nextInt(3));
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             assertThat(cluster.checkers(target)).hasSize(CHECKERS);
-            cluster.plan().fail(target, true);
-            cluster.world().run(DETECTED_MS);
-            assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
+            cluster.environment().setFailing(target, true);
+            cluster.world().run(TARGET_DETECTION_MS);
+            assertThat(cluster.nodes()).noneMatch(node -> node.engine().isInService(target));
 
-            cluster.plan().fail(target, false);
+            cluster.environment().setFailing(target, false);
             // Wait until the nodes detect the target's recovery. Allow 11 s more for the circuit breaker to close and
             // for slow start to finish.
-            cluster.world().run(DETECTED_MS + 11_000);
+            cluster.world().run(TARGET_DETECTION_MS + 11_000);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
 
     @Test
     void a_target_failure_is_detected_in_time_if_one_of_the_two_checking_nodes_dies() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             cluster.world().kill(cluster.checkers(target).getFirst());
-            cluster.plan().fail(target, true);
-            cluster.world().run(DETECTED_MS);
+            cluster.environment().setFailing(target, true);
+            cluster.world().run(TARGET_DETECTION_MS);
 
-            assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
+            assertThat(cluster.nodes()).noneMatch(node -> node.engine().isInService(target));
         });
     }
 
     @Test
     void other_nodes_take_over_the_health_checks_when_both_checking_nodes_die() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 5);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             cluster.checkers(target).forEach(cluster.world()::kill);
-            cluster.plan().fail(target, true);
-            cluster.world().run(NOTICED_MS + DETECTED_MS);
+            cluster.environment().setFailing(target, true);
+            cluster.world().run(NODE_DETECTION_MS + TARGET_DETECTION_MS);
 
             assertThat(cluster.checkers(target)).hasSize(CHECKERS);
-            assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
+            assertThat(cluster.nodes()).noneMatch(node -> node.engine().isInService(target));
         });
     }
 
     @Test
     void a_failed_target_stays_out_of_service_while_its_checking_nodes_restart() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            ProxyTarget target = cluster.anyTarget();
-            cluster.plan().fail(target, true);
-            cluster.world().run(DETECTED_MS);
+            ProxyTarget target = cluster.randomTarget();
+            cluster.environment().setFailing(target, true);
+            cluster.world().run(TARGET_DETECTION_MS);
             for (int i = 0; i < 100; i++) {
                 if (i % 25 == 0) {
                     NodeId victim = cluster.checkers(target).getFirst();
                     cluster.world().kill(victim);
-                    cluster.world().in(4_000, () -> cluster.world().restart(victim));
+                    cluster.world().schedule(4_000, () -> cluster.world().restart(victim));
                 }
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
@@ -102,8 +102,8 @@ class CheckShareSimulationTest {
                                 && node.exchange().unsynchronizedPeers().isEmpty()
                                 && node.isHealthy(target));
             }
-            cluster.plan().fail(target, false);
-            cluster.world().run(NOTICED_MS + DETECTED_MS);
+            cluster.environment().setFailing(target, false);
+            cluster.world().run(NODE_DETECTION_MS + TARGET_DETECTION_MS);
 
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
@@ -111,19 +111,19 @@ class CheckShareSimulationTest {
 
     @Test
     void a_healthy_target_stays_in_service_while_its_checking_nodes_restart() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            List<ProxyTarget> targets = FactPlan.TARGETS;
+            List<ProxyTarget> targets = FactEnvironment.TARGETS;
             for (int i = 0; i < 100; i++) {
                 if (i % 25 == 0) {
-                    NodeId victim = cluster.anyNode();
+                    NodeId victim = cluster.randomNode();
                     cluster.world().kill(victim);
-                    cluster.world().in(4_000, () -> cluster.world().restart(victim));
+                    cluster.world().schedule(4_000, () -> cluster.world().restart(victim));
                 }
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
                         .allMatch(node -> targets.stream()
-                                .allMatch(target -> node.engine().serves(target)
+                                .allMatch(target -> node.engine().isInService(target)
                                         || node.engine().checks().awaitsFirstCheck(target)));
             }
         });
@@ -131,56 +131,56 @@ class CheckShareSimulationTest {
 
     @Test
     void a_target_manually_marked_unhealthy_stays_unhealthy_if_the_reporting_node_dies() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             List<NodeId> checkers = cluster.checkers(target);
-            NodeId speaker = cluster.world().running().stream()
+            NodeId reporter = cluster.world().running().stream()
                     .filter(node -> !checkers.contains(node))
                     .findFirst()
                     .orElseThrow();
-            cluster.node(speaker).broadcast(new Decision.Checked(target, false, "its disk"));
-            cluster.world().run(DETECTED_MS);
+            cluster.node(reporter).broadcast(new Decision.Checked(target, false, "its disk"));
+            cluster.world().run(TARGET_DETECTION_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));
 
-            cluster.world().kill(speaker);
-            cluster.world().run(NOTICED_MS + DETECTED_MS);
+            cluster.world().kill(reporter);
+            cluster.world().run(NODE_DETECTION_MS + TARGET_DETECTION_MS);
             assertThat(cluster.nodes()).noneMatch(node -> node.isHealthy(target));
 
             cluster.node(checkers.getFirst()).broadcast(new Decision.Checked(target, true, ""));
-            cluster.world().run(DETECTED_MS);
+            cluster.world().run(TARGET_DETECTION_MS);
             assertThat(cluster.nodes()).allMatch(node -> node.isHealthy(target));
         });
     }
 
     @Test
     void an_isolated_node_checks_all_targets_itself() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            NodeId lonely = cluster.anyNode();
-            cluster.world().partition(Set.of(lonely));
-            cluster.world().run(NOTICED_MS);
-            assertThat(FactPlan.TARGETS).allMatch(cluster.node(lonely)::checks);
-            ProxyTarget target = cluster.anyTarget();
-            cluster.plan().fail(target, true);
-            cluster.world().run(DETECTED_MS);
+            NodeId isolated = cluster.randomNode();
+            cluster.world().partition(Set.of(isolated));
+            cluster.world().run(NODE_DETECTION_MS);
+            assertThat(FactEnvironment.TARGETS).allMatch(cluster.node(isolated)::isChecker);
+            ProxyTarget target = cluster.randomTarget();
+            cluster.environment().setFailing(target, true);
+            cluster.world().run(TARGET_DETECTION_MS);
 
-            assertThat(cluster.nodes()).noneMatch(node -> node.engine().serves(target));
+            assertThat(cluster.nodes()).noneMatch(node -> node.engine().isInService(target));
         });
     }
 
     @Test
     void a_node_checks_all_its_targets_itself_if_its_peers_have_different_targets() {
-        Seed.times(50, random -> {
+        Seed.runCases(50, random -> {
             FactCluster cluster = cluster(random, 4);
-            NodeId other = cluster.anyNode();
-            cluster.plan().configure(other, false);
+            NodeId other = cluster.randomNode();
+            cluster.environment().configure(other, false);
             cluster.world().run(1_000);
-            ProxyTarget target = FactPlan.TARGETS.getLast();
+            ProxyTarget target = FactEnvironment.TARGETS.getLast();
             assertThat(cluster.checkers(target))
                     .filteredOn(node -> !node.equals(other))
                     .hasSize(CHECKERS);
-            assertThat(FactPlan.TARGETS.subList(0, 2)).allMatch(cluster.node(other)::checks);
+            assertThat(FactEnvironment.TARGETS.subList(0, 2)).allMatch(cluster.node(other)::isChecker);
         });
     }
 }

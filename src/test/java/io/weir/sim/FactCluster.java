@@ -29,10 +29,10 @@ final class FactCluster {
      * The time allowed for all nodes to converge. It covers two periodic state exchanges, plus the time to reconnect,
      * to detect dead nodes and to retry open circuit breakers.
      */
-    private static final long UNTIL_AGREED_MS = 2 * FactNode.PUSH_PULL.toMillis() + 14_000;
+    private static final long CONVERGENCE_TIMEOUT_MS = 2 * FactNode.PUSH_PULL_INTERVAL.toMillis() + 14_000;
 
     private final World world;
-    private final FactPlan plan;
+    private final FactEnvironment environment;
 
     FactCluster(Random random, int nodes) {
         this(random, nodes, OptionalInt.empty());
@@ -41,9 +41,9 @@ final class FactCluster {
     /** @param checkers how many nodes check each target */
     FactCluster(Random random, int nodes, OptionalInt checkers) {
         world = Seed.isGiven() ? new World(random, TICK_MS).traced() : new World(random, TICK_MS);
-        plan = new FactPlan(world, checkers);
+        environment = new FactEnvironment(world, checkers);
         for (int i = 1; i <= nodes; i++) {
-            world.add(new NodeId("lb-" + i), host -> new FactNode(host, plan));
+            world.add(new NodeId("lb-" + i), host -> new FactNode(host, environment));
         }
     }
 
@@ -51,13 +51,13 @@ final class FactCluster {
         return world;
     }
 
-    FactPlan plan() {
-        return plan;
+    FactEnvironment environment() {
+        return environment;
     }
 
     /** Returns the running nodes that run health checks for the target. */
     List<NodeId> checkers(ProxyTarget target) {
-        return world.running().stream().filter(id -> node(id).checks(target)).toList();
+        return world.running().stream().filter(id -> node(id).isChecker(target)).toList();
     }
 
     List<FactNode> nodes() {
@@ -70,19 +70,19 @@ final class FactCluster {
         return (FactNode) world.process(id).orElseThrow();
     }
 
-    NodeId anyNode() {
-        List<NodeId> all = List.copyOf(world.all());
+    NodeId randomNode() {
+        List<NodeId> all = List.copyOf(world.allNodes());
         return all.get(world.random().nextInt(all.size()));
     }
 
-    ProxyTarget anyTarget() {
-        return FactPlan.TARGETS.get(world.random().nextInt(FactPlan.TARGETS.size()));
+    ProxyTarget randomTarget() {
+        return FactEnvironment.TARGETS.get(world.random().nextInt(FactEnvironment.TARGETS.size()));
     }
 
     /** Runs a random action on a random node. */
-    void happen() {
-        NodeId id = anyNode();
-        ProxyTarget target = anyTarget();
+    void runRandomAction() {
+        NodeId id = randomNode();
+        ProxyTarget target = randomTarget();
         Optional<String> proxy = Optional.of(target.proxy());
         switch (world.random().nextInt(9)) {
             case 0, 1 ->
@@ -90,7 +90,7 @@ final class FactCluster {
             case 2, 3 -> command(id, new Event.Undrain(proxy, target.endpoint()));
             case 4 -> command(id, new Event.ForceCircuit(proxy, target.endpoint(), CircuitAction.OPEN));
             case 5 -> command(id, new Event.ForceCircuit(proxy, target.endpoint(), CircuitAction.CLOSE));
-            case 6 -> plan.flip(id, target);
+            case 6 -> environment.toggleReachability(id, target);
             case 7 ->
                 command(
                         id,
@@ -99,44 +99,44 @@ final class FactCluster {
                                 target.endpoint(),
                                 Optional.of(world.random().nextBoolean())
                                         .filter(_ -> world.random().nextInt(3) > 0)));
-            default -> plan.configure(id, world.random().nextBoolean());
+            default -> environment.configure(id, world.random().nextBoolean());
         }
     }
 
     /** Kills a node, and leaves its connections for the other nodes to take over. */
-    void die(NodeId id) {
-        plan.orphan(id, node(id).connections());
+    void kill(NodeId id) {
+        environment.addOrphans(id, node(id).connections());
         world.kill(id);
     }
 
     void command(NodeId id, Event.Command command) {
-        world.note(() -> id + ": " + command);
+        world.trace(() -> id + ": " + command);
         world.process(id).ifPresent(node -> ((FactNode) node).command(command));
     }
 
     /** Stops injecting faults, and runs until all nodes agree or the time allowed for that has passed. */
-    void quiet() {
-        plan.reset();
-        world.quiet(3_000);
-        for (long left = UNTIL_AGREED_MS - 3_000; left > 0 && !isAgreed(); left -= 500) {
+    void settle() {
+        environment.reset();
+        world.healAndRun(3_000);
+        for (long remainingMs = CONVERGENCE_TIMEOUT_MS - 3_000; remainingMs > 0 && !hasConverged(); remainingMs -= 500) {
             world.run(500);
         }
     }
 
-    private boolean isAgreed() {
+    private boolean hasConverged() {
         Map<FactKey, SharedFact> facts = nodes().getFirst().exchange().facts();
         return nodes().stream()
                 .allMatch(node ->
                         node.exchange().isReady() && node.exchange().facts().equals(facts));
     }
 
-    /** Makes a target unreachable from the first {@code witnesses} nodes, and returns the id of the first node. */
-    NodeId seenToFail(ProxyTarget target, int witnesses) {
+    /** Makes a target unreachable from the first {@code nodeCount} nodes, and returns the id of the first node. */
+    NodeId makeUnreachable(ProxyTarget target, int nodeCount) {
         world.run(5_000);
-        List<NodeId> all = List.copyOf(world.all());
-        all.subList(0, witnesses).forEach(node -> plan.flip(node, target));
+        List<NodeId> all = List.copyOf(world.allNodes());
+        all.subList(0, nodeCount).forEach(node -> environment.toggleReachability(node, target));
         world.run(3_500);
-        assertThat(all).allMatch(id -> node(id).engine().serves(target) == all.indexOf(id) >= witnesses);
+        assertThat(all).allMatch(id -> node(id).engine().isInService(target) == all.indexOf(id) >= nodeCount);
         return all.getFirst();
     }
 
@@ -146,13 +146,13 @@ final class FactCluster {
     }
 
     /**
-     * Runs the simulation for {@code tenths} × 100 ms. Asserts that no node reports the drain as complete while the
+     * Runs the simulation for {@code steps} × 100 ms. Asserts that no node reports the drain as complete while the
      * target still has connections.
      */
-    void watchDrain(ProxyTarget target, int tenths) {
-        for (int i = 0; i < tenths; i++) {
+    void watchDrain(ProxyTarget target, int steps) {
+        for (int i = 0; i < steps; i++) {
             world.run(100);
-            assertNoneIsCompletedTooEarly(target);
+            assertNoEarlyCompletion(target);
         }
     }
 
@@ -162,12 +162,12 @@ final class FactCluster {
                         assertThat(node.engine().hasCompletedDrain(target)).isTrue());
     }
 
-    private void assertNoneIsCompletedTooEarly(ProxyTarget target) {
+    private void assertNoEarlyCompletion(ProxyTarget target) {
         boolean isCompleted = nodes().stream().anyMatch(node -> node.engine().hasCompletedDrain(target));
-        long left = plan.orphans(target)
+        long openConnections = environment.orphans(target)
                 + nodes().stream().mapToLong(node -> node.connections(target)).sum();
-        assertThat(isCompleted && left > 0)
-                .as("%d connections left%s", left, world.history())
+        assertThat(isCompleted && openConnections > 0)
+                .as("%d connections left%s", openConnections, world.history())
                 .isFalse();
     }
 
@@ -176,7 +176,7 @@ final class FactCluster {
         for (FactNode node : nodes()) {
             assertThat(node.exchange().facts()).as("facts%s", world.history()).isEqualTo(facts);
             assertThat(node.exchange().isReady()).isTrue();
-            for (ProxyTarget target : FactPlan.TARGETS) {
+            for (ProxyTarget target : FactEnvironment.TARGETS) {
                 assertThat(node.engine().conditions().isDrained(target))
                         .as("drain of %s%s", target, world.history())
                         .isEqualTo(nodes().getFirst().engine().conditions().isDrained(target));

@@ -21,7 +21,7 @@ final class FactInvariants {
     private final NodeId id;
     private final World world;
     private final Map<ProxyTarget, SharedFact.Drain> seenDrains = new HashMap<>();
-    private final Set<ProxyTarget> hasFailed = new HashSet<>();
+    private final Set<ProxyTarget> failedTargets = new HashSet<>();
 
     FactInvariants(FactNode node, NodeId id, World world) {
         this.node = node;
@@ -34,14 +34,14 @@ final class FactInvariants {
      * the target's circuit breaker.
      */
     void recordFailure(ProxyTarget target) {
-        hasFailed.add(target);
+        failedTargets.add(target);
     }
 
     void checkNewConnection(ProxyTarget target) {
-        require(!knowsDrain(target), "no new connection goes to a target that is known to be drained", target);
+        require(!isDrained(target), "no new connection goes to a target that is known to be drained", target);
     }
 
-    private boolean knowsDrain(ProxyTarget target) {
+    private boolean isDrained(ProxyTarget target) {
         return node.fact(target, Kind.DRAIN)
                 .map(fact -> ((SharedFact.Drain) fact).isDrained())
                 .orElse(false);
@@ -58,15 +58,15 @@ final class FactInvariants {
     private void checkFact(ProxyTarget target, SharedFact fact) {
         switch (fact) {
             case SharedFact.Health health -> {
-                HealthTrack.Status own = node.engine().checks().status(target);
-                boolean isReported = health.byHand()
+                HealthTrack.Status localStatus = node.engine().checks().status(target);
+                boolean isReported = health.manual()
                         || node.engine().checks().awaitingCheck().containsKey(target);
                 require(
-                        node.isHealthy(target) == (isReported ? health.healthy() : own == HealthTrack.Status.HEALTHY),
+                        node.isHealthy(target) == (isReported ? health.healthy() : localStatus == HealthTrack.Status.HEALTHY),
                         "health follows the local checks, unless an operator or a peer's new failure overrides it",
                         target,
                         fact,
-                        own);
+                        localStatus);
             }
             case SharedFact.Forced forced ->
                 require(
@@ -79,7 +79,7 @@ final class FactInvariants {
                 require(
                         circuit.open()
                                 || node.engine().circuit(target) instanceof Circuit.Closed
-                                || hasFailed.contains(target)
+                                || failedTargets.contains(target)
                                         && !node.engine()
                                                 .conditions()
                                                 .circuit(target)
@@ -101,10 +101,10 @@ final class FactInvariants {
                         target,
                         fact);
                 Optional.ofNullable(seenDrains.put(target, drain))
-                        .flatMap(SharedFact.Drain::undone)
-                        .ifPresent(undone -> require(
-                                drain.undone().isPresent()
-                                        && drain.undone().get().compareTo(undone) >= 0,
+                        .flatMap(SharedFact.Drain::cancelled)
+                        .ifPresent(undrainedAt -> require(
+                                drain.cancelled().isPresent()
+                                        && drain.cancelled().get().compareTo(undrainedAt) >= 0,
                                 "a cancelled drain stays cancelled",
                                 target,
                                 fact));
@@ -112,10 +112,10 @@ final class FactInvariants {
         }
     }
 
-    void require(boolean is, String sentence, Object... found) {
-        if (!is) {
-            throw new AssertionError("at " + world.time() + " ms on " + id + ", it is not true that " + sentence + ": "
-                    + List.of(found) + world.history());
+    void require(boolean condition, String description, Object... details) {
+        if (!condition) {
+            throw new AssertionError("at " + world.time() + " ms on " + id + ", it is not true that " + description + ": "
+                    + List.of(details) + world.history());
         }
     }
 }

@@ -10,7 +10,7 @@ import io.weir.engine.Conditions;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Command;
-import io.weir.engine.loop.FoldingNode;
+import io.weir.engine.loop.LightweightEngine;
 import io.weir.engine.loop.Outbox;
 import io.weir.model.Cluster.Sync;
 import io.weir.model.Desired;
@@ -38,58 +38,58 @@ import java.util.stream.Collectors;
  */
 final class FactNode implements Process {
 
-    static final Duration PUSH_PULL = Duration.ofSeconds(2);
-    private static final long CHECK_EVERY_MS = 1_000;
-    private static final long COUNT_EVERY_MS = 500;
+    static final Duration PUSH_PULL_INTERVAL = Duration.ofSeconds(2);
+    private static final long CHECK_INTERVAL_MS = 1_000;
+    private static final long COUNT_INTERVAL_MS = 500;
 
     /** The maximum time until a surviving node takes over the connections of a dead peer. */
-    private static final int CLAIM_WITHIN_MS = 6_000;
+    private static final int MAX_CLAIM_DELAY_MS = 6_000;
 
     private final Host host;
-    private final FactPlan plan;
+    private final FactEnvironment environment;
     private final FactExchange exchange;
-    private final FoldingNode engine;
+    private final LightweightEngine engine;
     private final FactInvariants invariants;
     private final List<Command> commands = new ArrayList<>();
     private final Map<ProxyTarget, HealthTrack> tracks = new TreeMap<>();
     private final Map<ProxyTarget, HealthTrack.Status> lastReported = new HashMap<>();
     private final Map<ProxyTarget, Long> connections = new TreeMap<>();
-    private final Map<NodeId, Long> claims = new TreeMap<>();
-    private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
+    private final Map<NodeId, Long> claimTimes = new TreeMap<>();
+    private Map<ProxyTarget, SharedFact.Health> peerFailures = Map.of();
     private Desired desired;
     private Sync sync;
-    private long nextCheck;
-    private long nextCount;
-    private boolean hasMail;
+    private long nextCheckMs;
+    private long nextCountMs;
+    private boolean hasUpdates;
 
-    private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
+    private Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
 
-    FactNode(Host host, FactPlan plan) {
+    FactNode(Host host, FactEnvironment environment) {
         this.host = host;
-        this.plan = plan;
-        this.invariants = new FactInvariants(this, host.id(), plan.world());
-        this.desired = plan.desired(host.id());
-        this.sync = plan.sync(host.id());
-        this.engine = new FoldingNode(new Outbox() {
+        this.environment = environment;
+        this.invariants = new FactInvariants(this, host.id(), environment.world());
+        this.desired = environment.desired(host.id());
+        this.sync = environment.sync(host.id());
+        this.engine = new LightweightEngine(new Outbox() {
             @Override
-            public void decided(List<Decision> decisions) {
-                exchange().decided(decisions, readClock());
+            public void sendDecisions(List<Decision> decisions) {
+                exchange().onDecisions(decisions, readClock());
             }
 
             @Override
-            public void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {
-                exchange().forced(overrides, readClock());
+            public void sendOverrides(Map<ProxyTarget, Optional<Boolean>> overrides) {
+                exchange().onOverrides(overrides, readClock());
             }
 
             @Override
-            public void counted(Map<ProxyTarget, Long> remaining) {
-                exchange().drains().counted(remaining);
+            public void sendDrainCounts(Map<ProxyTarget, Long> remaining) {
+                exchange().drains().publishCounts(remaining);
             }
         });
         this.exchange = new FactExchange(
                 host.id(),
                 sync,
-                PUSH_PULL,
+                PUSH_PULL_INTERVAL,
                 new FactNetwork() {
                     @Override
                     public void gossip(byte[] frame) {
@@ -101,13 +101,13 @@ final class FactNode implements Process {
                         return host.offer(peer, Lane.FACTS, frame);
                     }
                 },
-                new EngineFactListener(host.id(), NodeId::name, this::report, OwnChecks::new),
+                new EngineFactListener(host.id(), NodeId::name, this::report, SimulatedChecks::new),
                 host.random(),
                 readClock());
     }
 
     private void report(ClusterUpdate update) {
-        hasMail = true;
+        hasUpdates = true;
         engine.report(update);
     }
 
@@ -115,7 +115,7 @@ final class FactNode implements Process {
         return exchange;
     }
 
-    FoldingNode engine() {
+    LightweightEngine engine() {
         return engine;
     }
 
@@ -127,8 +127,8 @@ final class FactNode implements Process {
         return connections.getOrDefault(target, 0L);
     }
 
-    void carry(ProxyTarget target, long more) {
-        connections.merge(target, more, Long::sum);
+    void addConnections(ProxyTarget target, long added) {
+        connections.merge(target, added, Long::sum);
     }
 
     /** Queues an operator's command on this node. */
@@ -143,57 +143,57 @@ final class FactNode implements Process {
     }
 
     private ClockReading readClock() {
-        return new ClockReading(host.now(), host.wall());
+        return new ClockReading(host.now(), host.wallMillis());
     }
 
     @Override
-    public void started() {
-        plan.succeed(host.id(), this).ifPresent(this::restore);
+    public void onStart() {
+        environment.replaceProcess(host.id(), this).ifPresent(this::restore);
         configure();
     }
 
     /** Restores the state that this node's previous process stored. */
-    private void restore(FactNode earlier) {
-        Conditions before = earlier.engine.conditions();
+    private void restore(FactNode previous) {
+        Conditions before = previous.engine.conditions();
         Map<ProxyTarget, Drain> drains = new HashMap<>(before.drains());
         drains.values().removeIf(drain -> !drain.withholdsWeight());
         drains.replaceAll(
                 (_, drain) -> Drain.start(new Drain.Event.Start(drain.course().timeout(), 0), host.now()));
         Conditions stored = Conditions.NONE.withDrains(drains).withForced(before.forced());
         engine.restore(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
-        exchange.restore(earlier.exchange.persistentFacts(), stored, Set.of(), readClock());
+        exchange.restore(previous.exchange.persistentFacts(), stored, Set.of(), readClock());
     }
 
     private void configure() {
-        desired = plan.desired(host.id());
-        Set<ProxyTarget> targets = plan.targets(host.id());
+        desired = environment.desired(host.id());
+        Set<ProxyTarget> targets = environment.targets(host.id());
         engine.apply(desired);
         tracks.keySet().retainAll(targets);
         lastReported.keySet().retainAll(targets);
-        targets.forEach(target -> tracks.computeIfAbsent(target, _ -> HealthTrack.of(FactPlan.CHECK)));
-        exchange.configured(targets, readClock());
-        exchange.checks(targets.stream().collect(Collectors.toMap(target -> target, _ -> FactPlan.CHECK)), readClock());
-        turn();
+        targets.forEach(target -> tracks.computeIfAbsent(target, _ -> HealthTrack.of(FactEnvironment.CHECK)));
+        exchange.setTargets(targets, readClock());
+        exchange.setChecks(targets.stream().collect(Collectors.toMap(target -> target, _ -> FactEnvironment.CHECK)), readClock());
+        runEngine();
     }
 
     @Override
     public void tick() {
-        if (!desired.equals(plan.desired(host.id()))) {
+        if (!desired.equals(environment.desired(host.id()))) {
             configure();
         }
-        if (!sync.equals(plan.sync(host.id()))) {
-            share();
+        if (!sync.equals(environment.sync(host.id()))) {
+            updateSharing();
         }
-        check();
+        runHealthChecks();
         claim();
-        serve();
-        turn();
+        simulateTraffic();
+        runEngine();
         exchange.tick(readClock());
     }
 
-    private void share() {
-        sync = plan.sync(host.id());
-        exchange.share(sync, engine::conditions, readClock());
+    private void updateSharing() {
+        sync = environment.sync(host.id());
+        exchange.setSharing(sync, engine::conditions, readClock());
         runIfUpdated();
     }
 
@@ -205,47 +205,47 @@ final class FactNode implements Process {
         };
     }
 
-    private void turn() {
-        boolean counts = host.now() >= nextCount;
-        nextCount = counts ? host.now() + COUNT_EVERY_MS : nextCount;
-        engine.turn(
-                List.copyOf(commands), counts ? Optional.of(Map.copyOf(connections)) : Optional.empty(), host.now());
+    private void runEngine() {
+        boolean isCountDue = host.now() >= nextCountMs;
+        nextCountMs = isCountDue ? host.now() + COUNT_INTERVAL_MS : nextCountMs;
+        engine.runOnce(
+                List.copyOf(commands), isCountDue ? Optional.of(Map.copyOf(connections)) : Optional.empty(), host.now());
         commands.clear();
-        while (hasMail) {
-            hasMail = false;
-            engine.turn(List.of(), Optional.empty(), host.now());
+        while (hasUpdates) {
+            hasUpdates = false;
+            engine.runOnce(List.of(), Optional.empty(), host.now());
         }
         invariants.checkConsistency(tracks.keySet());
-        checkReported();
+        verifyPeerFailures();
     }
 
     /**
      * Schedules a local health check when a peer reports a new target failure. Until that check has run, this node
      * believes the peer, as a real node does.
      */
-    private void checkReported() {
+    private void verifyPeerFailures() {
         Map<ProxyTarget, SharedFact.Health> failures = engine.checks().awaitingCheck();
         failures.forEach((target, failure) -> {
-            if (!failure.equals(reported.get(target))) {
-                new OwnChecks().checkAnew(Set.of(target));
-                nextCheck = host.now();
+            if (!failure.equals(peerFailures.get(target))) {
+                new SimulatedChecks().recheck(Set.of(target));
+                nextCheckMs = host.now();
             }
         });
-        reported = failures;
+        peerFailures = failures;
     }
 
-    private void check() {
-        if (host.now() < nextCheck) {
+    private void runHealthChecks() {
+        if (host.now() < nextCheckMs) {
             return;
         }
-        nextCheck = host.now() + CHECK_EVERY_MS;
+        nextCheckMs = host.now() + CHECK_INTERVAL_MS;
         tracks.replaceAll((target, track) -> {
-            if (elsewhere.containsKey(target) && engine.checks().isUndisputed(target)) {
+            if (checkedByPeers.containsKey(target) && engine.checks().isUndisputed(target)) {
                 return track;
             }
-            boolean good = plan.reaches(host.id(), target);
-            HealthTrack after = track.after(good, host.now());
-            if (!good) {
+            boolean passed = environment.canReach(host.id(), target);
+            HealthTrack after = track.after(passed, host.now());
+            if (!passed) {
                 invariants.recordFailure(target);
                 engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
             }
@@ -253,48 +253,48 @@ final class FactNode implements Process {
                 lastReported.put(target, after.status());
                 String error = after.mayServe() ? "" : "connection refused";
                 engine.report(new Event.HealthChanged(
-                        Map.of(target, Optional.of(new Event.HealthChanged.Checked(after.status(), error)))));
+                        Map.of(target, Optional.of(new Event.HealthChanged.Result(after.status(), error)))));
             }
             return after;
         });
     }
 
-    private final class OwnChecks implements LocalChecks {
+    private final class SimulatedChecks implements LocalChecks {
         @Override
-        public void checkAnew(Set<ProxyTarget> targets) {
+        public void recheck(Set<ProxyTarget> targets) {
             targets.forEach(target -> {
-                tracks.computeIfPresent(target, (_, _) -> HealthTrack.of(FactPlan.CHECK));
+                tracks.computeIfPresent(target, (_, _) -> HealthTrack.of(FactEnvironment.CHECK));
                 lastReported.remove(target);
             });
         }
 
         @Override
-        public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-            elsewhere = targets;
+        public void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {
+            checkedByPeers = targets;
         }
     }
 
     boolean isHealthy(ProxyTarget target) {
         return Optional.ofNullable(engine.conditions().health().get(target))
-                .filter(found -> found.status() == HealthTrack.Status.HEALTHY)
+                .filter(health -> health.status() == HealthTrack.Status.HEALTHY)
                 .isPresent();
     }
 
     /** Whether this node is responsible for running the target's health checks. */
-    boolean checks(ProxyTarget target) {
-        return !elsewhere.containsKey(target);
+    boolean isChecker(ProxyTarget target) {
+        return !checkedByPeers.containsKey(target);
     }
 
     /**
      * Randomly closes and opens simulated connections to each target. A connection is opened only if the target is in
      * service, and only after this node has fetched the target state from its peers.
      */
-    private void serve() {
+    private void simulateTraffic() {
         for (ProxyTarget target : tracks.keySet()) {
             if (host.random().nextInt(4) == 0) {
                 connections.computeIfPresent(target, (_, count) -> Math.max(0, count - 1));
             } else if (exchange.isReady()
-                    && engine.serves(target)
+                    && engine.isInService(target)
                     && host.random().nextInt(4) == 0) {
                 invariants.checkNewConnection(target);
                 connections.merge(target, 1L, Long::sum);
@@ -303,17 +303,17 @@ final class FactNode implements Process {
     }
 
     private void claim() {
-        claims.entrySet().removeIf(claim -> {
+        claimTimes.entrySet().removeIf(claim -> {
             boolean isDue = host.now() >= claim.getValue();
             if (isDue) {
-                plan.claim(claim.getKey()).forEach(this::carry);
+                environment.claim(claim.getKey()).forEach(this::addConnections);
             }
             return isDue;
         });
     }
 
     /** Whether the target is unhealthy in the state shared by the cluster, regardless of this node's own checks. */
-    boolean knowsFailure(ProxyTarget target) {
+    boolean hasSharedFailure(ProxyTarget target) {
         return fact(target, Kind.HEALTH)
                 .filter(fact -> !((SharedFact.Health) fact).healthy())
                 .isPresent();
@@ -328,35 +328,35 @@ final class FactNode implements Process {
     }
 
     @Override
-    public void up(NodeId peer) {
-        exchange.up(peer, readClock());
+    public void onPeerUp(NodeId peer) {
+        exchange.peerUp(peer, readClock());
         runIfUpdated();
     }
 
     @Override
-    public void dead(NodeId peer, Set<NodeId> survivors) {
-        exchange.died(peer, readClock());
+    public void onPeerDead(NodeId peer, Set<NodeId> survivors) {
+        exchange.peerDied(peer, readClock());
         if (survivors.stream().noneMatch(other -> other.compareTo(host.id()) < 0)) {
-            claims.put(peer, host.now() + host.random().nextInt(CLAIM_WITHIN_MS));
+            claimTimes.put(peer, host.now() + host.random().nextInt(MAX_CLAIM_DELAY_MS));
         }
         runIfUpdated();
     }
 
     @Override
-    public void gossiped(byte[] frame) {
-        exchange.gossiped(frame, readClock());
+    public void onGossip(byte[] frame) {
+        exchange.onGossip(frame, readClock());
         runIfUpdated();
     }
 
     @Override
-    public void received(NodeId from, Lane lane, byte[] frame) {
-        exchange.received(from, frame, readClock());
+    public void onFrame(NodeId from, Lane lane, byte[] frame) {
+        exchange.onFrame(from, frame, readClock());
         runIfUpdated();
     }
 
     private void runIfUpdated() {
-        if (hasMail) {
-            turn();
+        if (hasUpdates) {
+            runEngine();
         }
     }
 }

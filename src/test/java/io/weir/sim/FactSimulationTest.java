@@ -25,7 +25,7 @@ class FactSimulationTest {
 
     @Test
     void all_nodes_agree_on_target_state_after_any_sequence_of_faults() {
-        Seed.times(1_000, random -> storm(random).assertAllAgree());
+        Seed.runCases(1_000, random -> runWithFaults(random).assertAllAgree());
     }
 
     @Test
@@ -33,51 +33,51 @@ class FactSimulationTest {
     void all_nodes_agree_on_target_state_in_10000_simulations_with_random_faults() {
         int seeds = Integer.getInteger("sim.seeds", 10_000);
         LongAdder steps = new LongAdder();
-        long began = System.nanoTime();
-        Seed.timesInParallel(seeds, random -> {
-            FactCluster cluster = storm(random);
+        long startNanos = System.nanoTime();
+        Seed.runCasesInParallel(seeds, random -> {
+            FactCluster cluster = runWithFaults(random);
             cluster.assertAllAgree();
             steps.add(cluster.world().steps());
         });
-        System.out.printf("%,d seeds, %,d steps, %.1f s%n", seeds, steps.sum(), (System.nanoTime() - began) / 1e9);
+        System.out.printf("%,d seeds, %,d steps, %.1f s%n", seeds, steps.sum(), (System.nanoTime() - startNanos) / 1e9);
     }
 
-    private static FactCluster storm(Random random) {
+    private static FactCluster runWithFaults(Random random) {
         FactCluster cluster = new FactCluster(
                 random, 2 + random.nextInt(3), random.nextInt(3) == 0 ? OptionalInt.of(2) : OptionalInt.empty());
-        cluster.world().faults(random.nextBoolean() ? Faults.BAD : Faults.NONE);
-        Chaos.unleash(cluster.world(), 1 + random.nextInt(6), 8_000);
+        cluster.world().faults(random.nextBoolean() ? Faults.LOSSY : Faults.NONE);
+        Chaos.scheduleFaults(cluster.world(), 1 + random.nextInt(6), 8_000);
         for (int i = random.nextInt(10); i >= 0; i--) {
-            cluster.world().in(random.nextInt(8_000), cluster::happen);
+            cluster.world().schedule(random.nextInt(8_000), cluster::runRandomAction);
         }
         cluster.world().run(8_000);
-        cluster.quiet();
+        cluster.settle();
         return cluster;
     }
 
     @Test
     void the_same_seed_gives_the_same_simulation() {
-        long first = Seed.pick();
-        for (long seed = first; seed < first + 10; seed++) {
-            assertThat(outcome(Seed.random(seed))).as(Seed.replay(seed)).isEqualTo(outcome(Seed.random(seed)));
+        long firstSeed = Seed.pick();
+        for (long seed = firstSeed; seed < firstSeed + 10; seed++) {
+            assertThat(outcome(Seed.random(seed))).as(Seed.replayHint(seed)).isEqualTo(outcome(Seed.random(seed)));
         }
     }
 
     private static List<Object> outcome(Random random) {
-        FactCluster cluster = storm(random);
+        FactCluster cluster = runWithFaults(random);
         return List.of(
                 cluster.world().steps(), cluster.nodes().getFirst().exchange().facts(), random.nextLong());
     }
 
     @Test
     void all_nodes_open_a_circuit_breaker_within_a_second_after_one_node_opens_it() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
             cluster.world().run(5_000);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             cluster.command(
-                    cluster.anyNode(),
+                    cluster.randomNode(),
                     new Event.ForceCircuit(Optional.of("web"), target.endpoint(), CircuitAction.OPEN));
             cluster.world().run(1_000);
 
@@ -89,12 +89,12 @@ class FactSimulationTest {
 
     @Test
     void no_node_completes_a_drain_while_any_node_has_connections_left() {
-        Seed.times(300, random -> {
+        Seed.runCases(300, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 300, 100));
             cluster.world().run(10_000);
-            ProxyTarget target = cluster.anyTarget();
-            cluster.drain(cluster.anyNode(), target);
+            ProxyTarget target = cluster.randomTarget();
+            cluster.drain(cluster.randomNode(), target);
             cluster.watchDrain(target, 200);
             cluster.assertAllHaveCompletedDrain(target);
         });
@@ -102,15 +102,15 @@ class FactSimulationTest {
 
     @Test
     void a_drain_stays_incomplete_until_other_nodes_take_over_the_connections_of_a_dead_node() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);
-            ProxyTarget target = cluster.anyTarget();
-            NodeId victim = cluster.anyNode();
-            cluster.node(victim).carry(target, 30);
-            cluster.drain(cluster.anyNode(), target);
+            ProxyTarget target = cluster.randomTarget();
+            NodeId victim = cluster.randomNode();
+            cluster.node(victim).addConnections(target, 30);
+            cluster.drain(cluster.randomNode(), target);
             cluster.world().run(3_000);
-            cluster.die(victim);
+            cluster.kill(victim);
             cluster.watchDrain(target, 400);
             cluster.assertAllHaveCompletedDrain(target);
         });
@@ -118,13 +118,13 @@ class FactSimulationTest {
 
     @Test
     void a_new_drain_ignores_the_connection_counts_of_earlier_drains() {
-        Seed.times(300, random -> {
+        Seed.runCases(300, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 300, 100));
             cluster.world().run(10_000);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             for (int i = 0; i < 3; i++) {
-                cluster.drain(cluster.anyNode(), target);
+                cluster.drain(cluster.randomNode(), target);
                 cluster.watchDrain(target, 40);
                 cluster.nodes().forEach(node -> node.command(new Event.Undrain(Optional.empty(), target.endpoint())));
                 cluster.world().run(2_500);
@@ -134,13 +134,13 @@ class FactSimulationTest {
 
     @Test
     void all_nodes_report_a_health_disagreement_if_only_one_node_sees_a_target_fail() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster =
                     new FactCluster(random, 3, random.nextBoolean() ? OptionalInt.of(2) : OptionalInt.empty());
             cluster.world().run(10_000);
-            ProxyTarget target = cluster.anyTarget();
-            NodeId witness = cluster.checkers(target).getFirst();
-            cluster.plan().flip(witness, target);
+            ProxyTarget target = cluster.randomTarget();
+            NodeId reporter = cluster.checkers(target).getFirst();
+            cluster.environment().toggleReachability(reporter, target);
             cluster.world().run(5_000);
 
             // One node cannot reach the target, so its circuit breaker keeps opening. Check for ten
@@ -148,15 +148,15 @@ class FactSimulationTest {
             for (int i = 0; i < 50; i++) {
                 cluster.world().run(200);
                 assertThat(cluster.nodes())
-                        .allMatch(node -> node.engine().serves(target) == (node != cluster.node(witness)));
+                        .allMatch(node -> node.engine().isInService(target) == (node != cluster.node(reporter)));
             }
             assertThat(cluster.nodes())
                     .allSatisfy(node -> assertThat(node.exchange().disagreements())
                             .singleElement()
-                            .matches(found -> found.here().target().equals(target)
-                                    && found.here().healthy() == found.peer().equals(witness)));
+                            .matches(conflict -> conflict.local().target().equals(target)
+                                    && conflict.local().healthy() == conflict.peer().equals(reporter)));
 
-            cluster.plan().flip(witness, target);
+            cluster.environment().toggleReachability(reporter, target);
             cluster.world().run(8_000);
             assertThat(cluster.nodes())
                     .allMatch(node -> node.exchange().disagreements().isEmpty());
@@ -165,18 +165,18 @@ class FactSimulationTest {
 
     @Test
     void a_health_conflict_is_reported_only_if_the_nodes_get_different_check_results() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 2);
             cluster.world().run(5_000);
-            ProxyTarget target = cluster.anyTarget();
+            ProxyTarget target = cluster.randomTarget();
             for (int i = 0; i < 150; i++) {
-                cluster.plan().fail(target, i < 50 || i >= 100);
+                cluster.environment().setFailing(target, i < 50 || i >= 100);
                 cluster.world().run(100);
                 assertThat(cluster.nodes())
                         .allMatch(node -> node.exchange().disagreements().isEmpty());
             }
 
-            cluster.plan().flip(cluster.anyNode(), target);
+            cluster.environment().toggleReachability(cluster.randomNode(), target);
             cluster.world().run(8_000);
 
             assertThat(cluster.nodes())
@@ -186,32 +186,32 @@ class FactSimulationTest {
 
     @Test
     void only_active_drains_and_overrides_survive_a_cluster_restart() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().faults(new Faults(0.3, 0.2, 100, 100));
             cluster.world().run(5_000);
-            ProxyTarget kept = FactPlan.TARGETS.get(0);
-            ProxyTarget undone = FactPlan.TARGETS.get(1);
-            for (ProxyTarget target : List.of(kept, undone)) {
-                cluster.drain(cluster.anyNode(), target);
-                cluster.command(cluster.anyNode(), new Event.ForceHealth("web", target.endpoint(), Optional.of(false)));
+            ProxyTarget kept = FactEnvironment.TARGETS.get(0);
+            ProxyTarget restored = FactEnvironment.TARGETS.get(1);
+            for (ProxyTarget target : List.of(kept, restored)) {
+                cluster.drain(cluster.randomNode(), target);
+                cluster.command(cluster.randomNode(), new Event.ForceHealth("web", target.endpoint(), Optional.of(false)));
             }
             cluster.world().run(3_000);
-            cluster.world().kill(cluster.anyNode());
+            cluster.world().kill(cluster.randomNode());
             NodeId survivor = cluster.world().running().iterator().next();
-            cluster.command(survivor, new Event.Undrain(Optional.empty(), undone.endpoint()));
-            cluster.command(survivor, new Event.ForceHealth("web", undone.endpoint(), Optional.empty()));
+            cluster.command(survivor, new Event.Undrain(Optional.empty(), restored.endpoint()));
+            cluster.command(survivor, new Event.ForceHealth("web", restored.endpoint(), Optional.empty()));
             cluster.world().run(3_000);
 
             List.copyOf(cluster.world().running()).forEach(cluster.world()::kill);
             cluster.world()
-                    .all()
+                    .allNodes()
                     .forEach(node -> cluster.world()
-                            .in(random.nextInt(5_000), () -> cluster.world().restart(node)));
+                            .schedule(random.nextInt(5_000), () -> cluster.world().restart(node)));
             cluster.world().run(15_000);
 
             assertThat(cluster.nodes()).hasSize(3).allSatisfy(node -> {
-                assertThat(FactPlan.TARGETS)
+                assertThat(FactEnvironment.TARGETS)
                         .filteredOn(node.engine().conditions()::isDrained)
                         .containsExactly(kept);
                 assertThat(node.engine().conditions().forced()).isEqualTo(Map.of(kept, false));
@@ -221,20 +221,20 @@ class FactSimulationTest {
 
     @Test
     void a_reported_target_failure_is_withdrawn_when_the_reporting_node_dies_or_stops_checking() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
-            ProxyTarget target = FactPlan.TARGETS.getLast();
-            NodeId witness = cluster.seenToFail(target, 1);
-            assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(target));
+            ProxyTarget target = FactEnvironment.TARGETS.getLast();
+            NodeId reporter = cluster.makeUnreachable(target, 1);
+            assertThat(cluster.nodes()).allMatch(node -> node.hasSharedFailure(target));
 
             if (random.nextBoolean()) {
-                cluster.world().kill(witness);
+                cluster.world().kill(reporter);
             } else {
-                cluster.plan().configure(witness, false);
+                cluster.environment().configure(reporter, false);
             }
             cluster.world().run(10_000);
 
-            assertThat(cluster.nodes()).noneMatch(node -> node.knowsFailure(target));
+            assertThat(cluster.nodes()).noneMatch(node -> node.hasSharedFailure(target));
             assertThat(cluster.nodes())
                     .allMatch(node -> node.exchange().disagreements().isEmpty());
         });
@@ -242,24 +242,24 @@ class FactSimulationTest {
 
     @Test
     void the_cluster_remembers_a_target_failure_as_long_as_one_node_still_sees_it() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
-            NodeId witness = cluster.seenToFail(FactPlan.TARGETS.getLast(), 2);
+            NodeId reporter = cluster.makeUnreachable(FactEnvironment.TARGETS.getLast(), 2);
 
-            cluster.plan().configure(witness, false);
+            cluster.environment().configure(reporter, false);
             cluster.world().run(3_000);
 
-            assertThat(cluster.nodes()).allMatch(node -> node.knowsFailure(FactPlan.TARGETS.getLast()));
+            assertThat(cluster.nodes()).allMatch(node -> node.hasSharedFailure(FactEnvironment.TARGETS.getLast()));
         });
     }
 
     @Test
     void a_dead_peer_does_not_prevent_a_drain_from_completing() {
-        Seed.times(100, random -> {
+        Seed.runCases(100, random -> {
             FactCluster cluster = new FactCluster(random, 3);
             cluster.world().run(10_000);
-            NodeId victim = cluster.anyNode();
-            ProxyTarget target = cluster.anyTarget();
+            NodeId victim = cluster.randomNode();
+            ProxyTarget target = cluster.randomTarget();
             cluster.world().kill(victim);
             NodeId survivor = cluster.world().running().iterator().next();
             cluster.command(

@@ -12,13 +12,13 @@ public interface Host {
     NodeId id();
 
     /** Returns the boot number, which changes each time the node's process starts. */
-    long boot();
+    long bootId();
 
     /** Returns this node's monotonic time in milliseconds since boot. The value is not comparable between nodes. */
     long now();
 
     /** Milliseconds since 1970 by this host's wall clock, which can jump. */
-    long wall();
+    long wallMillis();
 
     /** The simulation's random generator, so that a seed reproduces every choice. */
     Random random();

@@ -31,7 +31,7 @@ class PersistenceSimulationTest {
      * delayed update looks newer than it is, and could wrongly win. The test avoids this by waiting longer than any
      * network delay.
      */
-    private static final int APART_MS = 4_000;
+    private static final int UPDATE_GAP_MS = 4_000;
 
     private static final class Node implements Process {
         private final Host host;
@@ -46,49 +46,49 @@ class PersistenceSimulationTest {
 
         @Override
         public void tick() {
-            exchange.round(host::now);
+            exchange.runRound(host::now);
         }
 
         @Override
-        public void up(NodeId peer) {
+        public void onPeerUp(NodeId peer) {
             exchange.up(peer, frame -> host.offer(peer, Lane.FLOWS, frame));
         }
 
         @Override
-        public void down(NodeId peer) {
+        public void onPeerDown(NodeId peer) {
             exchange.down(peer);
         }
 
         @Override
-        public void received(NodeId from, Lane lane, byte[] frame) {
+        public void onFrame(NodeId from, Lane lane, byte[] frame) {
             exchange.receive(frame);
         }
     }
 
     @Test
     void all_nodes_eventually_have_the_latest_persistence_entry_of_each_client() {
-        Seed.times(200, random -> {
+        Seed.runCases(200, random -> {
             World world = new World(random, 500);
             for (int i = 2 + random.nextInt(3); i > 0; i--) {
                 MemoryPersistence pinned = new MemoryPersistence(world::time);
                 world.add(new NodeId("lb-" + i), host -> new Node(host, pinned));
             }
-            Chaos.unleash(world, random.nextInt(8), 5 * APART_MS);
+            Chaos.scheduleFaults(world, random.nextInt(8), 5 * UPDATE_GAP_MS);
             Map<Key, Optional<Endpoint>> latest = new HashMap<>();
             for (int step = 0; step < 5; step++) {
                 for (int client = 0; client < CLIENTS; client++) {
-                    happen(
+                    updateRandomly(
                             world,
                             new Key(
                                     7,
                                     Cidr.parse(client % 2 == 0 ? "192.0.2." + client : "2001:db8:" + client + "::/64")),
                             latest);
                 }
-                world.run(APART_MS);
+                world.run(UPDATE_GAP_MS);
             }
 
-            world.quiet(10_000);
-            for (NodeId id : world.all()) {
+            world.healAndRun(10_000);
+            for (NodeId id : world.allNodes()) {
                 latest.forEach(
                         (key, server) -> assertThat(table(world, id).get(key).flatMap(PersistenceEntry::server))
                                 .as("%s on %s", key, id)
@@ -96,14 +96,14 @@ class PersistenceSimulationTest {
             }
             // After the timeout, the entries must have expired on all nodes.
             world.run(TIMEOUT.toMillis());
-            world.all()
+            world.allNodes()
                     .forEach(id -> assertThat(latest.keySet())
                             .allMatch(key -> table(world, id).get(key).isEmpty()));
         });
     }
 
     /** Picks a random node, and randomly sets, clears or keeps the client's session persistence entry there. */
-    private static void happen(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
+    private static void updateRandomly(World world, Key key, Map<Key, Optional<Endpoint>> latest) {
         List<NodeId> running = List.copyOf(world.running());
         if (running.isEmpty() || world.random().nextBoolean()) {
             return;
@@ -114,7 +114,7 @@ class PersistenceSimulationTest {
             latest.put(key, Optional.empty());
         } else {
             Endpoint server = Endpoint.of("10.0.0." + (1 + world.random().nextInt(3)), 21);
-            table.enter(key, server, TIMEOUT);
+            table.bind(key, server, TIMEOUT);
             latest.put(key, Optional.of(server));
         }
     }

@@ -10,30 +10,30 @@ import java.util.Set;
 public interface Process {
 
     /** Called once, before all other methods. */
-    default void started() {}
+    default void onStart() {}
 
     /** Called regularly, as time passes. */
     default void tick() {}
 
     /**
-     * Called when this node has connected to a peer. On a reconnect, {@link #down} or {@link #dead} is always called
+     * Called when this node has connected to a peer. On a reconnect, {@link #onPeerDown} or {@link #onPeerDead} is always called
      * first for the old connection.
      */
-    default void up(NodeId peer) {}
+    default void onPeerUp(NodeId peer) {}
 
     /** Called when the links to a peer break. Frames in transit are lost, but the peer may still be alive. */
-    default void down(NodeId peer) {}
+    default void onPeerDown(NodeId peer) {}
 
     /** Called when a peer has shut down cleanly and closed its links. */
-    default void left(NodeId peer) {}
+    default void onPeerLeft(NodeId peer) {}
 
     /**
      * Called when the failure detector declares a peer dead. The peer may in fact be alive, but the links to it are
      * closed.
      */
-    default void dead(NodeId peer, Set<NodeId> survivors) {}
+    default void onPeerDead(NodeId peer, Set<NodeId> survivors) {}
 
-    default void gossiped(byte[] frame) {}
+    default void onGossip(byte[] frame) {}
 
-    default void received(NodeId from, Lane lane, byte[] frame) {}
+    default void onFrame(NodeId from, Lane lane, byte[] frame) {}
 }

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.cluster.revision.Agreement;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.cluster.revision.History;
-import io.weir.cluster.revision.Replica;
-import io.weir.cluster.revision.Replica.Runner;
+import io.weir.cluster.revision.LocalRevisions;
+import io.weir.cluster.revision.LocalRevisions.Runner;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.cluster.revision.RevisionStore;
@@ -32,7 +32,7 @@ class RevisionSimulationTest {
     private static final Revision FIRST =
             Revision.of(Optional.empty(), new Revision.Origin("root", "n0", 0, ""), 0, List.of(), "first");
 
-    private static final class Killed extends RuntimeException {
+    private static final class SimulatedCrash extends RuntimeException {
         private static final long serialVersionUID = 1L;
     }
 
@@ -80,7 +80,7 @@ class RevisionSimulationTest {
         private final Run run;
         private final Host host;
         private final Disk disk;
-        private final Set<NodeId> living = new TreeSet<>();
+        private final Set<NodeId> livePeers = new TreeSet<>();
         private final Set<String> checked = new HashSet<>();
         private final Agreement agreement;
         private boolean isKilled;
@@ -90,82 +90,82 @@ class RevisionSimulationTest {
             this.run = run;
             this.host = host;
             this.disk = disk;
-            Revision start = candidates(host.wall()).stream()
+            Revision start = candidates(host.wallMillis()).stream()
                     .map(this::read)
-                    .filter(this::fits)
+                    .filter(this::accepts)
                     .findFirst()
                     .orElseThrow();
             this.text = start.text();
             disk.lastRun = Optional.of(start.id());
-            this.agreement = new Agreement(new Replica(this, this, start.id(), host.now(), host.wall()), this);
+            this.agreement = new Agreement(new LocalRevisions(this, this, start.id(), host.now(), host.wallMillis()), this);
         }
 
-        private boolean fits(Revision revision) {
+        private boolean accepts(Revision revision) {
             return !revision.text().contains(host.id().name());
         }
 
-        private void mayDie() {
+        private void maybeCrash() {
             if (host.random().nextDouble() < run.killChance) {
-                throw new Killed();
+                throw new SimulatedCrash();
             }
         }
 
-        private void act(Runnable work) {
+        private void runOrRestart(Runnable work) {
             try {
                 if (!isKilled) {
                     work.run();
                 }
-            } catch (Killed killed) {
+            } catch (SimulatedCrash crash) {
                 isKilled = true;
                 run.kills++;
-                run.world.in(0, () -> run.world.restart(host.id()));
+                run.world.schedule(0, () -> run.world.restart(host.id()));
             }
         }
 
-        void propose(String next, int confirmSeconds) {
-            propose(next, confirmSeconds, List.of());
+        void propose(String newText, int confirmSeconds) {
+            propose(newText, confirmSeconds, List.of());
         }
 
-        void propose(String next, int confirmSeconds, List<String> settles) {
+        void propose(String newText, int confirmSeconds, List<String> resolvedIds) {
             Revision revision = Revision.of(
                     agreement.view().history().head(),
-                    new Revision.Origin("root", host.id().name(), host.wall(), ""),
+                    new Revision.Origin("root", host.id().name(), host.wallMillis(), ""),
                     confirmSeconds,
-                    settles,
-                    next);
-            act(() -> agreement
+                    resolvedIds,
+                    newText);
+            runOrRestart(() -> agreement
                     .propose(revision, false, host.now())
-                    .whenComplete((_, failed) -> (failed == null ? run.acknowledged : run.refused).add(revision.id())));
+                    .whenComplete((_, failure) -> (failure == null ? run.acknowledged : run.refused).add(revision.id())));
         }
 
         @Override
         public void tick() {
-            act(() -> agreement.step(host.now()));
+            runOrRestart(() -> agreement.tick(host.now()));
         }
 
         @Override
-        public void up(NodeId peer) {
-            living.add(peer);
+        public void onPeerUp(NodeId peer) {
+            livePeers.add(peer);
         }
 
         @Override
-        public void dead(NodeId peer, Set<NodeId> survivors) {
-            living.remove(peer);
+        public void onPeerDead(NodeId peer, Set<NodeId> survivors) {
+            livePeers.remove(peer);
         }
 
         @Override
-        public void received(NodeId from, Lane lane, byte[] frame) {
-            act(() -> agreement.received(from, ConfigFrame.read(frame).orElseThrow(), host.now()));
+        public void onFrame(NodeId from, Lane lane, byte[] frame) {
+            runOrRestart(() -> agreement.onFrame(from, ConfigFrame.read(frame).orElseThrow(), host.now()));
         }
 
         @Override
-        public Set<NodeId> living() {
-            return living;
+        public Set<NodeId> live() {
+            return livePeers;
         }
 
         @Override
         public boolean send(NodeId peer, ConfigFrame frame) {
-            mayDie();
+            maybeCrash();
             return host.offer(peer, Lane.FACTS, frame.bytes());
         }
 
@@ -175,7 +175,7 @@ class RevisionSimulationTest {
         }
 
         @Override
-        public boolean isSelfOut() {
+        public boolean isSelfUnready() {
             return false;
         }
 
@@ -191,7 +191,7 @@ class RevisionSimulationTest {
 
         @Override
         public void stage(Revision revision) throws IOException {
-            mayDie();
+            maybeCrash();
             if (disk.isFull) {
                 throw new IOException("No space left on device");
             }
@@ -201,8 +201,8 @@ class RevisionSimulationTest {
         public void add(Revision revision) throws IOException {
             stage(revision);
             disk.files.put(revision.id(), revision);
-            disk.times.put(revision.header(), host.wall());
-            mayDie();
+            disk.times.put(revision.header(), host.wallMillis());
+            maybeCrash();
         }
 
         @Override
@@ -228,10 +228,10 @@ class RevisionSimulationTest {
 
         @Override
         public ConfigFrame.Verdict check(Revision revision, boolean isDryRun) {
-            if (fits(revision)) {
+            if (accepts(revision)) {
                 checked.add(revision.id());
             }
-            return new ConfigFrame.Verdict(revision.id(), fits(revision) ? "" : "it does not fit", Map.of());
+            return new ConfigFrame.Verdict(revision.id(), accepts(revision) ? "" : "it does not fit", Map.of());
         }
 
         @Override
@@ -239,7 +239,7 @@ class RevisionSimulationTest {
             assertThat(checked).as("no node runs what it has not checked").contains(revision.id());
             text = revision.text();
             disk.lastRun = Optional.of(revision.id());
-            mayDie();
+            maybeCrash();
             return Optional.empty();
         }
 
@@ -256,16 +256,16 @@ class RevisionSimulationTest {
 
     @Test
     void all_nodes_store_an_accepted_configuration_and_no_node_stores_a_refused_one() {
-        int[] seen = new int[4];
+        int[] totals = new int[4];
         for (int seed = 0; seed < 60; seed++) {
             Run run = new Run(seed, 2 + seed % 3);
             World world = run.world;
             Random random = world.random();
             run.killChance = 0.005;
-            Chaos.unleash(world, 8, 30_000);
+            Chaos.scheduleFaults(world, 8, 30_000);
             for (int i = 0; i < 20; i++) {
                 String text = "text " + i + (i % 7 == 0 ? " n1" : "");
-                world.in(
+                world.schedule(
                         random.nextInt(30_000),
                         () -> run.nodes()
                                 .skip(random.nextInt(2))
@@ -274,37 +274,37 @@ class RevisionSimulationTest {
             }
             run.disks
                     .values()
-                    .forEach(disk -> world.in(random.nextInt(60_000), () -> disk.isFull = world.time() < 30_000));
+                    .forEach(disk -> world.schedule(random.nextInt(60_000), () -> disk.isFull = world.time() < 30_000));
             world.run(30_000);
             run.killChance = 0;
             run.disks.values().forEach(disk -> disk.isFull = false);
-            world.quiet(25_000);
+            world.healAndRun(25_000);
 
             History history = run.node(0).history();
-            String where = "seed " + seed;
-            assertThat(history.all().keySet())
-                    .as(where)
+            String context = "seed " + seed;
+            assertThat(history.byId().keySet())
+                    .as(context)
                     .containsAll(run.acknowledged)
                     .noneMatch(run.refused::contains);
-            assertThat(history.head().orElseThrow().confirmSeconds()).as(where).isZero();
+            assertThat(history.head().orElseThrow().confirmSeconds()).as(context).isZero();
             run.nodes().forEach(node -> {
-                assertThat(node.history()).as(where).isEqualTo(history);
+                assertThat(node.history()).as(context).isEqualTo(history);
                 Revision newest = history.chain().stream()
                         .map(node::read)
-                        .filter(node::fits)
+                        .filter(node::accepts)
                         .findFirst()
                         .orElseThrow();
-                assertThat(node.text).as(where).isEqualTo(newest.text());
+                assertThat(node.text).as(context).isEqualTo(newest.text());
                 assertThat(node.agreement.view().refusal().isPresent())
-                        .as(where)
-                        .isEqualTo(!node.fits(node.read(history.head().orElseThrow())));
+                        .as(context)
+                        .isEqualTo(!node.accepts(node.read(history.head().orElseThrow())));
             });
-            seen[0] += run.acknowledged.size();
-            seen[1] += run.refused.size();
-            seen[2] += run.kills;
-            seen[3] += history.lost().size();
+            totals[0] += run.acknowledged.size();
+            totals[1] += run.refused.size();
+            totals[2] += run.kills;
+            totals[3] += history.lost().size();
         }
-        assertThat(IntStream.of(seen).boxed())
+        assertThat(IntStream.of(totals).boxed())
                 .as("acknowledged, refused, kills, lost in a split")
                 .allMatch(count -> count > 20);
     }
@@ -332,7 +332,7 @@ class RevisionSimulationTest {
         run.node(0).propose("left", 0);
         run.node(1).propose("right", 0);
         run.node(1).propose("right again", 0);
-        run.world.quiet(5_000);
+        run.world.healAndRun(5_000);
         assertThat(run.nodes()).hasSize(2).allSatisfy(node -> {
             assertThat(node.text).isEqualTo("right again");
             assertThat(node.history().lost())
@@ -348,7 +348,7 @@ class RevisionSimulationTest {
         run.world.run(4_000);
         run.node(0).propose("left", 0);
         run.node(1).propose("right", 0);
-        run.world.quiet(5_000);
+        run.world.healAndRun(5_000);
         run.node(0).propose("on trial", 60);
         run.world.run(1_000);
         Agreement.View unsettled = run.node(0).agreement.view();
@@ -363,7 +363,7 @@ class RevisionSimulationTest {
         run.world.run(1_000);
 
         run.world.add(new NodeId("n2"), host -> new Node(run, host, new Disk()));
-        run.world.always(
+        run.world.addInvariant(
                 "no node reports a settled problem",
                 () -> run.nodes()
                         .map(node -> node.agreement.view())

@@ -16,13 +16,13 @@ final class SimHost implements Host {
 
     private final World world;
     private final NodeId id;
-    private final Function<Host, ? extends Process> program;
+    private final Function<Host, ? extends Process> processFactory;
     private final Map<NodeId, Link> links = new TreeMap<>();
     private final Set<NodeId> peers = new TreeSet<>();
     Optional<Process> process = Optional.empty();
-    long wallOffset;
-    private long boots;
-    private long clockOffset;
+    long wallOffsetMs;
+    private long bootCount;
+    private long clockOffsetMs;
 
     /** The state of this node's connection to one peer. */
     private static final class Link {
@@ -31,26 +31,26 @@ final class SimHost implements Host {
         private boolean broken;
 
         private final Map<Lane, Long> lastArrival = new EnumMap<>(Lane.class);
-        private final Map<Lane, Integer> underWay = new EnumMap<>(Lane.class);
+        private final Map<Lane, Integer> inFlight = new EnumMap<>(Lane.class);
 
         Link(long session) {
             this.session = session;
         }
     }
 
-    SimHost(World world, NodeId id, Function<Host, ? extends Process> program) {
+    SimHost(World world, NodeId id, Function<Host, ? extends Process> processFactory) {
         this.world = world;
         this.id = id;
-        this.program = program;
+        this.processFactory = processFactory;
     }
 
     void start() {
-        boots++;
-        clockOffset = world.random().nextInt(1_000_000);
-        Process fresh = program.apply(this);
-        process = Optional.of(fresh);
-        fresh.started();
-        tick(boots);
+        bootCount++;
+        clockOffsetMs = world.random().nextInt(1_000_000);
+        Process newProcess = processFactory.apply(this);
+        process = Optional.of(newProcess);
+        newProcess.onStart();
+        tick(bootCount);
     }
 
     void stop() {
@@ -60,16 +60,16 @@ final class SimHost implements Host {
     }
 
     private void tick(long boot) {
-        world.in(world.tickMs() / 2 + world.random().nextInt(world.tickMs()), () -> {
-            if (isBoot(boot)) {
+        world.schedule(world.tickMs() / 2 + world.random().nextInt(world.tickMs()), () -> {
+            if (isCurrentBoot(boot)) {
                 process.ifPresent(Process::tick);
                 tick(boot);
             }
         });
     }
 
-    boolean isBoot(long boot) {
-        return process.isPresent() && boots == boot;
+    boolean isCurrentBoot(long boot) {
+        return process.isPresent() && bootCount == boot;
     }
 
     boolean isLinked(NodeId peer) {
@@ -81,70 +81,70 @@ final class SimHost implements Host {
      * Schedules an event for this host's current process. The event is dropped if that process ends before the event is
      * due.
      */
-    void soon(long milliseconds, Consumer<Process> what) {
-        long boot = boots;
-        world.in(milliseconds, () -> {
-            if (isBoot(boot)) {
-                process.ifPresent(what);
+    void schedule(long delayMs, Consumer<Process> action) {
+        long boot = bootCount;
+        world.schedule(delayMs, () -> {
+            if (isCurrentBoot(boot)) {
+                process.ifPresent(action);
             }
         });
     }
 
     /** Connects this node to a peer. If an old link to that peer still exists, it is first reported as down. */
     void link(NodeId peer, long session) {
-        boolean wasThere = links.containsKey(peer);
+        boolean hadLink = links.containsKey(peer);
         links.put(peer, new Link(session));
         peers.add(peer);
         process.ifPresent(running -> {
-            if (wasThere) {
-                running.down(peer);
+            if (hadLink) {
+                running.onPeerDown(peer);
             }
-            world.note(() -> id + " sees " + peer + " up");
-            running.up(peer);
+            world.trace(() -> id + " sees " + peer + " up");
+            running.onPeerUp(peer);
         });
     }
 
     /**
-     * Breaks the link to a peer. With a probability of 50%, this node soon gets a {@code down} callback. Later, if the
-     * peer has not reconnected, this node gets a {@code dead} callback.
+     * Breaks the link to a peer. With a probability of 50%, this node soon gets a {@code onPeerDown} callback. Later, if the
+     * peer has not reconnected, this node gets a {@code onPeerDead} callback.
      */
-    void lose(NodeId peer) {
+    void breakLink(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {
             return;
         }
         link.broken = true;
         if (world.random().nextBoolean()) {
-            soon(1 + world.random().nextInt(500), running -> {
+            schedule(1 + world.random().nextInt(500), running -> {
                 if (links.get(peer) == link) {
                     links.remove(peer);
-                    running.down(peer);
+                    running.onPeerDown(peer);
                 }
             });
         }
-        soon(world.deathAfter(), running -> {
-            boolean isBack = links.get(peer) != null && links.get(peer) != link;
-            if (!isBack && peers.remove(peer)) {
+        schedule(world.detectionDelayMs(), running -> {
+            boolean hasReconnected = links.get(peer) != null && links.get(peer) != link;
+            if (!hasReconnected && peers.remove(peer)) {
                 links.remove(peer);
-                world.note(() -> id + " declares " + peer + " dead");
-                running.dead(peer, new TreeSet<>(peers));
+                world.trace(() -> id + " declares " + peer + " dead");
+                running.onPeerDead(peer, new TreeSet<>(peers));
             }
         });
     }
 
     /** Notifies this node that a peer has shut down cleanly, unless the link to that peer is broken. */
-    void peerLeaves(NodeId peer) {
+    void notifyPeerLeft(NodeId peer) {
         Link link = links.get(peer);
         if (link == null || link.broken) {
             return;
         }
         link.broken = true;
-        soon(1 + world.random().nextInt(100), running -> {
+        schedule(1 + world.random().nextInt(100), running -> {
             if (links.get(peer) == link) {
                 links.remove(peer);
                 peers.remove(peer);
-                world.note(() -> id + " learns that " + peer + " has left");
-                running.left(peer);
+                world.trace(() -> id + " learns that " + peer + " has left");
+                running.onPeerLeft(peer);
             }
         });
     }
@@ -155,23 +155,23 @@ final class SimHost implements Host {
         if (link == null) {
             return false;
         }
-        if (link.underWay.getOrDefault(lane, 0) >= world.faults().room()) {
+        if (link.inFlight.getOrDefault(lane, 0) >= world.faults().linkCapacity()) {
             return false;
         }
         if (link.broken) {
-            link.underWay.merge(lane, 1, Integer::sum); // a broken link never delivers, so its queue fills up
+            link.inFlight.merge(lane, 1, Integer::sum); // a broken link never delivers, so its queue fills up
             return true;
         }
-        long arrival = Math.max(link.lastArrival.getOrDefault(lane, 0L), world.time() + world.delay());
+        long arrival = Math.max(link.lastArrival.getOrDefault(lane, 0L), world.time() + world.randomDelayMs());
         link.lastArrival.put(lane, arrival);
-        link.underWay.merge(lane, 1, Integer::sum);
-        byte[] sent = frame.clone();
-        SimHost to = world.host(peer);
-        to.soon(arrival - world.time(), running -> {
-            link.underWay.merge(lane, -1, Integer::sum);
-            Link other = to.links.get(id);
-            if (!link.broken && other != null && other.session == link.session) {
-                running.received(id, lane, sent);
+        link.inFlight.merge(lane, 1, Integer::sum);
+        byte[] copy = frame.clone();
+        SimHost receiver = world.host(peer);
+        receiver.schedule(arrival - world.time(), running -> {
+            link.inFlight.merge(lane, -1, Integer::sum);
+            Link reverseLink = receiver.links.get(id);
+            if (!link.broken && reverseLink != null && reverseLink.session == link.session) {
+                running.onFrame(id, lane, copy);
             }
         });
         return true;
@@ -179,7 +179,7 @@ final class SimHost implements Host {
 
     @Override
     public void gossip(byte[] frame) {
-        world.spread(id, frame.clone());
+        world.gossip(id, frame.clone());
     }
 
     @Override
@@ -188,18 +188,18 @@ final class SimHost implements Host {
     }
 
     @Override
-    public long boot() {
-        return boots;
+    public long bootId() {
+        return bootCount;
     }
 
     @Override
     public long now() {
-        return world.time() + clockOffset;
+        return world.time() + clockOffsetMs;
     }
 
     @Override
-    public long wall() {
-        return world.epoch() + world.time() + wallOffset;
+    public long wallMillis() {
+        return world.epoch() + world.time() + wallOffsetMs;
     }
 
     @Override

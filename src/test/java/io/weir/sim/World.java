@@ -27,29 +27,29 @@ public final class World {
     private static final long EPOCH = 1_770_000_000_000L;
 
     /** An unreachable peer is declared dead after a random time between these two bounds. */
-    private static final int DEATH_AFTER_MS = 800;
+    private static final int MIN_DETECTION_MS = 800;
 
-    private static final int DEATH_UNTIL_MS = 3_000;
+    private static final int MAX_DETECTION_MS = 3_000;
 
-    private static final int JOIN_WITHIN_MS = 500;
+    private static final int MAX_JOIN_DELAY_MS = 500;
 
     private final Random random;
     private final int tickMs;
     private final Map<NodeId, SimHost> hosts = new LinkedHashMap<>();
-    private final Set<Pair> cut = new HashSet<>();
-    private final PriorityQueue<Happening> future =
-            new PriorityQueue<>(Comparator.comparingLong(Happening::at).thenComparingLong(Happening::number));
+    private final Set<Pair> partitioned = new HashSet<>();
+    private final PriorityQueue<ScheduledEvent> events =
+            new PriorityQueue<>(Comparator.comparingLong(ScheduledEvent::timeMs).thenComparingLong(ScheduledEvent::sequence));
     private final List<Invariant> invariants = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
     private Faults faults = Faults.NONE;
     private boolean traced;
     private long time;
-    private long numbers;
+    private long nextSequence;
     private long steps;
 
-    private record Happening(long at, long number, Runnable what) {}
+    private record ScheduledEvent(long timeMs, long sequence, Runnable action) {}
 
-    private record Invariant(String sentence, Supplier<Optional<String>> violation) {}
+    private record Invariant(String description, Supplier<Optional<String>> violation) {}
 
     /** @param random the source of all random choices, so that its seed reproduces the simulation */
     public World(Random random, int tickMs) {
@@ -77,14 +77,14 @@ public final class World {
         return this;
     }
 
-    public void note(Supplier<String> line) {
+    public void trace(Supplier<String> line) {
         if (traced) {
             trace.add(time + " " + line.get());
         }
     }
 
-    public void faults(Faults other) {
-        faults = other;
+    public void faults(Faults newFaults) {
+        faults = newFaults;
     }
 
     /**
@@ -92,17 +92,17 @@ public final class World {
      *
      * @param violation describes how the invariant is violated; empty if it holds
      */
-    public void always(String sentence, Supplier<Optional<String>> violation) {
-        invariants.add(new Invariant(sentence, violation));
+    public void addInvariant(String description, Supplier<Optional<String>> violation) {
+        invariants.add(new Invariant(description, violation));
     }
 
-    /** Adds a node and starts it. {@code program} creates the node's process, now and at each restart. */
-    public void add(NodeId id, Function<Host, ? extends Process> program) {
-        hosts.put(id, new SimHost(this, id, program));
+    /** Adds a node and starts it. {@code processFactory} creates the node's process, now and at each restart. */
+    public void add(NodeId id, Function<Host, ? extends Process> processFactory) {
+        hosts.put(id, new SimHost(this, id, processFactory));
         restart(id);
     }
 
-    public Set<NodeId> all() {
+    public Set<NodeId> allNodes() {
         return new TreeSet<>(hosts.keySet());
     }
 
@@ -119,37 +119,37 @@ public final class World {
 
     /** Kills a node without a message to its peers. */
     public void kill(NodeId id) {
-        note(() -> "kill " + id);
+        trace(() -> "kill " + id);
         SimHost host = host(id);
         host.stop();
-        others(id).forEach(other -> other.lose(id));
+        others(id).forEach(other -> other.breakLink(id));
     }
 
     /** Shuts a node down cleanly. Its reachable peers receive its leave message. */
     public void leave(NodeId id) {
-        note(() -> id + " leaves");
+        trace(() -> id + " leaves");
         host(id).stop();
-        others(id).forEach(other -> other.peerLeaves(id));
+        others(id).forEach(other -> other.notifyPeerLeft(id));
     }
 
     /** Starts a node again under the same name, whether it is dead or not. */
     public void restart(NodeId id) {
-        note(() -> "start " + id);
+        trace(() -> "start " + id);
         if (host(id).process.isPresent()) {
             kill(id);
         }
         host(id).start();
-        others(id).filter(other -> !cut.contains(new Pair(id, other.id()))).forEach(other -> join(id, other.id()));
+        others(id).filter(other -> !partitioned.contains(new Pair(id, other.id()))).forEach(other -> join(id, other.id()));
     }
 
     /** Separates these nodes from all others. */
     public void partition(Set<NodeId> side) {
-        note(() -> "partition " + side);
-        for (NodeId one : all()) {
-            for (NodeId other : all()) {
-                if (side.contains(one) && !side.contains(other) && cut.add(new Pair(one, other))) {
-                    host(one).lose(other);
-                    host(other).lose(one);
+        trace(() -> "partition " + side);
+        for (NodeId node : allNodes()) {
+            for (NodeId other : allNodes()) {
+                if (side.contains(node) && !side.contains(other) && partitioned.add(new Pair(node, other))) {
+                    host(node).breakLink(other);
+                    host(other).breakLink(node);
                 }
             }
         }
@@ -157,49 +157,49 @@ public final class World {
 
     /** Repairs all network partitions, and reconnects the nodes that were separated. */
     public void heal() {
-        note(() -> "heal");
-        Set<Pair> healed = new HashSet<>(cut);
-        cut.clear();
+        trace(() -> "heal");
+        Set<Pair> healed = new HashSet<>(partitioned);
+        partitioned.clear();
         healed.stream().sorted().forEach(pair -> join(pair.low(), pair.high()));
     }
 
-    public void jump(NodeId id, long milliseconds) {
-        note(() -> "clock of " + id + " jumps by " + milliseconds + " ms");
-        host(id).wallOffset += milliseconds;
+    public void jumpClock(NodeId id, long milliseconds) {
+        trace(() -> "clock of " + id + " jumps by " + milliseconds + " ms");
+        host(id).wallOffsetMs += milliseconds;
     }
 
     /** Schedules an action to run after the given simulated delay. */
-    public void in(long milliseconds, Runnable what) {
-        future.add(new Happening(time + milliseconds, numbers++, what));
+    public void schedule(long milliseconds, Runnable action) {
+        events.add(new ScheduledEvent(time + milliseconds, nextSequence++, action));
     }
 
     /** Advances the simulation by the given number of milliseconds. */
     public void run(long milliseconds) {
         long end = time + milliseconds;
-        while (!future.isEmpty() && future.peek().at() <= end) {
-            Happening next = future.remove();
-            time = next.at();
-            next.what().run();
+        while (!events.isEmpty() && events.peek().timeMs() <= end) {
+            ScheduledEvent next = events.remove();
+            time = next.timeMs();
+            next.action().run();
             steps++;
-            check();
+            checkInvariants();
         }
         time = end;
     }
 
     /** Ends all network faults and restarts all dead nodes. Then runs the simulation for the given time. */
-    public void quiet(long milliseconds) {
-        note(() -> "end of faults");
+    public void healAndRun(long milliseconds) {
+        trace(() -> "end of faults");
         faults = Faults.NONE;
         heal();
-        all().stream().filter(id -> process(id).isEmpty()).forEach(this::restart);
+        allNodes().stream().filter(id -> process(id).isEmpty()).forEach(this::restart);
         run(milliseconds);
     }
 
-    private void check() {
+    private void checkInvariants() {
         for (Invariant invariant : invariants) {
             invariant.violation().get().ifPresent(violation -> {
                 throw new AssertionError("after " + steps + " steps, at " + time + " ms, it is not true that "
-                        + invariant.sentence() + ": " + violation + history());
+                        + invariant.description() + ": " + violation + history());
             });
         }
     }
@@ -209,15 +209,15 @@ public final class World {
         return trace.isEmpty() ? "" : "\n" + String.join("\n", trace);
     }
 
-    private void join(NodeId one, NodeId other) {
-        long bootOfOne = host(one).boot();
-        long bootOfOther = host(other).boot();
-        in(1 + random.nextInt(JOIN_WITHIN_MS), () -> {
-            boolean bothLive = host(one).isBoot(bootOfOne) && host(other).isBoot(bootOfOther);
-            if (bothLive && !cut.contains(new Pair(one, other)) && !host(one).isLinked(other)) {
-                long session = numbers++;
-                host(one).link(other, session);
-                host(other).link(one, session);
+    private void join(NodeId node, NodeId other) {
+        long nodeBoot = host(node).bootId();
+        long otherBoot = host(other).bootId();
+        schedule(1 + random.nextInt(MAX_JOIN_DELAY_MS), () -> {
+            boolean bothLive = host(node).isCurrentBoot(nodeBoot) && host(other).isCurrentBoot(otherBoot);
+            if (bothLive && !partitioned.contains(new Pair(node, other)) && !host(node).isLinked(other)) {
+                long session = nextSequence++;
+                host(node).link(other, session);
+                host(other).link(node, session);
             }
         });
     }
@@ -230,16 +230,16 @@ public final class World {
         return Objects.requireNonNull(hosts.get(id), () -> "no node " + id);
     }
 
-    long delay() {
-        return 1 + random.nextInt(faults.delayMs());
+    long randomDelayMs() {
+        return 1 + random.nextInt(faults.maxDelayMs());
     }
 
     Faults faults() {
         return faults;
     }
 
-    long deathAfter() {
-        return DEATH_AFTER_MS + random.nextInt(DEATH_UNTIL_MS - DEATH_AFTER_MS);
+    long detectionDelayMs() {
+        return MIN_DETECTION_MS + random.nextInt(MAX_DETECTION_MS - MIN_DETECTION_MS);
     }
 
     int tickMs() {
@@ -251,12 +251,12 @@ public final class World {
     }
 
     /** Gossips a frame to all reachable nodes. Each copy is independently delayed, duplicated or lost. */
-    void spread(NodeId from, byte[] frame) {
-        for (SimHost to : others(from).toList()) {
+    void gossip(NodeId from, byte[] frame) {
+        for (SimHost receiver : others(from).toList()) {
             int copies = random.nextDouble() < faults.duplication() ? 2 : 1;
             for (int i = 0; i < copies; i++) {
-                if (!cut.contains(new Pair(from, to.id())) && random.nextDouble() >= faults.loss()) {
-                    to.soon(delay(), process -> process.gossiped(frame.clone()));
+                if (!partitioned.contains(new Pair(from, receiver.id())) && random.nextDouble() >= faults.loss()) {
+                    receiver.schedule(randomDelayMs(), process -> process.onGossip(frame.clone()));
                 }
             }
         }

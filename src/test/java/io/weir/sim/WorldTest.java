@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 
 class WorldTest {
 
-    private static final NodeId ONE = new NodeId("lb-1");
-    private static final NodeId TWO = new NodeId("lb-2");
-    private static final NodeId THREE = new NodeId("lb-3");
+    private static final NodeId NODE_1 = new NodeId("lb-1");
+    private static final NodeId NODE_2 = new NodeId("lb-2");
+    private static final NodeId NODE_3 = new NodeId("lb-3");
 
     /** Sends numbers to all linked peers and records the numbers that it receives. */
     private static final class Counter implements Process {
         private final Host host;
         private final Set<NodeId> linked = new TreeSet<>();
-        private final Map<NodeId, List<Integer>> heard = new HashMap<>();
+        private final Map<NodeId, List<Integer>> received = new HashMap<>();
         private int next;
 
         Counter(Host host) {
@@ -40,30 +40,30 @@ class WorldTest {
         }
 
         @Override
-        public void up(NodeId peer) {
+        public void onPeerUp(NodeId peer) {
             linked.add(peer);
-            heard.put(peer, new ArrayList<>());
+            received.put(peer, new ArrayList<>());
         }
 
         @Override
-        public void down(NodeId peer) {
+        public void onPeerDown(NodeId peer) {
             linked.remove(peer);
         }
 
         @Override
-        public void dead(NodeId peer, Set<NodeId> survivors) {
+        public void onPeerDead(NodeId peer, Set<NodeId> survivors) {
             linked.remove(peer);
         }
 
         @Override
-        public void received(NodeId from, Lane lane, byte[] frame) {
-            heard.get(from).add((int) frame[0]);
+        public void onFrame(NodeId from, Lane lane, byte[] frame) {
+            received.get(from).add((int) frame[0]);
         }
     }
 
     private static World world(Random random) {
         World world = new World(random, 50);
-        List.of(ONE, TWO, THREE).forEach(id -> world.add(id, Counter::new));
+        List.of(NODE_1, NODE_2, NODE_3).forEach(id -> world.add(id, Counter::new));
         return world;
     }
 
@@ -79,11 +79,11 @@ class WorldTest {
 
     private static String history(Random random) {
         World world = world(random).traced();
-        world.faults(Faults.BAD);
-        Chaos.unleash(world, 20, 20_000);
+        world.faults(Faults.LOSSY);
+        Chaos.scheduleFaults(world, 20, 20_000);
         world.run(20_000);
-        world.quiet(5_000);
-        return world.history() + " " + world.steps() + " " + counter(world, ONE).heard;
+        world.healAndRun(5_000);
+        return world.history() + " " + world.steps() + " " + counter(world, NODE_1).received;
     }
 
     @Test
@@ -92,10 +92,10 @@ class WorldTest {
         world.faults(new Faults(0, 0, 400, 1000));
         world.run(5_000);
 
-        List<Integer> heard = counter(world, TWO).heard.get(ONE);
-        assertThat(heard).hasSizeGreaterThan(30);
-        for (int i = 1; i < heard.size(); i++) {
-            assertThat(heard.get(i)).isEqualTo(heard.get(i - 1) + 1);
+        List<Integer> received = counter(world, NODE_2).received.get(NODE_1);
+        assertThat(received).hasSizeGreaterThan(30);
+        for (int i = 1; i < received.size(); i++) {
+            assertThat(received.get(i)).isEqualTo(received.get(i - 1) + 1);
         }
     }
 
@@ -105,12 +105,12 @@ class WorldTest {
         world.run(1_000);
         world.faults(new Faults(0, 0, 10, 3));
 
-        for (boolean taken : new boolean[] {true, true, true, false}) {
-            assertThat(counter(world, ONE).host.offer(TWO, Lane.FACTS, new byte[1]))
-                    .isEqualTo(taken);
+        for (boolean accepted : new boolean[] {true, true, true, false}) {
+            assertThat(counter(world, NODE_1).host.offer(NODE_2, Lane.FACTS, new byte[1]))
+                    .isEqualTo(accepted);
         }
         world.run(100);
-        assertThat(counter(world, ONE).host.offer(TWO, Lane.FACTS, new byte[1])).isTrue();
+        assertThat(counter(world, NODE_1).host.offer(NODE_2, Lane.FACTS, new byte[1])).isTrue();
     }
 
     @Test
@@ -118,36 +118,36 @@ class WorldTest {
         World world = world(Seed.random(1));
         world.run(1_000);
 
-        world.partition(Set.of(ONE));
+        world.partition(Set.of(NODE_1));
         world.run(4_000);
-        assertThat(counter(world, ONE).linked).isEmpty();
-        assertThat(counter(world, TWO).linked).containsExactly(THREE);
+        assertThat(counter(world, NODE_1).linked).isEmpty();
+        assertThat(counter(world, NODE_2).linked).containsExactly(NODE_3);
 
-        world.quiet(1_000);
-        assertThat(counter(world, ONE).linked).containsExactly(TWO, THREE);
+        world.healAndRun(1_000);
+        assertThat(counter(world, NODE_1).linked).containsExactly(NODE_2, NODE_3);
     }
 
     @Test
     void restarting_a_simulated_node_creates_a_new_process_with_a_new_boot_number() {
         World world = world(Seed.random(1));
         world.run(1_000);
-        Counter before = counter(world, ONE);
+        Counter before = counter(world, NODE_1);
 
-        world.kill(ONE);
-        assertThat(world.process(ONE)).isEmpty();
-        world.quiet(1_000);
+        world.kill(NODE_1);
+        assertThat(world.process(NODE_1)).isEmpty();
+        world.healAndRun(1_000);
 
-        assertThat(counter(world, ONE)).isNotSameAs(before);
-        assertThat(counter(world, ONE).host.boot()).isEqualTo(2);
-        assertThat(counter(world, TWO).linked).containsExactly(ONE, THREE);
+        assertThat(counter(world, NODE_1)).isNotSameAs(before);
+        assertThat(counter(world, NODE_1).host.bootId()).isEqualTo(2);
+        assertThat(counter(world, NODE_2).linked).containsExactly(NODE_1, NODE_3);
     }
 
     @Test
     void a_violated_invariant_is_reported_with_the_event_history() {
         World world = world(Seed.random(1)).traced();
-        world.always(
+        world.addInvariant(
                 "nobody ever counts to ten",
-                () -> counter(world, ONE).next == 10 ? Optional.of("lb-1 did") : Optional.empty());
+                () -> counter(world, NODE_1).next == 10 ? Optional.of("lb-1 did") : Optional.empty());
 
         assertThatThrownBy(() -> world.run(60_000))
                 .isInstanceOf(AssertionError.class)

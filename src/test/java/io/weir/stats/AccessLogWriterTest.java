@@ -18,25 +18,25 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the access log writer by calling it directly, without starting its background thread. */
 class AccessLogWriterTest {
 
-    private static final int BUFFER = 4;
+    private static final int BUFFER_LINES = 4;
 
     @TempDir
     private Path directory;
 
     private final Feed<Sourced<Closed>> feed = new Feed<>();
-    private final Subscription<Sourced<Closed>> subscription = feed.subscribe(BUFFER);
+    private final Subscription<Sourced<Closed>> subscription = feed.subscribe(BUFFER_LINES);
 
     private AccessLogWriter writer(Path path) {
         return new AccessLogWriter(
                 subscription,
                 new RotatingFile(path, 1 << 20, 3),
                 closed -> String.valueOf(closed.event().connection().client().port()),
-                new Feed<FailureLog.Entry>().subscribe(BUFFER),
+                new Feed<FailureLog.Entry>().subscribe(BUFFER_LINES),
                 Object::toString,
                 Duration.ZERO);
     }
 
-    private void tell(int... ports) {
+    private void publishClosed(int... ports) {
         IntStream.of(ports).forEach(port -> feed.tell(new Sourced<>(Events.closed(port), Optional.empty())));
     }
 
@@ -45,10 +45,10 @@ class AccessLogWriterTest {
         // This test also checks that finish() writes the lines that are still buffered.
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
-        tell(1, 2);
+        publishClosed(1, 2);
         writer.writeNext();
         assertThat(Files.readAllLines(path)).containsExactly("1", "2");
-        tell(3);
+        publishClosed(3);
         writer.finish();
         assertThat(Files.readAllLines(path)).containsExactly("1", "2", "3");
         assertThat(writer.lostLines()).isEqualTo(0);
@@ -61,10 +61,10 @@ class AccessLogWriterTest {
         Path path = directory.resolve("access.log");
         Files.createSymbolicLink(path, Path.of("/dev/full"));
         AccessLogWriter writer = writer(path);
-        tell(1, 2);
+        publishClosed(1, 2);
         writer.writeNext();
         writer.writeNext();
-        tell(3, 4, 5, 6, 7, 8);
+        publishClosed(3, 4, 5, 6, 7, 8);
         writer.writeNext();
         assertThat(writer.lostLines()).isEqualTo(2);
         assertThat(writer.problem(System.nanoTime())).hasValue(path + ": IOException No space left on device");
@@ -80,7 +80,7 @@ class AccessLogWriterTest {
     void the_warning_about_a_buffer_overflow_lasts_one_minute() {
         AccessLogWriter writer = writer(directory.resolve("access.log"));
         assertThat(writer.problem(0)).isEmpty();
-        tell(1, 2, 3, 4, 5);
+        publishClosed(1, 2, 3, 4, 5);
         assertThat(writer.problem(0).orElseThrow()).contains("access.log: ", "raise :buffer-size");
         assertThat(writer.problem(Duration.ofSeconds(59).toNanos())).isPresent();
         assertThat(writer.problem(Duration.ofSeconds(60).toNanos())).isEmpty();
@@ -91,11 +91,11 @@ class AccessLogWriterTest {
     void a_deleted_log_directory_is_recreated() throws Exception {
         Path path = directory.resolve("logs/access.log");
         AccessLogWriter writer = writer(path);
-        tell(1);
+        publishClosed(1);
         writer.writeNext();
         Files.delete(path);
         Files.delete(path.getParent());
-        tell(2);
+        publishClosed(2);
         writer.writeNext();
         assertThat(Files.readAllLines(path)).containsExactly("2");
     }
@@ -105,9 +105,9 @@ class AccessLogWriterTest {
         Path path = directory.resolve("file/access.log");
         Files.writeString(directory.resolve("file"), "no directory");
         AccessLogWriter writer = writer(path);
-        tell(1);
+        publishClosed(1);
         writer.writeNext();
-        tell(2, 3);
+        publishClosed(2, 3);
         writer.finish();
         assertThat(writer.lostLines()).isEqualTo(3);
     }
@@ -116,11 +116,11 @@ class AccessLogWriterTest {
     void reopening_the_log_creates_a_new_file_if_the_old_one_was_moved() throws IOException, InterruptedException {
         Path path = directory.resolve("access.log");
         AccessLogWriter writer = writer(path);
-        tell(1);
+        publishClosed(1);
         writer.writeNext();
         Files.move(path, directory.resolve("access.log.1"));
         writer.reopen();
-        tell(2);
+        publishClosed(2);
         writer.writeNext();
         assertThat(Files.readAllLines(path)).isEqualTo(List.of("2"));
         assertThat(Files.readAllLines(directory.resolve("access.log.1"))).isEqualTo(List.of("1"));

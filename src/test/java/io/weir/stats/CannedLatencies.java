@@ -14,9 +14,9 @@ public final class CannedLatencies {
     /** Returns latency statistics for one target, with the given TCP handshake times as samples. */
     public static Latencies of(Endpoint target, Duration... handshakes) {
         Latencies latencies = new Latencies();
-        Connection any = Events.connection(1);
+        Connection template = Events.connection(1);
         Connection connection =
-                new Connection(any.protocol(), any.client(), any.vip(), any.proxy(), Optional.of(target));
+                new Connection(template.protocol(), template.client(), template.vip(), template.proxy(), Optional.of(target));
         for (Duration handshake : handshakes) {
             latencies.add(new Opened(Events.TIME, connection, Optional.of(handshake)));
         }

@@ -23,7 +23,7 @@ class ConnectionFilterTest {
         "10.0.0.1:10007, 10.0.0.1:any, true",
         "10.0.0.1:10007, 10.0.0.1:10007, true",
     })
-    void a_target_filter_matches_by_address_and_port_or_by_address_alone(String target, String wanted, boolean found) {
+    void a_target_filter_matches_by_address_and_port_or_by_address_alone(String target, String filterTarget, boolean matches) {
         Flow.Peer vip = new Flow.Peer(IpAddress.parse("192.0.2.80"), 10007);
         Flow flow = new Flow(
                 new Flow.Peer(IpAddress.parse("198.51.100.7"), 40000),
@@ -36,12 +36,12 @@ class ConnectionFilterTest {
                 Optional.empty());
         ConnectionFilter filter = new ConnectionFilter(
                 Optional.empty(),
-                Optional.of(Endpoint.parseTarget(wanted)),
+                Optional.of(Endpoint.parseTarget(filterTarget)),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
         assertThat(filter.matches(
                         new Connections.Entry(flow, Optional.of("rtp"), Optional.of(Endpoint.parseTarget(target)))))
-                .isEqualTo(found);
+                .isEqualTo(matches);
     }
 }

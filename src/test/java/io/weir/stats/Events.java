@@ -46,7 +46,7 @@ public final class Events {
         return raw(port, new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
     }
 
-    private static RawEvent raw(int port, RawEvent.Change what) {
+    private static RawEvent raw(int port, RawEvent.Change change) {
         return new RawEvent(
                 System.nanoTime(),
                 Protocol.TCP,
@@ -55,7 +55,7 @@ public final class Events {
                 3,
                 4,
                 Optional.empty(),
-                what,
+                change,
                 Optional.empty(),
                 Optional.empty());
     }

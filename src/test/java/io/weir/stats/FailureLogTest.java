@@ -24,7 +24,7 @@ class FailureLogTest {
 
         List<FailedConnection> latest = log.latest(ConnectionFilter.ALL, 10_000);
 
-        assertThat(latest).hasSize(FailureLog.KEPT + 1);
+        assertThat(latest).hasSize(FailureLog.MAX_PER_KIND + 1);
         assertThat(latest.getFirst().client().port()).isEqualTo(5000);
         assertThat(latest.getLast().failure()).isEqualTo(Failure.REFUSED);
     }
@@ -46,7 +46,7 @@ class FailureLogTest {
     void the_common_log_format_uses_the_same_fields_for_failed_and_closed_connections() {
         source.add(Failure.UNANSWERED, 40_000, Instant.EPOCH);
 
-        assertThat(new LogFormat(AccessLog.Format.CLF, ZoneOffset.UTC).failed(source.waiting.remove()))
+        assertThat(new LogFormat(AccessLog.Format.CLF, ZoneOffset.UTC).failed(source.queue.remove()))
                 .isEqualTo(
                         "198.51.100.7 - web [01/Jan/1970:00:00:00 +0000] \"TCP 192.0.2.80:80 10.0.0.1:8080\" unanswered 0 0 0 0 0");
     }

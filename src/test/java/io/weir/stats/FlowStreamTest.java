@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class FlowStreamTest {
 
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static final IndexLookup NAMES = new IndexLookup() {
         @Override
@@ -32,7 +32,7 @@ class FlowStreamTest {
     };
 
     private final Queue<RawEvent> ring = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger closed = new AtomicInteger();
+    private final AtomicInteger closeCalls = new AtomicInteger();
 
     private final EventSource source = new EventSource() {
         @Override
@@ -47,28 +47,28 @@ class FlowStreamTest {
 
         @Override
         public void close() {
-            closed.incrementAndGet();
+            closeCalls.incrementAndGet();
         }
     };
 
     @Test
     void the_timestamp_of_a_close_event_is_the_time_of_the_last_packet() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
-            Subscription<FlowEvent> all = stream.subscribe(10);
+            Subscription<FlowEvent> subscription = stream.subscribe(10);
             Instant before = Instant.now();
             ring.add(Events.raw(4711));
-            Closed event = (Closed) all.next(DEADLINE).orElseThrow();
+            Closed event = (Closed) subscription.next(TIMEOUT).orElseThrow();
             assertThat(event.connection()).isEqualTo(Events.connection(4711));
             assertThat(event.time())
                     .isBetween(before.minusSeconds(11), Instant.now().minusSeconds(9));
         }
-        assertThat(closed).hasValue(1);
+        assertThat(closeCalls).hasValue(1);
     }
 
     @Test
     void a_flow_event_includes_the_sequence_number_offsets_of_an_sni_connection() throws Exception {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
-            Subscription<FlowEvent> all = stream.subscribe(10);
+            Subscription<FlowEvent> subscription = stream.subscribe(10);
             RawEvent plain = Events.raw(4711);
             Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
             ring.add(new RawEvent(
@@ -79,10 +79,10 @@ class FlowStreamTest {
                     3,
                     4,
                     splice,
-                    plain.what(),
+                    plain.change(),
                     Optional.empty(),
                     Optional.empty()));
-            assertThat(all.next(DEADLINE).orElseThrow().connection().splice()).isEqualTo(splice);
+            assertThat(subscription.next(TIMEOUT).orElseThrow().connection().splice()).isEqualTo(splice);
         }
     }
 
@@ -91,21 +91,21 @@ class FlowStreamTest {
         try (FlowStream stream = new FlowStream(source, NAMES, event -> {}, Optional.empty()).start()) {
             Subscription<FlowEvent> slow = stream.subscribe(2);
             Subscription<FlowEvent> quick = stream.subscribe(1000);
-            Subscription<Sourced<Closed>> ends = stream.subscribeToEnds(1000);
+            Subscription<Sourced<Closed>> closeEvents = stream.subscribeToCloses(1000);
             for (int port = 1; port <= 100; port++) {
                 ring.add(Events.raw(port));
             }
             ring.add(Events.opening(101));
             for (int port = 1; port <= 101; port++) {
-                assertThat(quick.next(DEADLINE).orElseThrow().connection()).isEqualTo(Events.connection(port));
+                assertThat(quick.next(TIMEOUT).orElseThrow().connection()).isEqualTo(Events.connection(port));
             }
             assertThat(slow.take(1000))
                     .extracting(event -> event.connection().client().port())
                     .containsExactly(1, 2);
             assertThat(slow.lost()).isEqualTo(99);
             assertThat(quick.lost()).isZero();
-            assertThat(ends.take(1000)).hasSize(100);
-            assertThat(ends.lost()).isZero();
+            assertThat(closeEvents.take(1000)).hasSize(100);
+            assertThat(closeEvents.lost()).isZero();
         }
     }
 
@@ -115,15 +115,15 @@ class FlowStreamTest {
             throw new IllegalStateException("broken");
         };
         try (FlowStream stream = new FlowStream(source, NAMES, broken, Optional.empty()).start()) {
-            Subscription<FlowEvent> ended = stream.subscribe(10);
+            Subscription<FlowEvent> cancelled = stream.subscribe(10);
             Subscription<FlowEvent> other = stream.subscribe(10);
-            ended.close();
+            cancelled.close();
             ring.add(Events.raw(1));
             ring.add(Events.raw(2));
-            assertThat(other.next(DEADLINE)).isPresent();
-            assertThat(other.next(DEADLINE)).isPresent();
-            assertThat(ended.take(10)).isEmpty();
-            assertThat(ended.lost()).isZero();
+            assertThat(other.next(TIMEOUT)).isPresent();
+            assertThat(other.next(TIMEOUT)).isPresent();
+            assertThat(cancelled.take(10)).isEmpty();
+            assertThat(cancelled.lost()).isZero();
         }
     }
 }

@@ -12,15 +12,15 @@ class LatenciesTest {
 
     private final Latencies latencies = new Latencies();
 
-    private void opened(int micros) {
+    private void addHandshake(int micros) {
         latencies.add(new Opened(Events.TIME, Events.connection(1), Optional.of(Duration.ofNanos(micros * 1_000L))));
     }
 
     @Test
     void handshake_histogram_buckets_are_cumulative_and_include_their_upper_bound() {
-        opened(100);
-        opened(101);
-        opened(2_000_000);
+        addHandshake(100);
+        addHandshake(101);
+        addHandshake(2_000_000);
         latencies.add(new Opened(Events.TIME, Events.connection(1), Optional.empty()));
         Distribution handshake = latencies.all().get(Events.TARGET).handshake();
         assertThat(handshake.count()).isEqualTo(3);
@@ -43,10 +43,10 @@ class LatenciesTest {
 
     @Test
     void the_latencies_of_removed_targets_are_discarded() {
-        opened(100);
-        latencies.keep(Set.of(Events.TARGET));
+        addHandshake(100);
+        latencies.retainTargets(Set.of(Events.TARGET));
         assertThat(latencies.all()).containsOnlyKeys(Events.TARGET);
-        latencies.keep(Set.of());
+        latencies.retainTargets(Set.of());
         assertThat(latencies.all()).isEmpty();
     }
 }

@@ -27,7 +27,7 @@ class LogFormatTest {
     private static final Function<Sourced<FlowEvent.Closed>, String> COMMON_LOG =
             new LogFormat(AccessLog.Format.CLF, ZONE)::closed;
 
-    private static Sourced<FlowEvent.Closed> plain(FlowEvent.Closed closed) {
+    private static Sourced<FlowEvent.Closed> withoutSource(FlowEvent.Closed closed) {
         return new Sourced<>(closed, Optional.empty());
     }
 
@@ -36,10 +36,10 @@ class LogFormatTest {
         Flow.Peer source = new Flow.Peer(IpAddress.parse("10.0.0.81"), 61001);
         Sourced<FlowEvent.Closed> closed =
                 new Sourced<>(Events.closed(4711), Optional.of(new TranslatedSource(source, false)));
-        String plain = JSON.apply(plain(closed.event()));
+        String plain = JSON.apply(withoutSource(closed.event()));
 
         assertThat(JSON.apply(closed)).isEqualTo(plain.replace("}", ",\"source\":\"10.0.0.81:61001\"}"));
-        assertThat(COMMON_LOG.apply(closed)).isEqualTo(COMMON_LOG.apply(plain(closed.event())) + " 10.0.0.81:61001");
+        assertThat(COMMON_LOG.apply(closed)).isEqualTo(COMMON_LOG.apply(withoutSource(closed.event())) + " 10.0.0.81:61001");
     }
 
     private static final Connection V6 = new Connection(
@@ -51,22 +51,22 @@ class LogFormatTest {
 
     @Test
     void a_json_log_line_has_all_details_of_a_closed_connection() {
-        assertThat(JSON.apply(plain(Events.closed(4711))))
+        assertThat(JSON.apply(withoutSource(Events.closed(4711))))
                 .isEqualTo("{\"time\":\"2026-03-04T05:06:07.089Z\",\"protocol\":\"tcp\",\"client\":\"192.0.2.9:4711\","
                         + "\"vip\":\"192.0.2.80:80\",\"proxy\":\"web\",\"target\":\"10.0.0.1:8080\","
                         + "\"bytes-to-target\":512,\"packets-to-target\":6,\"bytes-to-client\":70000,"
                         + "\"packets-to-client\":7,\"duration-ms\":1234,\"ended\":\"fin\"}");
-        assertThat(JSON.apply(plain(Events.closed(V6, Ending.TIMEOUT))))
+        assertThat(JSON.apply(withoutSource(Events.closed(V6, Ending.TIMEOUT))))
                 .contains("\"client\":\"[2001:db8::9]:53\"", "\"proxy\":null", "\"target\":\"[fe80::1%eth0]:53\"")
                 .endsWith("\"ended\":\"timeout\"}");
     }
 
     @Test
     void a_line_in_common_log_format_has_four_extra_fields_after_the_standard_ones() {
-        assertThat(COMMON_LOG.apply(plain(Events.closed(4711))))
+        assertThat(COMMON_LOG.apply(withoutSource(Events.closed(4711))))
                 .isEqualTo("192.0.2.9 - web [04/Mar/2026:00:06:07 -0500] \"TCP 192.0.2.80:80 10.0.0.1:8080\" fin 70000"
                         + " 512 6 7 1234");
-        assertThat(COMMON_LOG.apply(plain(Events.closed(V6, Ending.RESET))))
+        assertThat(COMMON_LOG.apply(withoutSource(Events.closed(V6, Ending.RESET))))
                 .isEqualTo("2001:db8::9 - - [04/Mar/2026:00:06:07 -0500] \"UDP [2001:db8::80]:5300"
                         + " [fe80::1%eth0]:53\" reset 70000 512 6 7 1234");
     }
@@ -80,12 +80,12 @@ class LogFormatTest {
                 Events.peer("192.0.2.80", 80),
                 Optional.of(hostile),
                 Optional.of(Events.TARGET));
-        String json = JSON.apply(plain(Events.closed(connection, Ending.FIN)));
+        String json = JSON.apply(withoutSource(Events.closed(connection, Ending.FIN)));
         assertThat(json).matches("[ -~]+");
-        JsonNode read = new ObjectMapper().readTree(json);
-        assertThat(read.path("proxy").asText()).isEqualTo(hostile);
-        assertThat(read.path("ended").asText()).isEqualTo("fin");
-        String line = COMMON_LOG.apply(plain(Events.closed(connection, Ending.FIN)));
+        JsonNode parsed = new ObjectMapper().readTree(json);
+        assertThat(parsed.path("proxy").asText()).isEqualTo(hostile);
+        assertThat(parsed.path("ended").asText()).isEqualTo("fin");
+        String line = COMMON_LOG.apply(withoutSource(Events.closed(connection, Ending.FIN)));
         assertThat(line).matches("192\\.0\\.2\\.9 - [!-~]+ \\[[^]]+] \"TCP [^\"]+\" fin 70000 512 6 7 1234");
     }
 }

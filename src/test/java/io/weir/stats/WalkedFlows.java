@@ -11,9 +11,9 @@ import java.util.function.Predicate;
 public interface WalkedFlows extends TrackedFlows {
 
     @Override
-    default void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
+    default void walk(Predicate<Cursor> filter, Consumer<TrackedFlow> visitor) {
         walk(tracked -> {
-            if (wanted.test(Cursor.of(tracked.flow()))) {
+            if (filter.test(Cursor.of(tracked.flow()))) {
                 visitor.accept(tracked);
             }
             return true;

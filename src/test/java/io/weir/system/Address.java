@@ -31,7 +31,7 @@ record Address(int net, int host) {
         V6;
 
         /** The option that selects this family in the {@code ip} command. */
-        String option() {
+        String ipOption() {
             return this == V4 ? "-4" : "-6";
         }
 
@@ -39,7 +39,7 @@ record Address(int net, int host) {
          * Returns a prefix that covers all clients behind the router. It includes both their real addresses and their
          * NAT addresses.
          */
-        String outside() {
+        String clientPrefix() {
             return this == V4 ? "10.16.0.0/12" : "fd00:10::/28";
         }
     }
@@ -70,11 +70,11 @@ record Address(int net, int host) {
     }
 
     /** The address with the prefix length of its network. */
-    String onLink(Family family) {
+    String withPrefixLength(Family family) {
         return text(family) + (family == Family.V4 ? "/24" : "/64");
     }
 
     String network(Family family) {
-        return new Address(net, 0).onLink(family);
+        return new Address(net, 0).withPrefixLength(family);
     }
 }

@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
 /** Runs BIRD on the router and on each node. The router spreads a VIP's traffic over the nodes that announce it. */
 final class Bgp implements Steering {
 
-    private static final Duration CONVERGENCE = Duration.ofSeconds(20);
+    private static final Duration CONVERGENCE_TIMEOUT = Duration.ofSeconds(20);
 
     /**
      * The BIRD configuration that the router and the nodes share. The BFD timeout is 2 s instead of the 0.4 s in
      * docs/bgp.md, so that delays on a busy test machine do not cause routes to be withdrawn.
      */
-    private static final String COMMON = """
+    private static final String COMMON_CONFIG = """
             router id %s;
             protocol device {}
             protocol bfd { interface "*" { interval 200 ms; multiplier 10; }; }
@@ -37,21 +37,21 @@ final class Bgp implements Steering {
     private final Lab lab;
     private final Scenario scenario;
     private final Host router;
-    private final List<Node> announcing = new ArrayList<>();
+    private final List<Node> announcingNodes = new ArrayList<>();
     private final Map<Node, Program> birds = new HashMap<>();
 
     Bgp(Lab lab, Scenario scenario, Network network) {
         this.lab = lab;
         this.scenario = scenario;
         this.router = network.router;
-        StringBuilder text =
-                new StringBuilder(COMMON.formatted(Address.router(Address.FRONT).text(Family.V4), 65000));
+        StringBuilder config =
+                new StringBuilder(COMMON_CONFIG.formatted(Address.router(Address.FRONT).text(Family.V4), 65000));
         for (Family family : Family.values()) {
-            text.append("protocol kernel { merge paths on; %s { import none; export all; }; }\n"
+            config.append("protocol kernel { merge paths on; %s { import none; export all; }; }\n"
                     .formatted(channel(family)));
-            for (int node = 0; node < scenario.nodes(); node++) {
+            for (int node = 0; node < scenario.nodeCount(); node++) {
                 for (int net : sessionNets()) {
-                    text.append(
+                    config.append(
                             "protocol bgp from common { neighbor %s as 65001; passive on; %s { import where net %s [ %s+ ]; export none; }; }\n"
                                     .formatted(
                                             Address.node(net, node).text(family),
@@ -61,7 +61,7 @@ final class Bgp implements Steering {
                 }
             }
         }
-        bird(router, text.toString(), lab.file("router-bird.ctl"));
+        startBird(router, config.toString(), lab.file("router-bird.ctl"));
     }
 
     static String sourceNetwork(Family family) {
@@ -80,14 +80,14 @@ final class Bgp implements Steering {
         return family == Family.V4 ? "ipv4" : "ipv6";
     }
 
-    private Program bird(Host host, String text, Path socket) {
-        Path file = lab.write(socket.getFileName() + ".conf", text);
+    private Program startBird(Host host, String config, Path socket) {
+        Path file = lab.write(socket.getFileName() + ".conf", config);
         return host.start("chrt", "--fifo", "10", "bird", "-f", "-c", file.toString(), "-s", socket.toString());
     }
 
     @Override
-    public Node active() {
-        return announcing.getFirst();
+    public Node activeNode() {
+        return announcingNodes.getFirst();
     }
 
     @Override
@@ -97,19 +97,19 @@ final class Bgp implements Steering {
 
     @Override
     public void join(Node node) {
-        birds.computeIfAbsent(node, _ -> bird(node.host(), text(node), node.file("bird.ctl")));
-        announcing.add(node);
+        birds.computeIfAbsent(node, _ -> startBird(node.host(), nodeConfig(node), node.file("bird.ctl")));
+        announcingNodes.add(node);
         awaitRoutes();
     }
 
-    private String text(Node node) {
-        StringBuilder text = new StringBuilder(
-                COMMON.formatted(Address.node(Address.FRONT, node.index).text(Family.V4), 65001));
+    private String nodeConfig(Node node) {
+        StringBuilder config = new StringBuilder(
+                COMMON_CONFIG.formatted(Address.node(Address.FRONT, node.index).text(Family.V4), 65001));
         for (Family family : Family.values()) {
-            text.append("protocol kernel { kernel table 179; learn; scan time 5; %s { import all; export none; }; }\n"
+            config.append("protocol kernel { kernel table 179; learn; scan time 5; %s { import all; export none; }; }\n"
                     .formatted(channel(family)));
             for (int net : sessionNets()) {
-                text.append("""
+                config.append("""
                         protocol bgp from common {
                             neighbor %s as 65000;
                             %s { import none; export where source = RTS_INHERIT; next hop self; };
@@ -117,7 +117,7 @@ final class Bgp implements Steering {
                         """.formatted(Address.router(net).text(family), channel(family)));
             }
         }
-        return text.toString();
+        return config.toString();
     }
 
     @Override
@@ -125,25 +125,25 @@ final class Bgp implements Steering {
         if (!node.isPowered()) {
             birds.remove(node).kill();
         }
-        announcing.remove(node);
+        announcingNodes.remove(node);
         awaitRoutes();
     }
 
     private void awaitRoutes() {
-        long vips = scenario.services().stream()
+        long vipRoutes = scenario.services().stream()
                 .mapToLong(service -> service.families().size())
                 .sum();
         // Count the routes for NAT source addresses. For each address family, a node announces:
         // - one route to the source network;
         // - one route to its own source address, but only if a proxy uses full NAT.
         boolean hasFullNat = scenario.services().stream().anyMatch(service -> service.has(Feature.FULL_NAT));
-        long sources = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
-        OPERATIONS_SUCCEED.await(CONVERGENCE, () -> {
+        long sourceRoutes = scenario.has(Feature.SOURCE_NETWORKS) ? Family.values().length * (hasFullNat ? 2L : 1L) : 0;
+        OPERATIONS_SUCCEED.await(CONVERGENCE_TIMEOUT, () -> {
             String routes = router.run("ip -4 route show proto bird; ip -6 route show proto bird");
-            long hops = Pattern.compile("via ").matcher(routes).results().count();
+            long nextHops = Pattern.compile("via ").matcher(routes).results().count();
             return Violation.unless(
-                    hops == (vips + sources) * announcing.size(),
-                    "the router should use " + announcing + ", but has " + routes);
+                    nextHops == (vipRoutes + sourceRoutes) * announcingNodes.size(),
+                    "the router should use " + announcingNodes + ", but has " + routes);
         });
     }
 }

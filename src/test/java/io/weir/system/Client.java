@@ -26,12 +26,12 @@ final class Client implements Runnable {
     static final Duration PAUSE = Duration.ofMillis(400);
 
     /** The connect timeout. A SYN is retransmitted after one second, so this allows for a few lost SYNs. */
-    private static final int CONNECT_MS = 4500;
+    private static final int CONNECT_TIMEOUT_MS = 4500;
 
     /** A long timeout. It allows for TCP retransmissions after a failover, or when a server's backlog is full. */
-    private static final int PATIENT_MS = 25_000;
+    private static final int LONG_TIMEOUT_MS = 25_000;
 
-    private static final int DENIED_MS = 1500;
+    private static final int DENIED_TIMEOUT_MS = 1500;
 
     private final Connection connection;
     private final History history;
@@ -43,9 +43,9 @@ final class Client implements Runnable {
         this.history = history;
         this.random = new Random(connection.id);
         this.socket = host.in(() -> {
-            Socket inside = new Socket();
-            inside.bind(new InetSocketAddress(connection.plan.client().inet(connection.plan.family()), connection.id));
-            return inside;
+            Socket bound = new Socket();
+            bound.bind(new InetSocketAddress(connection.plan.client().inet(connection.plan.family()), connection.id));
+            return bound;
         });
         connection.sockets.add(socket);
     }
@@ -54,44 +54,44 @@ final class Client implements Runnable {
     public void run() {
         try {
             open();
-            connection.served = history.now();
-            converse();
+            connection.servedAt = history.now();
+            exchangeAndClose();
             socket.close();
-        } catch (ProtocolException wrong) {
-            connection.corruption = Optional.of(wrong.getMessage());
-        } catch (IOException failed) {
-            connection.timedOut = failed instanceof SocketTimeoutException;
-            connection.wasReset = failed instanceof SocketException;
-            connection.failure = Optional.of(failed.toString());
+        } catch (ProtocolException e) {
+            connection.corruption = Optional.of(e.getMessage());
+        } catch (IOException e) {
+            connection.timedOut = e instanceof SocketTimeoutException;
+            connection.wasReset = e instanceof SocketException;
+            connection.failure = Optional.of(e.toString());
         } finally {
             // Close the socket with a RST. If the connection has timed out, a normal close would make the kernel
             // retransmit for minutes.
             Connection.reset(socket);
-            connection.clientEnded = history.now();
+            connection.clientEndedAt = history.now();
         }
     }
 
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
-        int openMs = plan.isDenied() ? DENIED_MS : plan.service().has(Feature.SMALL_BACKLOG) ? PATIENT_MS : CONNECT_MS;
+        int connectTimeoutMs = plan.isDenied() ? DENIED_TIMEOUT_MS : plan.service().has(Feature.SMALL_BACKLOG) ? LONG_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
         // Collect the ClientHello and the OPEN request in a buffer, to send them in one TCP segment.
         //
         // A server that uses SYN cookies may have no socket for this connection yet, and can create one only from the
         // start of the stream. If it dropped the first of two segments, it would answer the second with an RST.
-        ByteArrayOutputStream first = new ByteArrayOutputStream();
-        plan.opening().serverName().map(ClientHello::of).ifPresent(first::writeBytes);
-        first.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
-        boolean greets = plan.service().has(Feature.SERVER_SPEAKS_FIRST);
-        boolean waits =
-                greets && (plan.opening() == Opening.SILENT || !plan.service().has(Feature.SNI));
+        ByteArrayOutputStream firstSegment = new ByteArrayOutputStream();
+        plan.opening().serverName().map(ClientHello::of).ifPresent(firstSegment::writeBytes);
+        firstSegment.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
+        boolean hasGreeting = plan.service().has(Feature.SERVER_SPEAKS_FIRST);
+        boolean waitsForGreeting =
+                hasGreeting && (plan.opening() == Opening.SILENT || !plan.service().has(Feature.SNI));
         socket.setTcpNoDelay(true);
-        socket.setSoTimeout(plan.isDenied() ? DENIED_MS : PATIENT_MS);
-        socket.connect(plan.vip(), openMs);
-        if (waits) {
+        socket.setSoTimeout(plan.isDenied() ? DENIED_TIMEOUT_MS : LONG_TIMEOUT_MS);
+        socket.connect(plan.vip(), connectTimeoutMs);
+        if (waitsForGreeting) {
             expect(Server.GREETING);
         }
-        socket.getOutputStream().write(first.toByteArray());
-        if (greets && !waits) {
+        socket.getOutputStream().write(firstSegment.toByteArray());
+        if (hasGreeting && !waitsForGreeting) {
             expect(Server.GREETING);
         }
         int server = read();
@@ -100,32 +100,32 @@ final class Client implements Runnable {
         }
     }
 
-    private void converse() throws IOException {
+    private void exchangeAndClose() throws IOException {
         exchange();
         switch (connection.plan.kind()) {
             case CLIENT_RESETS -> socket.setSoLinger(true, 0);
             case SERVER_CLOSES -> {
                 socket.getOutputStream().write(Server.CLOSE);
-                expectEnd();
+                expectEof();
             }
             case SERVER_RESETS -> awaitReset();
             case HALF_CLOSED -> download();
             case LONG, IDLE -> {
-                last();
+                keepOpen();
                 shutDown();
             }
             default -> shutDown();
         }
     }
 
-    private void last() throws IOException {
-        while (!connection.finishing) {
+    private void keepOpen() throws IOException {
+        while (!connection.finishRequested) {
             // Pause by waiting for a read to time out. Unlike a sleep, a read notices a connection reset immediately.
             socket.setSoTimeout((int) PAUSE.toMillis());
             try {
                 throw new ProtocolException("an unexpected byte, " + read());
-            } catch (SocketTimeoutException quiet) {
-                socket.setSoTimeout(PATIENT_MS);
+            } catch (SocketTimeoutException expected) {
+                socket.setSoTimeout(LONG_TIMEOUT_MS);
             }
             if (connection.plan.kind() == Kind.LONG) {
                 exchange();
@@ -135,7 +135,7 @@ final class Client implements Runnable {
     }
 
     private void exchange() throws IOException {
-        double began = history.now();
+        double startedAt = history.now();
         byte[] data = new byte[1 + random.nextInt(random.nextInt(8) == 0 ? 20_000 : 300)];
         random.nextBytes(data);
         socket.getOutputStream()
@@ -151,18 +151,18 @@ final class Client implements Runnable {
         if (echo.length < data.length) {
             throw new EOFException("the server has closed");
         }
-        connection.lastExchange = began;
+        connection.lastExchangeAt = startedAt;
     }
 
     private void shutDown() throws IOException {
         socket.shutdownOutput();
-        expectEnd();
+        expectEof();
     }
 
     private void awaitReset() throws IOException {
         socket.getOutputStream().write(Server.RESET);
         try {
-            expectEnd();
+            expectEof();
         } catch (SocketException reset) {
             return;
         }
@@ -179,7 +179,7 @@ final class Client implements Runnable {
                 throw new ProtocolException("byte " + count + " after the FIN is wrong");
             }
         }
-        if (!connection.finishing || count != connection.bytesAfterFin) {
+        if (!connection.finishRequested || count != connection.bytesAfterFin) {
             throw new EOFException("the download ended after " + count + " bytes");
         }
     }
@@ -192,14 +192,14 @@ final class Client implements Runnable {
         return next;
     }
 
-    private void expect(int wanted) throws IOException {
+    private void expect(int expected) throws IOException {
         int next = read();
-        if (next != wanted) {
-            throw new ProtocolException("expected byte " + wanted + ", but got " + next);
+        if (next != expected) {
+            throw new ProtocolException("expected byte " + expected + ", but got " + next);
         }
     }
 
-    private void expectEnd() throws IOException {
+    private void expectEof() throws IOException {
         if (socket.getInputStream().read() >= 0) {
             throw new ProtocolException("expected end of stream, but got data");
         }

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  */
 record ClosedFirewalls(Site site, Traffic traffic) {
 
-    private static final Duration DETECTION = Duration.ofSeconds(45);
+    private static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(45);
 
-    void happen() {
+    void inject() {
         List<Service> services = site.scenario.services().stream()
                 .filter(ClosedFirewalls::isReportable)
                 .toList();
@@ -33,10 +33,10 @@ record ClosedFirewalls(Site site, Traffic traffic) {
         }
         site.history.log("the servers refuse the clients of "
                 + services.stream().map(Service::name).toList());
-        site.history.during(Rule.MAY_BE_REFUSED, one -> services.contains(one.plan.service()), () -> {
-            onServers("nft 'table inet closed { chain in { type filter hook input priority filter; %s }; }'"
+        site.history.during(Rule.MAY_BE_REFUSED, connection -> services.contains(connection.plan.service()), () -> {
+            runOnServers("nft 'table inet closed { chain in { type filter hook input priority filter; %s }; }'"
                     .formatted(rules(services)));
-            OUTAGES_ARE_REPORTED.await(DETECTION, () -> {
+            OUTAGES_ARE_REPORTED.await(DETECTION_TIMEOUT, () -> {
                 List<String> reported = reportedProxies();
                 List<Service> unreported = services.stream()
                         .filter(service -> !reported.contains(service.name()))
@@ -46,7 +46,7 @@ record ClosedFirewalls(Site site, Traffic traffic) {
                         .map(service -> service.name() + ": no node reports that all connections fail")
                         .findFirst();
             });
-            onServers("nft delete table inet closed");
+            runOnServers("nft delete table inet closed");
         });
     }
 
@@ -69,25 +69,25 @@ record ClosedFirewalls(Site site, Traffic traffic) {
     }
 
     private String rules(List<Service> services) {
-        Stream<String> checks = site.nodes.stream()
+        Stream<String> healthCheckRules = site.nodes.stream()
                 .map(node -> Address.node(site.scenario.serverNet(), node.index))
                 .map(node -> "ip saddr %s accept; ip6 saddr %s accept;"
                         .formatted(node.text(Family.V4), node.text(Family.V6)));
-        Stream<String> clients = services.stream()
+        Stream<String> clientRules = services.stream()
                 .map(service ->
                         "tcp dport %d reject with tcp reset;".formatted(service.targetPort(service.firstPort())));
-        return Stream.concat(checks, clients).collect(Collectors.joining(" "));
+        return Stream.concat(healthCheckRules, clientRules).collect(Collectors.joining(" "));
     }
 
-    private void onServers(String command) {
+    private void runOnServers(String command) {
         Service.SERVERS.forEach(server -> site.network.server(server).run(command));
     }
 
     private List<String> reportedProxies() {
         return site.nodes.stream()
                 .flatMap(node -> node.get("status").path("outages").valueStream())
-                .filter(outage -> outage.path("kind").asText().equals("connections_fail"))
-                .map(outage -> outage.path("subject").asText())
+                .filter(alert -> alert.path("kind").asText().equals("connections_fail"))
+                .map(alert -> alert.path("subject").asText())
                 .toList();
     }
 
@@ -101,6 +101,6 @@ record ClosedFirewalls(Site site, Traffic traffic) {
                         Kind.CLIENT_CLOSES,
                         service.has(Feature.SNI) ? Opening.ROUTED_NAME : Opening.PLAIN,
                         false))
-                .ifPresent(Traffic.Prepared::run);
+                .ifPresent(Traffic.PreparedConnection::run);
     }
 }

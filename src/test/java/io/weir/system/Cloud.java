@@ -31,7 +31,7 @@ final class Cloud {
      * <li>the {@code case} branches, one per address
      * </ol>
      */
-    private static final String HOOK = """
+    private static final String HOOK_SCRIPT = """
             cd %s || exit
             action=$1
             shift
@@ -47,31 +47,31 @@ final class Cloud {
 
     private final Scenario scenario;
     private final Network network;
-    private final Path owners;
+    private final Path ownerDirectory;
 
-    Cloud(Lab lab, Scenario scenario, Network network, List<Node> nodes, List<Address> floating) {
+    Cloud(Lab lab, Scenario scenario, Network network, List<Node> nodes, List<Address> floatingAddresses) {
         this.scenario = scenario;
         this.network = network;
-        this.owners = lab.file("cloud");
-        Run.command("mkdir", owners.toString());
+        this.ownerDirectory = lab.file("cloud");
+        Run.command("mkdir", ownerDirectory.toString());
         for (Node node : nodes) {
-            String branches = floating.stream()
-                    .flatMap(address -> Stream.of(Family.values()).map(family -> branch(address, family, node)))
+            String branches = floatingAddresses.stream()
+                    .flatMap(address -> Stream.of(Family.values()).map(family -> caseBranch(address, family, node)))
                     .collect(Collectors.joining("\n"));
-            lab.write(node + "-hook", HOOK.formatted(owners, node, branches));
+            lab.write(node + "-hook", HOOK_SCRIPT.formatted(ownerDirectory, node, branches));
         }
     }
 
-    private String branch(Address address, Family family, Node node) {
+    private String caseBranch(Address address, Family family, Node node) {
         String mac = Network.mac(Address.node(address.net(), node.index));
-        Stream<String> ofServers = network.neighbours(true).stream()
+        Stream<String> serverCommands = network.neighbours(true).stream()
                 .filter(_ -> address.net() == scenario.serverNet())
-                .map(server -> entry(server, "eth0", mac));
-        return Stream.concat(Stream.of(entry(network.router, "eth" + address.net(), mac)), ofServers)
+                .map(server -> neighbourCommand(server, "eth0", mac));
+        return Stream.concat(Stream.of(neighbourCommand(network.router, "eth" + address.net(), mac)), serverCommands)
                 .collect(Collectors.joining(" && ", address.text(family) + ") ", " ;;"));
     }
 
-    private static String entry(Host host, String device, String mac) {
+    private static String neighbourCommand(Host host, String device, String mac) {
         return "ip -n %s neighbour replace \"$address\" dev %s lladdr %s nud permanent"
                 .formatted(host.namespace(), device, mac);
     }
@@ -79,8 +79,8 @@ final class Cloud {
     /** Waits until the address hook script has moved all floating addresses to {@code master}. */
     void awaitRoutedTo(Node master) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
-            String others = Run.shell("grep -rLx %s %s || true".formatted(master, owners));
-            return Violation.unless(others.isBlank(), "the hook of " + master + " has not taken " + others);
+            String unmoved = Run.shell("grep -rLx %s %s || true".formatted(master, ownerDirectory));
+            return Violation.unless(unmoved.isBlank(), "the hook of " + master + " has not taken " + unmoved);
         });
     }
 }

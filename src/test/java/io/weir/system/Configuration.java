@@ -42,11 +42,11 @@ import java.util.stream.Stream;
 /**
  * Generates the configuration file of a test scenario.
  *
- * @param lists the access list files; empty until {@link Accidents} creates them
+ * @param lists the access list files; empty until {@link ConfigFaults} creates them
  * @param hasNamedSource if true, each proxy gets a source route for a client host name, and /etc/hosts gets an entry
  *     for that name
  */
-record Configuration(Scenario scenario, Version version, Optional<ListFiles> lists, boolean hasNamedSource) {
+record Configuration(Scenario scenario, Version version, Optional<AccessListFiles> lists, boolean hasNamedSource) {
 
     static final int CLUSTER_PORT = 7946;
     static final int HELLO_TIMEOUT_MS = 2500;
@@ -55,7 +55,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     static final int IDLE_TIMEOUT_SEC = 5;
 
     /** The index of the server that {@link Version#SERVER_REMOVED} removes. */
-    static final int REMOVED = 1;
+    static final int REMOVED_SERVER = 1;
 
     /**
      * The address behind the host name that the tests put in source routes. No test client has this address, so the
@@ -78,7 +78,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return new Configuration(scenario, other, lists, hasNamedSource);
     }
 
-    Configuration with(ListFiles files) {
+    Configuration with(AccessListFiles files) {
         return new Configuration(scenario, version, Optional.of(files), hasNamedSource);
     }
 
@@ -86,49 +86,49 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return service.number() % 2 == 0 && !scenario.releasedKeysOnly();
     }
 
-    Configuration withNamedSource(boolean has) {
-        return new Configuration(scenario, version, lists, has);
+    Configuration withNamedSource(boolean enabled) {
+        return new Configuration(scenario, version, lists, enabled);
     }
 
     /** Returns the text of one node's configuration file. */
-    String file(int node, Path pins, Path birdSocket, Path hook, int maxConnections) {
+    String nodeText(int node, Path pinPath, Path birdSocket, Path hook, int maxConnections) {
         int net = scenario.serverNet();
-        List<String> own = new ArrayList<>();
-        own.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections %d".formatted(pins, maxConnections));
-        own.add(":commands {\"notify\" [\"/bin/true\"] \"cloud\" [\"/bin/sh\" \"%s\"]}".formatted(hook));
+        List<String> nodeSettings = new ArrayList<>();
+        nodeSettings.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections %d".formatted(pinPath, maxConnections));
+        nodeSettings.add(":commands {\"notify\" [\"/bin/true\"] \"cloud\" [\"/bin/sh\" \"%s\"]}".formatted(hook));
         if (scenario.has(Feature.ADDRESS_HOOK)) {
-            own.add(":address-hook \"cloud\"");
+            nodeSettings.add(":address-hook \"cloud\"");
         }
-        own.add(":cluster {:enabled true :insecure true :node-id \"lb%d\" :bind-address \"%s\" :seeds %s}"
+        nodeSettings.add(":cluster {:enabled true :insecure true :node-id \"lb%d\" :bind-address \"%s\" :seeds %s}"
                 .formatted(
                         node,
                         Address.node(net, node).text(Family.V4),
-                        strings(IntStream.range(0, scenario.nodes())
+                        ednVector(IntStream.range(0, scenario.nodeCount())
                                 .mapToObj(peer -> Address.node(net, peer).withPort(Family.V4, CLUSTER_PORT)))));
         if (!scenario.has(ONE_SWITCH)) {
             Address source = scenario.has(BGP)
                     ? Address.node(scenario.has(SOURCE_NETWORKS) ? Address.SOURCES : net, node)
                     : new Address(net, 254);
-            own.add(":source-addresses " + strings(Stream.of(Family.values()).map(source::text)));
+            nodeSettings.add(":source-addresses " + ednVector(Stream.of(Family.values()).map(source::text)));
         }
         if (scenario.has(BGP)) {
-            own.add(":bgp {:enabled true :control-socket \"%s\"}".formatted(birdSocket));
+            nodeSettings.add(":bgp {:enabled true :control-socket \"%s\"}".formatted(birdSocket));
         }
         if (scenario.has(SOURCE_NETWORKS)) {
-            own.add(":source-networks " + strings(Stream.of(Family.values()).map(Bgp::sourceNetwork)));
+            nodeSettings.add(":source-networks " + ednVector(Stream.of(Family.values()).map(Bgp::sourceNetwork)));
         }
-        own.add(":xdp-mode "
+        nodeSettings.add(":xdp-mode "
                 + (scenario.has(XDP_NATIVE) ? ":native" : scenario.has(XDP_GENERIC) ? ":generic" : ":auto"));
-        own.add(":revisions " + scenario.has(REVISION));
-        return text(own);
+        nodeSettings.add(":revisions " + scenario.has(REVISION));
+        return text(nodeSettings);
     }
 
     /** Returns the part of the configuration that all nodes share, for submission as a revision. */
-    String shared() {
+    String sharedText() {
         return text(List.of());
     }
 
-    private String text(List<String> ownSettings) {
+    private String text(List<String> nodeSettings) {
         String proxies = scenario.services().stream()
                 .flatMap(service -> service.proxies().stream().map(proxy -> proxy(service, proxy)))
                 .collect(Collectors.joining("\n  "));
@@ -138,20 +138,20 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                  :settings
                  {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms 200%s}}
                 """.formatted(
-                        proxies, ownSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
+                        proxies, nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
     }
 
     private String proxy(Service service, String proxy) {
         List<String> lines = new ArrayList<>();
         lines.add(":name \"%s\" :listen %s".formatted(proxy, listen(service, proxy)));
-        lines.add(":default-target " + group(service, proxy, Route.DEFAULT));
-        service.features().forEach(feature -> lines.add(keys(feature, service, proxy)));
+        lines.add(":default-target " + targetGroup(service, proxy, Route.DEFAULT));
+        service.features().forEach(feature -> lines.add(featureKeys(feature, service, proxy)));
         if (service.listsSourceAddresses()) {
             lines.add(":source-addresses "
-                    + strings(Stream.of(Family.values())
+                    + ednVector(Stream.of(Family.values())
                             .map(service.sourceAddresses().getFirst()::text)));
         }
-        lines.addAll(List.of(sourceRoutes(service, proxy), list(service, Feature.ALLOW), list(service, Feature.DENY)));
+        lines.addAll(List.of(sourceRoutes(service, proxy), accessList(service, Feature.ALLOW), accessList(service, Feature.DENY)));
         lines.removeIf(String::isEmpty);
         return "{" + String.join("\n   ", lines) + "}";
     }
@@ -170,7 +170,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         } else if (service.has(LOCAL_ADDRESS)) {
             address = " :address :local";
         } else if (service.has(DUAL_STACK)) {
-            address = " :addresses " + strings(service.families().stream().map(service.vip()::text));
+            address = " :addresses " + ednVector(service.families().stream().map(service.vip()::text));
         } else {
             address = " :address \"%s\""
                     .formatted(service.vip().text(service.families().getFirst()));
@@ -178,7 +178,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         List<Integer> ports = service.ports(proxy);
         return "{:interfaces %s%s %s :protocols %s}"
                 .formatted(
-                        strings(interfaces.stream()),
+                        ednVector(interfaces.stream()),
                         address,
                         service.has(PORT_RANGE)
                                 ? ":ports [\"%d-%d\"]".formatted(ports.getFirst(), ports.getLast())
@@ -187,7 +187,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     }
 
     /** Returns the configuration text that enables a feature in a proxy. */
-    private String keys(Feature feature, Service service, String proxy) {
+    private String featureKeys(Feature feature, Service service, String proxy) {
         return switch (feature) {
             case NAT, FULL_NAT, DSR -> ":mode :" + feature;
             // With a shorter timeout, checks of healthy servers fail on a busy machine.
@@ -223,7 +223,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
                         ? ""
                         : ":cross-family true";
             case ROUND_ROBIN, LEAST_CONNECTIONS -> ":algorithm :" + feature;
-            default -> feature.keys;
+            default -> feature.configText;
         };
     }
 
@@ -231,7 +231,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         List<String> sources = new ArrayList<>();
         for (Family family : service.families()) {
             if (service.has(Feature.SOURCE_ROUTE)) {
-                sources.add(service.seen(Address.ROUTED_CLIENT).network(family));
+                sources.add(service.visibleAddress(Address.ROUTED_CLIENT).network(family));
             }
             if (hasNamedSource) {
                 sources.add(hostName(NAMED_SOURCE, family));
@@ -248,23 +248,23 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
      * Returns the configuration text of a service's access list: the key {@code :allow} or {@code :deny}, and its
      * value.
      */
-    private String list(Service service, Feature list) {
-        if (lists.isPresent() && list == ListFiles.listOf(service)) {
+    private String accessList(Service service, Feature list) {
+        if (lists.isPresent() && list == AccessListFiles.listOf(service)) {
             return ":%s {:file \"%s\"}".formatted(list, lists.get().file(service));
         }
-        return service.has(list) ? ":" + list + " " + strings(ListFiles.fixedPrefixes(service, list)) : "";
+        return service.has(list) ? ":" + list + " " + ednVector(AccessListFiles.fixedPrefixes(service, list)) : "";
     }
 
     private String route(Service service, String proxy, Route route) {
         return (service.number() % 2 == 0 ? ":target " : ":targets ")
-                + group(service, proxy, route)
+                + targetGroup(service, proxy, route)
                 + (service.has(HASHED_PERSISTENCE) ? " :session-persistence true" : "");
     }
 
-    private String group(Service service, String proxy, Route route) {
+    private String targetGroup(Service service, String proxy, Route route) {
         return route.servers.stream()
-                .filter(server -> server != REMOVED || version != Version.SERVER_REMOVED)
-                .flatMap(server -> TargetFiles.lists(service, route, server)
+                .filter(server -> server != REMOVED_SERVER || version != Version.SERVER_REMOVED)
+                .flatMap(server -> TargetFiles.containsServer(service, route, server)
                         // Several servers share one target file, but the configuration must name the file only once. So
                         // emit it for just one of them. Servers 0 and 2 are safe choices, because they are never
                         // removed.
@@ -283,10 +283,10 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     private String target(Service service, String proxy, Route route, int server, Family family) {
         Address address = service.server(server);
         List<String> keys = new ArrayList<>();
-        boolean isInFile = TargetFiles.lists(service, route, server);
+        boolean isInFile = TargetFiles.containsServer(service, route, server);
         keys.add(
                 isInFile
-                        ? ":file \"%s\"".formatted(TargetFiles.name(service, proxy, route))
+                        ? ":file \"%s\"".formatted(TargetFiles.fileName(service, proxy, route))
                         : service.has(TARGETS_FROM_SRV)
                                 ? ":srv \"%s\" :dns-refresh-seconds 5 :optional true"
                                         .formatted(srvName(service, proxy, server, family))
@@ -326,8 +326,8 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
 
     /** Returns the name that the admin API uses for a configured target. */
     static String destination(Service service, int server, Family family) {
-        if (TargetFiles.lists(service, Route.DEFAULT, server)) {
-            return "file:" + TargetFiles.name(service, service.name(), Route.DEFAULT);
+        if (TargetFiles.containsServer(service, Route.DEFAULT, server)) {
+            return "file:" + TargetFiles.fileName(service, service.name(), Route.DEFAULT);
         }
         if (service.has(TARGETS_FROM_SRV)) {
             return "srv:" + srvName(service, service.name(), server, family);
@@ -364,7 +364,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
     }
 
     /** Returns the content of the nodes' /etc/hosts. */
-    String hosts() {
+    String hostsFile() {
         return Stream.concat(
                         scenario.services().stream()
                                 .flatMap(service -> Service.SERVERS.stream().map(service::server)),
@@ -379,7 +379,7 @@ record Configuration(Scenario scenario, Version version, Optional<ListFiles> lis
         return "host%d-ipv%s.test".formatted(address.host(), family == Family.V4 ? 4 : 6);
     }
 
-    private static String strings(Stream<String> texts) {
+    private static String ednVector(Stream<String> texts) {
         return texts.map(text -> '"' + text + '"').collect(Collectors.joining(" ", "[", "]"));
     }
 }

@@ -36,7 +36,7 @@ final class Connection {
         HALF_CLOSED,
         UDP;
 
-        boolean isLasting() {
+        boolean isLongLived() {
             return this == LONG || this == IDLE || this == HALF_CLOSED;
         }
     }
@@ -75,8 +75,8 @@ final class Connection {
             boolean isBlocked) {
 
         /** Returns the client's address as Weir sees it. For a client behind NAT, this is the translated address. */
-        Address arrivesFrom() {
-            return service.seen(client);
+        Address sourceAddress() {
+            return service.visibleAddress(client);
         }
 
         InetSocketAddress vip() {
@@ -108,17 +108,17 @@ final class Connection {
     /** The client's source port, which identifies the connection within a scenario run. */
     final int id;
 
-    final double began;
+    final double startedAt;
 
     // The client's thread writes the following fields.
-    volatile double served = NEVER;
-    volatile double clientEnded = NEVER;
+    volatile double servedAt = NEVER;
+    volatile double clientEndedAt = NEVER;
     volatile Optional<String> failure = Optional.empty();
     volatile boolean timedOut;
     volatile boolean wasReset;
 
     /** When the client sent its last successful request. The test measures idle time from this moment. */
-    volatile double lastExchange = NEVER;
+    volatile double lastExchangeAt = NEVER;
 
     /** For a {@code :per-datagram} listener, this list has a separate record for each datagram that was answered. */
     final List<Connection> datagrams = new CopyOnWriteArrayList<>();
@@ -127,7 +127,7 @@ final class Connection {
     volatile int server = NO_SERVER;
     volatile Optional<InetSocketAddress> peer = Optional.empty();
     volatile Optional<ProxyHeader> header = Optional.empty();
-    volatile double serverEnded = NEVER;
+    volatile double serverEndedAt = NEVER;
     volatile int bytesAfterFin;
 
     /** Maps a server's index to the source address that the server last saw on this UDP flow. */
@@ -145,31 +145,31 @@ final class Connection {
     volatile Optional<String> corruption = Optional.empty();
 
     /** Tells a long-lived connection to do a last exchange and close. */
-    volatile boolean finishing;
+    volatile boolean finishRequested;
 
     volatile boolean aborted;
     final List<Socket> sockets = new CopyOnWriteArrayList<>();
 
-    Connection(Plan plan, int id, double began) {
+    Connection(Plan plan, int id, double startedAt) {
         this.plan = plan;
         this.id = id;
-        this.began = began;
+        this.startedAt = startedAt;
     }
 
-    boolean isOf(Service service, int ofServer) {
-        return plan.service() == service && server == ofServer;
+    boolean belongsTo(Service service, int serverIndex) {
+        return plan.service() == service && server == serverIndex;
     }
 
     boolean wasServed() {
-        return served != NEVER;
+        return servedAt != NEVER;
     }
 
     boolean isOpenAtClient() {
-        return clientEnded == NEVER;
+        return clientEndedAt == NEVER;
     }
 
     boolean isOpenAtServer() {
-        return plan.kind() != Kind.UDP && server != NO_SERVER && serverEnded == NEVER;
+        return plan.kind() != Kind.UDP && server != NO_SERVER && serverEndedAt == NEVER;
     }
 
     boolean isOpen() {
@@ -180,22 +180,22 @@ final class Connection {
     boolean isDueForIdleReset(double time) {
         return plan.kind() == Kind.IDLE
                 && plan.service().has(Feature.RESET_IDLE)
-                && time >= lastExchange + Configuration.IDLE_TIMEOUT_SEC;
+                && time >= lastExchangeAt + Configuration.IDLE_TIMEOUT_SEC;
     }
 
-    void addDatagram(double sent, double answered, int byServer) {
-        Connection datagram = new Connection(plan, id, sent);
-        datagram.served = answered;
-        datagram.clientEnded = answered;
-        datagram.server = byServer;
-        datagram.peer = Optional.of(datagramSources.get(byServer));
+    void addDatagram(double sentAt, double repliedAt, int serverIndex) {
+        Connection datagram = new Connection(plan, id, sentAt);
+        datagram.servedAt = repliedAt;
+        datagram.clientEndedAt = repliedAt;
+        datagram.server = serverIndex;
+        datagram.peer = Optional.of(datagramSources.get(serverIndex));
         datagrams.add(datagram);
     }
 
     /** Resets both ends now, instead of waiting for their timeouts. */
     void abort() {
         aborted = true;
-        finishing = true;
+        finishRequested = true;
         sockets.forEach(Connection::reset);
     }
 
@@ -221,9 +221,9 @@ final class Connection {
                         plan.client().withPort(plan.family(), id),
                         plan.service().vip().withPort(plan.family(), plan.port()),
                         plan.opening().name().toLowerCase(Locale.ROOT),
-                        began,
+                        startedAt,
                         server == NO_SERVER ? "reached no server" : "reached server " + server,
-                        failure.map(why -> ", failed at %.1f s: %s".formatted(clientEnded, why))
+                        failure.map(reason -> ", failed at %.1f s: %s".formatted(clientEndedAt, reason))
                                 .orElse(""));
     }
 }

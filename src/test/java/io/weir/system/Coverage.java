@@ -24,9 +24,9 @@ final class Coverage {
     private static boolean isFeasible(Set<Feature> pair) {
         for (Feature network : Kind.NETWORK.features()) {
             for (Feature mode : Kind.MODE.features()) {
-                Set<Feature> all = EnumSet.of(network, mode);
-                all.addAll(pair);
-                if (Feature.areCompatible(all)) {
+                Set<Feature> combination = EnumSet.of(network, mode);
+                combination.addAll(pair);
+                if (Feature.areCompatible(combination)) {
                     return true;
                 }
             }
@@ -36,8 +36,8 @@ final class Coverage {
 
     private static Set<Set<Feature>> pairs(Set<Feature> features) {
         Set<Set<Feature>> pairs = new HashSet<>();
-        for (Feature one : features) {
-            features.stream().filter(other -> other.compareTo(one) > 0).forEach(other -> pairs.add(Set.of(one, other)));
+        for (Feature feature : features) {
+            features.stream().filter(other -> other.compareTo(feature) > 0).forEach(other -> pairs.add(Set.of(feature, other)));
         }
         return pairs;
     }

@@ -26,12 +26,12 @@ final class DatagramClient implements Runnable {
      * The number of requests that a long-lived client sends to a {@code :per-datagram} service. Every server must get
      * at least one. A server's share is at least 1/11, so the chance that all 200 requests miss it is below 10^-8.
      */
-    static final int SPREAD_QUESTIONS = 200;
+    static final int PER_DATAGRAM_REQUESTS = 200;
 
-    private static final int QUESTIONS = 12;
+    private static final int REQUESTS = 12;
     private static final int MTU = 1500;
-    private static final int LARGEST = 4000;
-    private static final int TRIES = 6;
+    private static final int MAX_DATAGRAM_BYTES = 4000;
+    private static final int MAX_ATTEMPTS = 6;
     private static final int TIMEOUT_MS = 1000;
 
     private final Connection flow;
@@ -54,31 +54,31 @@ final class DatagramClient implements Runnable {
         try (socket) {
             socket.connect(flow.plan.vip());
             socket.setSoTimeout(TIMEOUT_MS);
-            int server = ask();
-            flow.served = history.now();
-            boolean spreads = flow.plan.isPerDatagram();
-            for (int left = random.nextInt(2) * (spreads ? SPREAD_QUESTIONS : QUESTIONS);
-                    left > 0 && !flow.finishing;
-                    left--) {
+            int server = sendRequest();
+            flow.servedAt = history.now();
+            boolean isPerDatagram = flow.plan.isPerDatagram();
+            for (int remaining = random.nextInt(2) * (isPerDatagram ? PER_DATAGRAM_REQUESTS : REQUESTS);
+                    remaining > 0 && !flow.finishRequested;
+                    remaining--) {
                 // With :per-datagram, pause for a random time. Sockets that send at a fixed interval could fall into
                 // step with round robin, so that each socket always gets the same server.
-                LockSupport.parkNanos((spreads ? Duration.ofMillis(random.nextInt(40)) : Client.PAUSE).toNanos());
-                int next = ask();
-                if (next != server && !spreads) {
+                LockSupport.parkNanos((isPerDatagram ? Duration.ofMillis(random.nextInt(40)) : Client.PAUSE).toNanos());
+                int next = sendRequest();
+                if (next != server && !isPerDatagram) {
                     throw new IOException("the flow moved to server " + next);
                 }
             }
-        } catch (ProtocolException wrong) {
-            flow.corruption = Optional.of(wrong.getMessage());
-        } catch (IOException failed) {
-            flow.failure = Optional.of(failed.toString());
+        } catch (ProtocolException e) {
+            flow.corruption = Optional.of(e.getMessage());
+        } catch (IOException e) {
+            flow.failure = Optional.of(e.toString());
         } finally {
-            flow.clientEnded = history.now();
+            flow.clientEndedAt = history.now();
         }
     }
 
     static DatagramPacket buffer() {
-        return new DatagramPacket(new byte[LARGEST], LARGEST);
+        return new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
     }
 
     /**
@@ -92,34 +92,34 @@ final class DatagramClient implements Runnable {
     }
 
     /** Sends one request, and returns the index of the server that answers. */
-    private int ask() throws IOException {
-        double sent = history.now();
-        byte[] question = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, LARGEST) : 8 + random.nextInt(1000)];
-        random.nextBytes(question);
-        ByteBuffer.wrap(question).putChar((char) flow.id);
+    private int sendRequest() throws IOException {
+        double sentAt = history.now();
+        byte[] request = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, MAX_DATAGRAM_BYTES) : 8 + random.nextInt(1000)];
+        random.nextBytes(request);
+        ByteBuffer.wrap(request).putChar((char) flow.id);
         // Tolerate one "packet too big" error if a client on a load balancer node sends large IPv6 datagrams. The
         // client's kernel initially uses the large MTU of the loopback interface, so it does not fragment the first
         // datagram. The resulting ICMPv6 error tells the kernel the real path MTU.
         boolean mayLearnMtu = isOnNode && sendsLargeDatagrams() && flow.plan.family() == Address.Family.V6;
         int receivedBefore = flow.datagramsReceived.get();
-        for (int tries = flow.plan.isDenied() ? 1 : TRIES; ; tries--) {
+        for (int attemptsLeft = flow.plan.isDenied() ? 1 : MAX_ATTEMPTS; ; attemptsLeft--) {
             try {
-                socket.send(new DatagramPacket(question, question.length));
-                int server = receive(question);
+                socket.send(new DatagramPacket(request, request.length));
+                int server = receive(request);
                 if (flow.plan.isPerDatagram()) {
-                    flow.addDatagram(sent, history.now(), server);
+                    flow.addDatagram(sentAt, history.now(), server);
                 }
                 return server;
             } catch (SocketTimeoutException | PortUnreachableException lost) {
-                if (tries == 1) {
+                if (attemptsLeft == 1) {
                     if (!flow.plan.isDenied()) {
                         history.log("the request of %d bytes from port %d got no answer; servers received it %d times"
-                                .formatted(question.length, flow.id, flow.datagramsReceived.get() - receivedBefore));
+                                .formatted(request.length, flow.id, flow.datagramsReceived.get() - receivedBefore));
                     }
                     throw lost;
                 }
             } catch (SocketException tooBig) {
-                if (!mayLearnMtu || tries == 1) {
+                if (!mayLearnMtu || attemptsLeft == 1) {
                     throw tooBig;
                 }
                 mayLearnMtu = false;
@@ -127,16 +127,16 @@ final class DatagramClient implements Runnable {
         }
     }
 
-    private int receive(byte[] question) throws IOException {
-        DatagramPacket answer = buffer();
+    private int receive(byte[] request) throws IOException {
+        DatagramPacket reply = buffer();
         do { // skips late answers to earlier requests
-            answer.setLength(LARGEST);
-            socket.receive(answer);
-        } while (!Arrays.equals(answer.getData(), 0, 7, question, 0, 7));
-        int last = question.length - 1;
-        if (answer.getLength() != question.length || !Arrays.equals(answer.getData(), 0, last, question, 0, last)) {
+            reply.setLength(MAX_DATAGRAM_BYTES);
+            socket.receive(reply);
+        } while (!Arrays.equals(reply.getData(), 0, 7, request, 0, 7));
+        int last = request.length - 1;
+        if (reply.getLength() != request.length || !Arrays.equals(reply.getData(), 0, last, request, 0, last)) {
             throw new ProtocolException("the reply differs from the request");
         }
-        return answer.getData()[last];
+        return reply.getData()[last];
     }
 }

@@ -96,16 +96,16 @@ enum Feature {
     SERVER_SPEAKS_FIRST(Kind.OPTION),
     SMALL_BACKLOG(Kind.OPTION),
 
-    LIST_TYPO(Kind.ACCIDENT),
-    LIST_EMPTY(Kind.ACCIDENT),
-    LIST_MISSING(Kind.ACCIDENT),
-    BROKEN_FILE(Kind.ACCIDENT),
-    LOST_REVISIONS(Kind.ACCIDENT),
-    LOST_STATE(Kind.ACCIDENT),
-    DAMAGED_REVISION(Kind.ACCIDENT),
-    ROLLBACK(Kind.ACCIDENT),
-    ROLLBACK_WITHOUT_DNS(Kind.ACCIDENT),
-    RESTORE(Kind.ACCIDENT),
+    LIST_TYPO(Kind.CONFIG_FAULT),
+    LIST_EMPTY(Kind.CONFIG_FAULT),
+    LIST_MISSING(Kind.CONFIG_FAULT),
+    BROKEN_FILE(Kind.CONFIG_FAULT),
+    LOST_REVISIONS(Kind.CONFIG_FAULT),
+    LOST_STATE(Kind.CONFIG_FAULT),
+    DAMAGED_REVISION(Kind.CONFIG_FAULT),
+    ROLLBACK(Kind.CONFIG_FAULT),
+    ROLLBACK_WITHOUT_DNS(Kind.CONFIG_FAULT),
+    RESTORE(Kind.CONFIG_FAULT),
 
     /** The servers use only IPv4 while some or all clients use IPv6, or the reverse. */
     CROSS_FAMILY(Kind.NEWER_OPTION),
@@ -149,7 +149,7 @@ enum Feature {
         /** An operation that the last Weir release does not support, such as a rebalance. */
         NEWER_EVENT,
         /** An event such as a typo in an access list, a lost state file, or a configuration rollback. */
-        ACCIDENT,
+        CONFIG_FAULT,
         MODE,
         FAMILY,
         OPTION,
@@ -164,11 +164,11 @@ enum Feature {
         }
 
         boolean isEvent() {
-            return this == EVENT || this == NEWER_EVENT || this == ACCIDENT;
+            return this == EVENT || this == NEWER_EVENT || this == CONFIG_FAULT;
         }
 
         /** Whether the features of this kind are alternatives, of which exactly one must be chosen. */
-        boolean isChoice() {
+        boolean isExclusive() {
             return this == NETWORK || this == MODE || this == FAMILY;
         }
     }
@@ -179,19 +179,19 @@ enum Feature {
      * The configuration text that enables this feature. Empty if no text is needed, or if {@link Configuration}
      * generates the text.
      */
-    final String keys;
+    final String configText;
 
     Feature(Kind kind) {
         this(kind, "");
     }
 
-    Feature(Kind kind, String keys) {
+    Feature(Kind kind, String configText) {
         this.kind = kind;
-        this.keys = keys;
+        this.configText = configText;
     }
 
     /** Returns this feature's prerequisites. Without them, the feature is either invalid or useless. */
-    List<Feature> needs() {
+    List<Feature> prerequisites() {
         return switch (this) {
             case THREE_NODES, SOURCE_NETWORKS -> List.of(BGP);
             case ANNOUNCE_WHEN_HEALTHY -> List.of(BGP, HEALTH_CHECK);
@@ -212,7 +212,7 @@ enum Feature {
     }
 
     /** Returns features that conflict with this one. Each conflict is listed under only one of its two features. */
-    private List<Feature> excludes() {
+    private List<Feature> conflicts() {
         return switch (this) {
             // BGP cannot be combined with these features:
             // - NAT: the servers would need connection marks to route each reply through the right node.
@@ -266,11 +266,11 @@ enum Feature {
     /** Whether one service can combine these features and their dependencies. */
     static boolean areCompatible(Set<Feature> features) {
         Set<Feature> all = EnumSet.copyOf(features);
-        features.forEach(feature -> all.addAll(feature.needs()));
-        Set<Kind> chosen = EnumSet.noneOf(Kind.class);
+        features.forEach(feature -> all.addAll(feature.prerequisites()));
+        Set<Kind> chosenKinds = EnumSet.noneOf(Kind.class);
         return all.stream()
-                .allMatch(feature -> (!feature.kind.isChoice() || chosen.add(feature.kind))
-                        && feature.excludes().stream().noneMatch(all::contains));
+                .allMatch(feature -> (!feature.kind.isExclusive() || chosenKinds.add(feature.kind))
+                        && feature.conflicts().stream().noneMatch(all::contains));
     }
 
     @Override

@@ -47,10 +47,10 @@ final class History {
 
     /** A time span in which a {@link Rule} applies to some connections. The span starts when this object is created. */
     final class Period {
-        final double from = now();
+        final double startedAt = now();
         private final Rule rule;
         private final Predicate<Connection> scope;
-        volatile double to = Connection.NEVER;
+        volatile double endedAt = Connection.NEVER;
 
         private Period(Rule rule, Predicate<Connection> scope) {
             this.rule = rule;
@@ -58,37 +58,37 @@ final class History {
         }
 
         void end() {
-            to = now() + (rule == Rule.MOVING ? TRAIL_SECONDS : 0);
+            endedAt = now() + (rule == Rule.MOVING ? TRAIL_SECONDS : 0);
         }
 
         boolean coversOpening(Connection connection) {
-            return connection.began <= to
-                    && connection.clientEnded >= from - (connection.isOpenAtServer() ? LEAD_SECONDS : 0)
-                    && (connection.began + helloWait(connection) >= from - LEAD_SECONDS
-                            || connection.wasServed() && connection.served >= from - LEAD_SECONDS);
+            return connection.startedAt <= endedAt
+                    && connection.clientEndedAt >= startedAt - (connection.isOpenAtServer() ? LEAD_SECONDS : 0)
+                    && (connection.startedAt + helloWaitSeconds(connection) >= startedAt - LEAD_SECONDS
+                            || connection.wasServed() && connection.servedAt >= startedAt - LEAD_SECONDS);
         }
 
         /**
          * Returns how long the connection's setup is delayed, in seconds. If a client sends nothing, Weir waits 3
          * seconds for a TLS ClientHello before it connects the client to a server.
          */
-        private static double helloWait(Connection connection) {
+        private static double helloWaitSeconds(Connection connection) {
             return connection.plan.opening() == Connection.Opening.SILENT ? 3 : 0;
         }
 
         boolean overlaps(Connection connection) {
-            return connection.began <= to && (connection.clientEnded >= from || connection.isOpenAtServer());
+            return connection.startedAt <= endedAt && (connection.clientEndedAt >= startedAt || connection.isOpenAtServer());
         }
     }
 
-    private final long start = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final Map<Integer, Connection> connections = new ConcurrentSkipListMap<>();
     private final List<Period> periods = new CopyOnWriteArrayList<>();
     private final List<String> events = new CopyOnWriteArrayList<>();
 
     /** Returns the seconds since the scenario run began. */
     double now() {
-        return (System.nanoTime() - start) / 1e9;
+        return (System.nanoTime() - startNanos) / 1e9;
     }
 
     void log(String event) {
@@ -118,9 +118,9 @@ final class History {
         return period;
     }
 
-    void during(Rule rule, Predicate<Connection> scope, Runnable work) {
+    void during(Rule rule, Predicate<Connection> scope, Runnable action) {
         Period period = begin(rule, scope);
-        work.run();
+        action.run();
         period.end();
     }
 

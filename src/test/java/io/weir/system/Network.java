@@ -16,7 +16,7 @@ import io.weir.lab.Host;
 import io.weir.lab.Lab;
 import io.weir.lab.Link;
 import io.weir.system.Address.Family;
-import io.weir.testing.TunnelEnd;
+import io.weir.testing.TunnelDecapsulator;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -41,7 +41,7 @@ final class Network {
     private final Lab lab;
     private final Scenario scenario;
     private final int serverNet;
-    private final Host fabric;
+    private final Host switchHost;
     private final List<Host> servers = new ArrayList<>();
 
     final Host router;
@@ -54,21 +54,21 @@ final class Network {
         this.lab = lab;
         this.scenario = scenario;
         this.serverNet = scenario.serverNet();
-        fabric = lab.host("switch");
-        fabric.run("for net in net1 net2; do ip link add $net type bridge mcast_snooping 0; ip link set $net up; done");
+        switchHost = lab.host("switch");
+        switchHost.run("for net in net1 net2; do ip link add $net type bridge mcast_snooping 0; ip link set $net up; done");
         router = lab.host("router");
         clients = lab.host("clients");
         connectClients();
-        nets().forEach(net -> plug(router, "router", "eth" + net, Address.router(net)));
+        nets().forEach(net -> connectToSwitch(router, "router", "eth" + net, Address.router(net)));
         // Use hash policy 3, so that ECMP hashes the 5-tuple. On a veth, policy 1 would reuse the sending socket's
         // hash. That hash changes with each retransmission, so connections would move between nodes.
         router.run("sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1"
                 + " net.ipv4.fib_multipath_hash_policy=3 net.ipv4.fib_multipath_hash_fields=0x37"
                 + " net.ipv6.fib_multipath_hash_policy=3 net.ipv6.fib_multipath_hash_fields=0x37");
-        scenario.services().forEach(this::filter);
+        scenario.services().forEach(this::addRouterRules);
         Service.SERVERS.forEach(index -> servers.add(makeServer(index)));
         neighbour = lab.host("neighbour");
-        plug(neighbour, "neighbour", "eth0", neighbourAddress());
+        connectToSwitch(neighbour, "neighbour", "eth0", neighbourAddress());
         neighbour.run(defaultRoute(scenario.has(GATEWAY) ? gateway() : Address.router(serverNet)));
     }
 
@@ -77,14 +77,14 @@ final class Network {
         return Stream.of(Family.values()).map(command).collect(Collectors.joining("\n", "", "\n"));
     }
 
-    private static String add(Address address, String device) {
+    private static String addAddressCommand(Address address, String device) {
         return "ip address add %s dev %s; ip address add %s dev %2$s nodad\n"
-                .formatted(address.onLink(Family.V4), device, address.onLink(Family.V6));
+                .formatted(address.withPrefixLength(Family.V4), device, address.withPrefixLength(Family.V6));
     }
 
     private static String defaultRoute(Address gateway) {
         return inBothFamilies(
-                family -> "ip %s route add default via %s".formatted(family.option(), gateway.text(family)));
+                family -> "ip %s route add default via %s".formatted(family.ipOption(), gateway.text(family)));
     }
 
     private List<Integer> nets() {
@@ -111,32 +111,32 @@ final class Network {
     }
 
     private void connectClients() {
-        asWire(lab.link(router, "outside", clients, "eth0"));
-        clients.run(allClients().stream().map(client -> add(client, "eth0")).collect(Collectors.joining())
+        disableOffloadsForXdp(lab.link(router, "outside", clients, "eth0"));
+        clients.run(allClients().stream().map(client -> addAddressCommand(client, "eth0")).collect(Collectors.joining())
                 + defaultRoute(Address.router(Address.CLIENTS.getFirst().net())));
         router.run(allClients().stream()
-                .map(client -> add(Address.router(client.net()), "outside") + add(client.translated(), "outside"))
+                .map(client -> addAddressCommand(Address.router(client.net()), "outside") + addAddressCommand(client.translated(), "outside"))
                 .flatMap(String::lines)
                 .distinct()
                 .collect(Collectors.joining("\n")));
     }
 
     /** Disables checksum and segmentation offloads in XDP scenarios. XDP needs frames as they appear on a wire. */
-    private void asWire(Link link) {
+    private void disableOffloadsForXdp(Link link) {
         if (scenario.has(XDP_NATIVE) || scenario.has(XDP_GENERIC)) {
             link.withoutOffloads();
         }
     }
 
-    private Link plug(Host host, String name, String device, Address address) {
+    private Link connectToSwitch(Host host, String name, String device, Address address) {
         String port = name + "-" + address.net();
-        Link link = lab.link(fabric, port, host, device);
-        asWire(link);
-        fabric.run("ip link set %s master net%d".formatted(port, address.net()));
+        Link link = lab.link(switchHost, port, host, device);
+        disableOffloadsForXdp(link);
+        switchHost.run("ip link set %s master net%d".formatted(port, address.net()));
         host.run("ip link set %s address %s\n".formatted(device, mac(address))
                 + "sysctl -qw net.ipv4.conf.all.send_redirects=0 net.ipv4.conf.%s.send_redirects=0".formatted(device)
                 + " net.ipv6.conf.%s.accept_redirects=0 net.ipv6.conf.%1$s.ndisc_notify=1\n".formatted(device)
-                + add(address, device));
+                + addAddressCommand(address, device));
         return link;
     }
 
@@ -151,7 +151,7 @@ final class Network {
     }
 
     /** Configures NAT and a firewall on the router for the clients of one service, if its features require them. */
-    private void filter(Service service) {
+    private void addRouterRules(Service service) {
         String ports = service.firstPort() + "-" + (service.firstPort() + 9);
         List<String> rules = new ArrayList<>();
         if (service.has(CLIENTS_BEHIND_NAT)) {
@@ -183,41 +183,41 @@ final class Network {
 
     private Host makeServer(int index) {
         Host server = lab.host("server" + index);
-        plug(server, "server" + index, "eth0", new Address(serverNet, 21 + index));
-        Address direct = Address.router(serverNet);
-        StringBuilder script = new StringBuilder(cookies() + defaultRoute(direct));
+        connectToSwitch(server, "server" + index, "eth0", new Address(serverNet, 21 + index));
+        Address routerAddress = Address.router(serverNet);
+        StringBuilder script = new StringBuilder(synCookiesCommand() + defaultRoute(routerAddress));
         script.append("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2\n");
         if (!scenario.has(BGP)) {
             script.append(inBothFamilies(family -> "ip %s route add %s via %s; ip %1$s route add %2$s via %s table 100"
-                    .formatted(family.option(), family.outside(), gateway().text(family), direct.text(family))));
+                    .formatted(family.ipOption(), family.clientPrefix(), gateway().text(family), routerAddress.text(family))));
         }
         for (Service service : scenario.services()) {
             if (service.has(DSR)) {
                 script.append(inBothFamilies(family -> "ip address add %s dev lo; ip %s rule add from %1$s table 100"
-                        .formatted(service.vip().text(family), family.option())));
+                        .formatted(service.vip().text(family), family.ipOption())));
             }
         }
         server.run(script.toString());
         if (scenario.services().stream().anyMatch(service -> service.has(IPIP) || service.has(GUE))) {
-            server.run(TunnelEnd.command("eth0", lab.file("unwrap.o")));
+            server.run(TunnelDecapsulator.command("eth0", lab.file("unwrap.o")));
         }
         return server;
     }
 
-    private String cookies() {
+    private String synCookiesCommand() {
         return "sysctl -qw net.ipv4.tcp_syncookies=" + (scenario.has(SYN_COOKIES) ? 2 : 1) + "\n";
     }
 
     /** Creates the host of a node. Each boot gets a new namespace, so that no kernel state survives. */
-    Host boot(int node, int boot) {
-        Host host = lab.host("lb" + node + "-" + boot);
+    Host boot(int node, int bootCount) {
+        Host host = lab.host("lb" + node + "-" + bootCount);
         for (int net : nets()) {
-            Link link = plug(host, "lb" + node, device(net), Address.node(net, node));
+            Link link = connectToSwitch(host, "lb" + node, device(net), Address.node(net, node));
             if (scenario.has(XDP_NATIVE)) {
-                link.takesFramesOfXdpTx();
+                link.withXdpPass();
             }
         }
-        host.run(cookies() + defaultRoute(Address.router(Address.FRONT)));
+        host.run(synCookiesCommand() + defaultRoute(Address.router(Address.FRONT)));
         return host;
     }
 
@@ -240,20 +240,20 @@ final class Network {
     }
 
     private void changeLinks(int node, String command) {
-        fabric.run(nets().stream()
+        switchHost.run(nets().stream()
                 .map(net -> command.formatted("lb" + node + "-" + net))
                 .collect(Collectors.joining("\n")));
     }
 
     /**
-     * Runs {@code work} while the link to the clients is rate-limited. The added delay makes concurrent handshakes
+     * Runs {@code action} while the link to the clients is rate-limited. The added delay makes concurrent handshakes
      * overlap, as they do on a long-distance link.
      */
-    void withSlowLink(Runnable work) {
+    void withSlowLink(Runnable action) {
         router.run("tc qdisc add dev outside root tbf rate 200kbit burst 1600 limit 1000000");
         try {
             router.in(Network::fillQueue);
-            work.run();
+            action.run();
         } finally {
             router.run("tc qdisc delete dev outside root");
         }

@@ -38,11 +38,11 @@ final class Node {
     private final Network network;
     private final Path checkout;
     private final List<Program> processes = new ArrayList<>();
-    private int boots;
+    private int bootCount;
     private int maxConnections = 10_000;
-    private String hosts = "";
+    private String hostsText = "";
     private List<String> dnsRecords = List.of();
-    private int bootOfDns;
+    private int dnsStartedInBoot;
     private volatile Host host;
     private volatile boolean isPowered;
 
@@ -70,16 +70,16 @@ final class Node {
 
     /** The node's /run/weir, which is empty after a boot. */
     private Path runDirectory() {
-        return file("run" + boots);
+        return file("run" + bootCount);
     }
 
-    private Path pins() {
+    private Path pinPath() {
         return lab.pins(toString());
     }
 
     void powerOn() {
-        boots++;
-        host = network.boot(index, boots);
+        bootCount++;
+        host = network.boot(index, bootCount);
         Run.command(
                 "mkdir",
                 "-p",
@@ -96,12 +96,12 @@ final class Node {
     void powerOff() {
         isPowered = false;
         kill();
-        Run.command("rm", "-r", pins().toString());
+        Run.command("rm", "-r", pinPath().toString());
     }
 
     void configure(Configuration configuration) {
         lab.write(
-                this + "-weir.edn", configuration.file(index, pins(), file("bird.ctl"), file("hook"), maxConnections));
+                this + "-weir.edn", configuration.nodeText(index, pinPath(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
         // Lookups of unknown names must fail at once, so use 127.0.0.1 as the name server. If the test runs a DNS
         // server there, it answers without asking other servers. If not, the query is refused immediately.
@@ -119,11 +119,11 @@ final class Node {
     }
 
     void writeHosts(Configuration configuration) {
-        String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hosts();
+        String text = Run.command("cat", "/etc/hosts") + "\n" + configuration.hostsFile();
         // Skip the write if the text is unchanged. Writing truncates the file, so a concurrent name lookup could fail.
-        if (!text.equals(hosts)) {
+        if (!text.equals(hostsText)) {
             lab.write(this + "-hosts", text);
-            hosts = text;
+            hostsText = text;
         }
     }
 
@@ -133,8 +133,8 @@ final class Node {
      * <p>Other processes on a busy test machine must not starve the node of CPU time. Linux divides CPU time fairly
      * among sessions, so setsid gives the command a session of its own.
      */
-    private String[] words(String... arguments) {
-        List<String> words = new ArrayList<>(List.of(
+    private String[] commandLine(String... arguments) {
+        List<String> commandLine = new ArrayList<>(List.of(
                 "setsid",
                 "unshare",
                 "--mount",
@@ -144,29 +144,29 @@ final class Node {
                                 + " STATE_DIRECTORY=%s exec \"$@\"")
                         .formatted(file("hosts"), file("resolv.conf"), runDirectory(), file("state")),
                 "sh"));
-        words.addAll(BuiltProgram.wordsOf(checkout, arguments));
-        words.addAll(List.of("-c", file("weir.edn").toString()));
-        return words.toArray(String[]::new);
+        commandLine.addAll(BuiltProgram.commandForCheckout(checkout, arguments));
+        commandLine.addAll(List.of("-c", file("weir.edn").toString()));
+        return commandLine.toArray(String[]::new);
     }
 
     /** Runs a command such as {@code weir history}, which must succeed, and returns its output. */
     List<String> command(String... arguments) {
-        Program process = host.start(words(arguments));
+        Program process = host.start(commandLine(arguments));
         String name = this + ": weir " + String.join(" ", arguments);
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> Violation.unless(!process.isAlive(), name + " does not exit"));
-        Program.End end = process.stop();
-        if (end.status() != 0) {
-            throw OPERATIONS_SUCCEED.violated(name + " has failed: " + end);
+        Program.Exit exit = process.stop();
+        if (exit.status() != 0) {
+            throw OPERATIONS_SUCCEED.violated(name + " has failed: " + exit);
         }
-        return end.output();
+        return exit.output();
     }
 
     void start() {
-        if (!dnsRecords.isEmpty() && bootOfDns != boots) {
-            bootOfDns = boots;
+        if (!dnsRecords.isEmpty() && dnsStartedInBoot != bootCount) {
+            dnsStartedInBoot = bootCount;
             Dnsmasq.start(host, dnsRecords.toArray(String[]::new));
         }
-        processes.add(host.start(words("run")));
+        processes.add(host.start(commandLine("run")));
     }
 
     void startAndAwait() {
@@ -175,13 +175,13 @@ final class Node {
     }
 
     void awaitStart() {
-        awaitStartOrEnd().ifPresent(end -> {
-            throw OPERATIONS_SUCCEED.violated(this + " has exited: " + end.errors());
+        awaitStartOrExit().ifPresent(exit -> {
+            throw OPERATIONS_SUCCEED.violated(this + " has exited: " + exit.errors());
         });
     }
 
     /** Waits until the node is ready or has exited. Returns its exit status and output, or empty if it is ready. */
-    Optional<Program.End> awaitStartOrEnd() {
+    Optional<Program.Exit> awaitStartOrExit() {
         Program process = processes.getLast();
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,
@@ -200,8 +200,8 @@ final class Node {
     }
 
     /** Whether the node's ready file says "ready". keepalived gives the VIPs only to a node that is ready. */
-    boolean mayHaveVips() {
-        String name = pins().toString().substring(1).replace("/", "%2f");
+    boolean isReady() {
+        String name = pinPath().toString().substring(1).replace("/", "%2f");
         try {
             return Files.readString(runDirectory().resolve("ready").resolve(name))
                     .startsWith("ready");
@@ -233,21 +233,21 @@ final class Node {
 
     /** Calls the admin API, which must accept the request. */
     JsonNode call(String method, String path, Map<String, ?> body) {
-        Answer answer = request(method, path, body);
-        if (answer.status() / 100 != 2) {
-            throw OPERATIONS_SUCCEED.violated("%s answers %s %s with %s".formatted(this, method, path, answer));
+        Response response = request(method, path, body);
+        if (response.status() / 100 != 2) {
+            throw OPERATIONS_SUCCEED.violated("%s answers %s %s with %s".formatted(this, method, path, response));
         }
-        return answer.body();
+        return response.body();
     }
 
-    record Answer(int status, JsonNode body) {}
+    record Response(int status, JsonNode body) {}
 
-    Answer request(String method, String path, Map<String, ?> body) {
+    Response request(String method, String path, Map<String, ?> body) {
         try (Socket socket = send(method, path, body)) {
-            String[] answer = new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
-            return new Answer(Integer.parseInt(answer[0].split(" ")[1]), JSON.readTree(answer[1]));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(this + ": " + method + " " + path, failed);
+            String[] response = new String(socket.getInputStream().readAllBytes(), UTF_8).split("\r\n\r\n", 2);
+            return new Response(Integer.parseInt(response[0].split(" ")[1]), JSON.readTree(response[1]));
+        } catch (IOException e) {
+            throw new UncheckedIOException(this + ": " + method + " " + path, e);
         }
     }
 
@@ -263,8 +263,8 @@ final class Node {
                 }
             }
             return last;
-        } catch (IOException failed) {
-            throw new UncheckedIOException(this + ": POST " + path, failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(this + ": POST " + path, e);
         }
     }
 

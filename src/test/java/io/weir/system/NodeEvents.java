@@ -15,17 +15,17 @@ import java.util.function.Consumer;
 /** The test events that affect load balancer nodes. Each event ends with all nodes running and in sync. */
 record NodeEvents(Site site, History history) {
 
-    private static final Duration HANDOVER = Duration.ofSeconds(30);
+    private static final Duration HANDOVER_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * Restarts a node's process. The data path keeps forwarding, so no connection may fail.
      *
      * @param start the action that starts the stopped node and waits until the node is running
      */
-    void restart(boolean kills, Consumer<Node> start) {
-        Node node = site.steering.active();
-        history.log((kills ? "kill " : "stop ") + node);
-        if (kills) {
+    void restart(boolean useKill, Consumer<Node> start) {
+        Node node = site.steering.activeNode();
+        history.log((useKill ? "kill " : "stop ") + node);
+        if (useKill) {
             node.kill();
         } else {
             node.stop();
@@ -35,31 +35,31 @@ record NodeEvents(Site site, History history) {
     }
 
     void powerOff(Consumer<Node> start) {
-        Node node = site.steering.active();
+        Node node = site.steering.activeNode();
         reboot(node, true, start);
         join(node);
     }
 
-    void standby(boolean reboots) {
-        Node node = site.steering.active();
+    void standby(boolean withReboot) {
+        Node node = site.steering.activeNode();
         history.log("standby " + node);
-        Period moving = history.begin(Rule.MOVING, _ -> site.steering.usesAllNodes());
+        Period movePeriod = history.begin(Rule.MOVING, _ -> site.steering.usesAllNodes());
         CompletableFuture<?> command =
                 CompletableFuture.runAsync(() -> node.call("POST", "standby", Map.of()), Thread::startVirtualThread);
-        OPERATIONS_SUCCEED.await(HANDOVER, () -> {
+        OPERATIONS_SUCCEED.await(HANDOVER_TIMEOUT, () -> {
             if (command.isCompletedExceptionally()) {
                 command.join();
             }
-            return Violation.unless(!node.mayHaveVips(), node + " is ready in standby");
+            return Violation.unless(!node.isReady(), node + " is ready in standby");
         });
         history.during(Rule.MOVING, _ -> true, () -> site.steering.leave(node));
-        moving.end();
+        movePeriod.end();
         history.log("the VIPs have left " + node);
         command.join();
-        if (reboots) {
+        if (withReboot) {
             reboot(node, false, Node::startAndAwait);
         } else {
-            Trial.letTrafficRun();
+            ScenarioRunner.letTrafficRun();
         }
         history.log("standby --off " + node);
         history.during(Rule.MOVING, _ -> site.steering.usesAllNodes(), () -> {
@@ -74,36 +74,36 @@ record NodeEvents(Site site, History history) {
 
     /** Powers a node off, and boots it once a peer has noticed. Servers and clients on the node die with it. */
     private void reboot(Node node, boolean isActive, Consumer<Node> start) {
-        List<Service> hosted = site.scenario.services().stream()
+        List<Service> hostedServices = site.scenario.services().stream()
                 .filter(service -> service.isOnNode(node.index))
                 .toList();
         site.setInService(node, false);
-        Period lost = history.begin(Rule.MAY_BE_LOST, connection -> dependsOn(node, connection));
-        Period refused = history.begin(Rule.MAY_BE_REFUSED, one -> hosted.contains(one.plan.service()));
-        List<Period> changes = new ArrayList<>();
-        hosted.forEach(service -> changes.add(history.begin(Rule.POOL_CHANGES, one -> one.plan.service() == service)));
+        Period lossPeriod = history.begin(Rule.MAY_BE_LOST, connection -> dependsOn(node, connection));
+        Period refusalPeriod = history.begin(Rule.MAY_BE_REFUSED, connection -> hostedServices.contains(connection.plan.service()));
+        List<Period> changePeriods = new ArrayList<>();
+        hostedServices.forEach(service -> changePeriods.add(history.begin(Rule.POOL_CHANGES, connection -> connection.plan.service() == service)));
         history.log("power off " + node);
         history.during(Rule.MOVING, _ -> isActive || site.steering.usesAllNodes(), () -> {
             site.network.unplug(node.index);
             node.powerOff();
             site.steering.leave(node);
         });
-        hosted.forEach(service -> site.server(service, node.index).close());
-        site.history.connections().filter(one -> hasClientOn(node, one)).forEach(Connection::resetClient);
+        hostedServices.forEach(service -> site.server(service, node.index).close());
+        site.history.connections().filter(connection -> hasClientOn(node, connection)).forEach(Connection::resetClient);
         site.network.deleteLinks(node.index);
-        lost.end();
+        lossPeriod.end();
         history.log("the VIPs are on the other nodes");
-        hosted.forEach(service -> new Pools(site).awaitUnhealthy(service, node.index));
-        refused.end();
-        site.awaitDeath(site.steering.active());
+        hostedServices.forEach(service -> new PoolWaiter(site).awaitUnhealthy(service, node.index));
+        refusalPeriod.end();
+        site.awaitDeadPeer(site.steering.activeNode());
 
         history.log("boot " + node);
         node.powerOn();
-        hosted.forEach(service -> site.startServer(service, node.index));
+        hostedServices.forEach(service -> site.startServer(service, node.index));
         start.accept(node);
         site.awaitSync();
-        hosted.forEach(new Pools(site)::restore);
-        changes.forEach(Period::end);
+        hostedServices.forEach(new PoolWaiter(site)::restore);
+        changePeriods.forEach(Period::end);
         site.setInService(node, true);
     }
 
@@ -117,12 +117,12 @@ record NodeEvents(Site site, History history) {
      */
     private boolean dependsOn(Node node, Connection connection) {
         Connection.Plan plan = connection.plan;
-        Address own = Address.node(plan.service().serverNet(), node.index);
+        Address nodeAddress = Address.node(plan.service().serverNet(), node.index);
         return hasClientOn(node, connection)
                 || connection.server == node.index && plan.service().isOnNode(node.index)
                 || connection
                         .peer
-                        .filter(peer -> peer.getAddress().equals(own.inet(plan.targetFamily())))
+                        .filter(peer -> peer.getAddress().equals(nodeAddress.inet(plan.targetFamily())))
                         .isPresent();
     }
 
@@ -132,31 +132,31 @@ record NodeEvents(Site site, History history) {
      * @param twoMasters whether to also make the VRRP backup take the VIPs, so that two nodes hold them (split brain)
      */
     void split(boolean twoMasters) {
-        Node node = site.steering.active();
+        Node node = site.steering.activeNode();
         history.log("split " + node + " from its peers");
-        Period moving = history.begin(Rule.MOVING, _ -> twoMasters);
+        Period movePeriod = history.begin(Rule.MOVING, _ -> twoMasters);
         node.host().run("""
                 nft 'table inet split { chain in { type filter hook input priority filter; tcp dport %d drop; tcp sport %1$d drop; }
                 chain out { type filter hook output priority filter; tcp dport %1$d drop; tcp sport %1$d drop; }; }'
                 """.formatted(Configuration.CLUSTER_PORT));
-        Runnable resolve = () -> {};
+        Runnable restoreOneMaster = () -> {};
         if (twoMasters && site.steering instanceof Vrrp vrrp) {
-            Node second = vrrp.backup();
-            vrrp.claim(second);
-            history.log(second + " takes the VIPs too");
+            Node secondMaster = vrrp.backup();
+            vrrp.claimAddresses(secondMaster);
+            history.log(secondMaster + " takes the VIPs too");
             // Two nodes are now VRRP master. All hosts send to the second one, because it announced the VIPs last. To
             // provoke asymmetric routing, expire the ARP entries on one side only: the clients or the servers. That
             // side repeats ARP, and may get its answer from the first master.
             site.network
                     .neighbours(site.scenario.seed() % 2 == 0)
-                    .forEach(host -> vrrp.expireNeighbourEntries(host, second));
-            resolve = () -> vrrp.yieldTo(second);
+                    .forEach(host -> vrrp.expireNeighbourEntries(host, secondMaster));
+            restoreOneMaster = () -> vrrp.yieldTo(secondMaster);
         }
-        moving.end();
-        site.awaitDeath(node);
+        movePeriod.end();
+        site.awaitDeadPeer(node);
         history.log("end the split");
         node.host().run("nft delete table inet split");
-        resolve.run();
+        restoreOneMaster.run();
         site.awaitSync();
     }
 }

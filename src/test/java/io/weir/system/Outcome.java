@@ -43,8 +43,8 @@ record Outcome(
                 lines.add(node + " " + node.get("status"));
                 lines.add(node + " " + node.get("cluster/status"));
                 node.get("connections").path("connections").forEach(flow -> lines.add(node + " " + flow));
-            } catch (RuntimeException down) {
-                lines.add(node + " does not answer: " + down);
+            } catch (RuntimeException e) {
+                lines.add(node + " does not answer: " + e);
                 node.threadDump().forEach(line -> lines.add(node + " " + line));
             }
         }
@@ -62,15 +62,15 @@ record Outcome(
     }
 
     /** Describes the violations. For each combination of invariant and proxy, only the first violation is shown. */
-    String findings() {
-        Map<String, List<Violation>> similar = violations.stream()
+    String violationSummary() {
+        Map<String, List<Violation>> groups = violations.stream()
                 .collect(Collectors.groupingBy(
                         violation ->
                                 violation.invariant + violation.getMessage().split(":")[0],
                         LinkedHashMap::new,
                         Collectors.toList()));
-        return similar.values().stream()
-                .map(same -> "  " + same.getFirst() + (same.size() > 1 ? " (and " + (same.size() - 1) + " more)" : ""))
+        return groups.values().stream()
+                .map(group -> "  " + group.getFirst() + (group.size() > 1 ? " (and " + (group.size() - 1) + " more)" : ""))
                 .collect(Collectors.joining("\n"));
     }
 
@@ -85,13 +85,13 @@ record Outcome(
                 %s
                 replay: %s""".formatted(
                 summary(),
-                findings(),
+                violationSummary(),
                 scenario.services().stream().map(service -> "  " + service).collect(Collectors.joining("\n")),
                 new Configuration(scenario, Configuration.Version.FIRST)
-                        .shared()
+                        .sharedText()
                         .indent(2),
                 String.join("\n", events),
-                scenario.replay());
+                scenario.replayCommand());
     }
 
     /** Writes the report and the details to a new file in a directory, and returns its path. */
@@ -100,8 +100,8 @@ record Outcome(
             Path file =
                     Files.createTempFile(Files.createDirectories(directory), "seed-" + scenario.seed() + "-", ".log");
             return Files.writeString(file, report() + "\n" + String.join("\n", details) + "\n");
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

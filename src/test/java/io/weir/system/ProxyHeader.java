@@ -23,10 +23,10 @@ record ProxyHeader(InetSocketAddress client, InetSocketAddress vip) {
         if (!line.toString().matches("PROXY TCP[46] [0-9a-f.:]+ [0-9a-f.:]+ \\d+ \\d+\r")) {
             throw new ProtocolException("malformed PROXY header: " + line);
         }
-        String[] words = line.toString().strip().split(" ");
+        String[] fields = line.toString().strip().split(" ");
         return new ProxyHeader(
-                new InetSocketAddress(InetAddress.ofLiteral(words[2]), Integer.parseInt(words[4])),
-                new InetSocketAddress(InetAddress.ofLiteral(words[3]), Integer.parseInt(words[5])));
+                new InetSocketAddress(InetAddress.ofLiteral(fields[2]), Integer.parseInt(fields[4])),
+                new InetSocketAddress(InetAddress.ofLiteral(fields[3]), Integer.parseInt(fields[5])));
     }
 
     static ProxyHeader readV2(DataInputStream in) throws IOException {

@@ -4,7 +4,7 @@ package io.weir.system;
 import static io.weir.system.Feature.HASHED_PERSISTENCE;
 import static io.weir.system.Feature.PER_DATAGRAM;
 import static io.weir.system.Feature.STORED_PERSISTENCE;
-import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_SEE_CLOSE;
 import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -34,28 +34,28 @@ import java.util.stream.Stream;
 final class RebalanceEvent {
 
     /** How many long-lived connections to add to each service. Must be below the targets' connection limit. */
-    private static final int EXTRA = 24;
+    private static final int EXTRA_CONNECTIONS = 24;
 
     /**
      * A service needs this many connections per node before the test expects a rebalance to reset any. Weir tolerates
      * an imbalance of one connection, so a service with very few connections may already count as balanced.
      */
-    private static final int ENOUGH = 6;
+    private static final int MIN_CONNECTIONS_PER_NODE = 6;
 
     /**
      * The maximum number of attempts to rebalance a proxy. An attempt can fail for two reasons. First, Weir stops a
      * rebalance when a handshake fails, which an earlier step of the test can cause. Second, the background traffic can
      * change the servers' connection counts during the rebalance.
      */
-    private static final int TRIES = 10;
+    private static final int MAX_ATTEMPTS = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final Site site;
     private final History history;
     private final Traffic traffic;
-    private final Queue<Connection> extra = new ConcurrentLinkedQueue<>();
-    private final Set<Connection> reset = ConcurrentHashMap.newKeySet();
+    private final Queue<Connection> extraConnections = new ConcurrentLinkedQueue<>();
+    private final Set<Connection> resetConnections = ConcurrentHashMap.newKeySet();
 
     RebalanceEvent(Site site, Traffic traffic) {
         this.site = site;
@@ -63,47 +63,47 @@ final class RebalanceEvent {
         this.traffic = traffic;
     }
 
-    void happen() {
-        List<Node> active = site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.active());
-        for (Node node : active) {
+    void run() {
+        List<Node> activeNodes = site.steering.usesAllNodes() ? site.nodes : List.of(site.steering.activeNode());
+        for (Node node : activeNodes) {
             for (Service service : site.scenario.services()) {
-                awaitPlanStatus(node, service, isRefused(service) ? 409 : 200);
+                awaitPlanStatus(node, service, refusesRebalance(service) ? 409 : 200);
             }
         }
         // Rebalancing needs at least two primary servers. If the second server (index 1) is a backup, the service has
         // only one primary, so skip it.
         List<Service> services = site.scenario.services().stream()
-                .filter(service -> !isRefused(service) && !service.isBackup(1))
+                .filter(service -> !refusesRebalance(service) && !service.isBackup(1))
                 .toList();
-        unbalance(services, site.scenario.victim(Feature.REBALANCE));
-        boolean needsResets = services.stream().anyMatch(service -> remaining(service) >= ENOUGH * active.size());
+        unbalance(services, site.scenario.affectedServer(Feature.REBALANCE));
+        boolean needsResets = services.stream().anyMatch(service -> countOpenExtras(service) >= MIN_CONNECTIONS_PER_NODE * activeNodes.size());
 
-        History.Period ending = history.begin(Rule.MAY_END, reset::contains);
+        History.Period resetPeriod = history.begin(Rule.MAY_END, resetConnections::contains);
         List<CompletableFuture<Void>> runs = services.stream()
                 .flatMap(service -> service.proxies().stream()
-                        .flatMap(proxy -> active.stream()
+                        .flatMap(proxy -> activeNodes.stream()
                                 .map(node -> CompletableFuture.runAsync(
-                                        () -> rebalance(node, service, proxy, TRIES), Thread::startVirtualThread))))
+                                        () -> rebalance(node, service, proxy, MAX_ATTEMPTS), Thread::startVirtualThread))))
                 .toList();
         runs.forEach(CompletableFuture::join);
-        if (reset.isEmpty() && needsResets) {
+        if (resetConnections.isEmpty() && needsResets) {
             throw OPERATIONS_SUCCEED.violated("no rebalance has reset a connection");
         }
-        awaitEnd(reset::stream);
-        ending.end();
-        reset.stream()
-                .filter(one -> one.plan.kind().isLasting()
-                        && one.failure.isEmpty()
-                        && !one.finishing
-                        && !history.mayBeLost(one))
+        awaitClosed(resetConnections::stream);
+        resetPeriod.end();
+        resetConnections.stream()
+                .filter(connection -> connection.plan.kind().isLongLived()
+                        && connection.failure.isEmpty()
+                        && !connection.finishRequested
+                        && !history.mayBeLost(connection))
                 .findFirst()
-                .ifPresent(one -> {
-                    throw BOTH_ENDS_LEARN.violated(one + "; it was reported as reset, but its client saw no RST");
+                .ifPresent(connection -> {
+                    throw BOTH_ENDS_SEE_CLOSE.violated(connection + "; it was reported as reset, but its client saw no RST");
                 });
-        extra.forEach(one -> one.finishing = true);
+        extraConnections.forEach(connection -> connection.finishRequested = true);
     }
 
-    private static boolean isRefused(Service service) {
+    private static boolean refusesRebalance(Service service) {
         return service.has(HASHED_PERSISTENCE) || service.has(STORED_PERSISTENCE) || service.has(PER_DATAGRAM);
     }
 
@@ -113,8 +113,8 @@ final class RebalanceEvent {
      */
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
-            Node.Answer answer = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
-            return Violation.unless(answer.status() == status, service.name() + ": " + node + " responded to the plan request with " + answer);
+            Node.Response response = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
+            return Violation.unless(response.status() == status, service.name() + ": " + node + " responded to the plan request with " + response);
         });
     }
 
@@ -122,37 +122,37 @@ final class RebalanceEvent {
     private void unbalance(List<Service> services, int server) {
         history.log("close the connections to server " + server);
         for (Service service : services) {
-            Plan any = Stream.generate(() -> traffic.plan(service, Kind.LONG, Address.CLIENTS.getFirst()))
+            Plan template = Stream.generate(() -> traffic.plan(service, Kind.LONG, Address.CLIENTS.getFirst()))
                     .filter(plan -> !plan.isDenied() && plan.route() == Service.Route.DEFAULT)
                     .findFirst()
                     .orElseThrow();
-            for (int i = 0; i < EXTRA; i++) {
-                openLike(any);
+            for (int i = 0; i < EXTRA_CONNECTIONS; i++) {
+                openLongLived(template);
             }
         }
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,
-                () -> extra.stream()
-                        .filter(one -> one.isOpenAtClient() && !one.wasServed())
+                () -> extraConnections.stream()
+                        .filter(connection -> connection.isOpenAtClient() && !connection.wasServed())
                         .map(Connection::toString)
                         .findFirst());
-        List<Connection> leaving = history.connections()
-                .filter(one -> services.contains(one.plan.service())
-                        && one.server == server
-                        && one.plan.kind().isLasting())
+        List<Connection> toClose = history.connections()
+                .filter(connection -> services.contains(connection.plan.service())
+                        && connection.server == server
+                        && connection.plan.kind().isLongLived())
                 .toList();
-        leaving.forEach(one -> one.finishing = true);
-        awaitEnd(leaving::stream);
+        toClose.forEach(connection -> connection.finishRequested = true);
+        awaitClosed(toClose::stream);
     }
 
     /** Counts the connections that {@link #unbalance} opened for this service and that are still open. */
-    private long remaining(Service service) {
-        return extra.stream()
-                .filter(one -> one.plan.service().equals(service) && one.isOpenAtClient())
+    private long countOpenExtras(Service service) {
+        return extraConnections.stream()
+                .filter(connection -> connection.plan.service().equals(service) && connection.isOpenAtClient())
                 .count();
     }
 
-    private void openLike(Plan plan) {
+    private void openLongLived(Plan plan) {
         traffic.prepare(new Plan(
                         plan.service(),
                         plan.proxy(),
@@ -162,45 +162,45 @@ final class RebalanceEvent {
                         Kind.LONG,
                         plan.opening(),
                         plan.isBlocked()))
-                .ifPresent(prepared -> extra.add(prepared.start()));
+                .ifPresent(prepared -> extraConnections.add(prepared.start()));
     }
 
-    private void rebalance(Node node, Service service, String proxy, int tries) {
-        double began = history.now();
-        List<Connection> own = new CopyOnWriteArrayList<>();
-        int[] added = {0};
-        JsonNode result = node.stream("proxies/" + proxy + "/rebalance", report -> {
+    private void rebalance(Node node, Service service, String proxy, int attemptsLeft) {
+        double startedAt = history.now();
+        List<Connection> resetByThisRun = new CopyOnWriteArrayList<>();
+        int[] addedCount = {0};
+        JsonNode finalReport = node.stream("proxies/" + proxy + "/rebalance", report -> {
             for (JsonNode client : report.path("clients")) {
                 int port = Integer.parseInt(client.asText().replaceAll(".*:", ""));
-                Connection one = history.connection(port)
+                Connection connection = history.connection(port)
                         .orElseThrow(
                                 () -> OPERATIONS_SUCCEED.violated(proxy + ": an unknown client was reset: " + client));
-                own.add(one);
-                reset.add(one);
-                openLike(one.plan);
+                resetByThisRun.add(connection);
+                resetConnections.add(connection);
+                openLongLived(connection.plan);
             }
             // After resetting a connection, the node waits for the client to reconnect. That may never happen here,
             // because a test client can finish or move to another node. So open a connection in the client's place, or
             // the rebalance would time out.
             boolean isWaiting = report.path("status").asText().equals("running")
                     && report.path("clients").isEmpty();
-            if (isWaiting && !own.isEmpty() && added[0] < EXTRA) {
-                openLike(own.get(added[0]++ % own.size()).plan);
+            if (isWaiting && !resetByThisRun.isEmpty() && addedCount[0] < EXTRA_CONNECTIONS) {
+                openLongLived(resetByThisRun.get(addedCount[0]++ % resetByThisRun.size()).plan);
             }
         });
         history.log(
-                node + " rebalances " + proxy + ": " + result.path("message").asText());
-        RebalanceResult checked = new RebalanceResult(site.configuration(), service, proxy, result);
-        checked.error(own, keptSince(began, proxy)).ifPresent(error -> {
-            throw OPERATIONS_SUCCEED.violated(proxy + ": " + error + " in the rebalance " + result);
+                node + " rebalances " + proxy + ": " + finalReport.path("message").asText());
+        RebalanceResult outcome = new RebalanceResult(site.configuration(), service, proxy, finalReport);
+        outcome.findError(resetByThisRun, openSince(startedAt, proxy)).ifPresent(error -> {
+            throw OPERATIONS_SUCCEED.violated(proxy + ": " + error + " in the rebalance " + finalReport);
         });
-        if (checked.isBalanced()) {
+        if (outcome.isBalanced()) {
             return;
         }
-        if (tries == 1) {
-            throw OPERATIONS_SUCCEED.violated(proxy + ": still unbalanced after " + TRIES + " rebalances: " + result);
+        if (attemptsLeft == 1) {
+            throw OPERATIONS_SUCCEED.violated(proxy + ": still unbalanced after " + MAX_ATTEMPTS + " rebalances: " + finalReport);
         }
-        rebalance(node, service, proxy, tries - 1);
+        rebalance(node, service, proxy, attemptsLeft - 1);
     }
 
     /**
@@ -209,22 +209,22 @@ final class RebalanceEvent {
      * <p>Only connections that are sure to pass through the VRRP master count. This excludes clients that run on a load
      * balancer node, as they may bypass the master. In a BGP scenario there is no master, so the result is empty.
      */
-    private List<Connection> keptSince(double time, String proxy) {
-        return extra.stream()
-                .filter(one -> !site.steering.usesAllNodes()
-                        && site.nodeOf(one.plan.client()).isEmpty())
-                .filter(one -> one.plan.proxy().equals(proxy) && one.served < time)
-                .filter(one -> one.isOpenAtClient() && !one.finishing && !reset.contains(one))
+    private List<Connection> openSince(double time, String proxy) {
+        return extraConnections.stream()
+                .filter(connection -> !site.steering.usesAllNodes()
+                        && site.nodeOf(connection.plan.client()).isEmpty())
+                .filter(connection -> connection.plan.proxy().equals(proxy) && connection.servedAt < time)
+                .filter(connection -> connection.isOpenAtClient() && !connection.finishRequested && !resetConnections.contains(connection))
                 .toList();
     }
 
-    private void awaitEnd(Supplier<Stream<Connection>> connections) {
-        BOTH_ENDS_LEARN.await(
+    private void awaitClosed(Supplier<Stream<Connection>> connections) {
+        BOTH_ENDS_SEE_CLOSE.await(
                 TIMEOUT,
                 () -> connections
                         .get()
-                        .filter(one -> one.isOpen() && !history.mayBeLost(one))
-                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .filter(connection -> connection.isOpen() && !history.mayBeLost(connection))
+                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }
 }

@@ -27,15 +27,15 @@ record RebalanceResult(Configuration configuration, Service service, String prox
     /**
      * Verifies the node's rebalance report, and returns the first inconsistency.
      *
-     * @param reset the connections that the node says it has reset
-     * @param kept the connections that stayed open throughout the rebalance
+     * @param resetConnections the connections that the node says it has reset
+     * @param keptConnections the connections that stayed open throughout the rebalance
      */
-    Optional<String> error(List<Connection> reset, List<Connection> kept) {
+    Optional<String> findError(List<Connection> resetConnections, List<Connection> keptConnections) {
         return Stream.of(
                         Violation.unless(hasCorrectStatus(), "the status does not match the counts"),
                         Violation.unless(hasCorrectShares(), "the shares do not match the weights"),
-                        Violation.unless(hasCorrectResets(reset), "the resets do not match the sockets " + reset),
-                        Violation.unless(includes(kept, "connections"), "open connections are not counted"))
+                        Violation.unless(hasCorrectResets(resetConnections), "the resets do not match the sockets " + resetConnections),
+                        Violation.unless(countsAtLeast(keptConnections, "connections"), "open connections are not counted"))
                 .flatMap(Optional::stream)
                 .findFirst();
     }
@@ -63,12 +63,12 @@ record RebalanceResult(Configuration configuration, Service service, String prox
                 .allMatch(target -> Math.abs(target.path("share").asInt() - perWeight * weight(target)) < 1);
     }
 
-    private boolean hasCorrectResets(List<Connection> reset) {
-        return reset.size() == report.path("reset").asInt()
-                && reset.size() <= report.path("planned").asInt()
-                && reset.size() == sum(targets(), "reset")
-                && includes(reset, "reset")
-                && reset.stream().allMatch(one -> one.plan.proxy().equals(proxy) && one.plan.kind() != Kind.UDP)
+    private boolean hasCorrectResets(List<Connection> resetConnections) {
+        return resetConnections.size() == report.path("reset").asInt()
+                && resetConnections.size() <= report.path("planned").asInt()
+                && resetConnections.size() == sum(targets(), "reset")
+                && countsAtLeast(resetConnections, "reset")
+                && resetConnections.stream().allMatch(connection -> connection.plan.proxy().equals(proxy) && connection.plan.kind() != Kind.UDP)
                 && targets()
                         .allMatch(target -> target.path("reset").asInt()
                                 <= target.path("planned").asInt());
@@ -79,11 +79,11 @@ record RebalanceResult(Configuration configuration, Service service, String prox
      *
      * @param field the name of the per-target counter to read from the report
      */
-    private boolean includes(List<Connection> connections, String field) {
+    private boolean countsAtLeast(List<Connection> connections, String field) {
         return Service.SERVERS.stream()
                 .allMatch(server -> sum(targets().filter(target -> server(target) == server), field)
                         >= connections.stream()
-                                .filter(one -> one.server == server)
+                                .filter(connection -> connection.server == server)
                                 .count());
     }
 

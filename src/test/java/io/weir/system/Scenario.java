@@ -23,29 +23,29 @@ import java.util.stream.Stream;
 record Scenario(
         long seed, Set<Feature> features, List<Feature> events, List<Service> services, boolean releasedKeysOnly) {
 
-    private static final int SERVICES = 4;
+    private static final int SERVICE_COUNT = 4;
 
     static Scenario of(long seed) {
         Random random = Seed.random(seed);
         Set<Feature> features = EnumSet.noneOf(Feature.class);
         choose(features, Kind.NETWORK, 1, random);
-        sprinkle(features, Kind.SITE, 0.25, random);
+        addRandomly(features, Kind.SITE, 0.25, random);
         List<Feature> events = choose(features, Kind.EVENT, 3, random);
         List<Service> services = new ArrayList<>();
-        for (int number = 1; number <= SERVICES; number++) {
-            Set<Feature> own = EnumSet.copyOf(features);
-            choose(own, Kind.MODE, 1, random);
-            choose(own, Kind.FAMILY, 1, random);
+        for (int number = 1; number <= SERVICE_COUNT; number++) {
+            Set<Feature> serviceFeatures = EnumSet.copyOf(features);
+            choose(serviceFeatures, Kind.MODE, 1, random);
+            choose(serviceFeatures, Kind.FAMILY, 1, random);
             // Vary how many options a service gets. Some services should get only a few options, because one option can
             // hide a bug in another option.
-            sprinkle(own, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
-            sprinkle(own, Kind.TRAFFIC, 0.6, random);
-            services.add(new Service(number, own));
+            addRandomly(serviceFeatures, Kind.OPTION, random.nextDouble(0.1, 0.45), random);
+            addRandomly(serviceFeatures, Kind.TRAFFIC, 0.6, random);
+            services.add(new Service(number, serviceFeatures));
         }
         services.replaceAll(service -> withNewerOptions(service, random, seed));
         for (Feature feature : Kind.NEWER_SITE.features()) {
             if (random.nextBoolean()
-                    && features.containsAll(feature.needs())
+                    && features.containsAll(feature.prerequisites())
                     && services.stream()
                             .allMatch(service -> Feature.areCompatible(union(service.features(), List.of(feature))))) {
                 features.add(feature);
@@ -54,7 +54,7 @@ record Scenario(
             }
         }
         return new Scenario(seed, features, events, services, false)
-                .withAccidents()
+                .withConfigFaults()
                 .withNewerEvents();
     }
 
@@ -65,7 +65,7 @@ record Scenario(
      * can no longer affect the choice of the other options.
      */
     private static Service withNewerOptions(Service service, Random random, long seed) {
-        Set<Feature> own = EnumSet.copyOf(service.features());
+        Set<Feature> serviceFeatures = EnumSet.copyOf(service.features());
         for (Feature option : Kind.NEWER_OPTION.features()) {
             // Adding an option to this test must not change the other choices that a seed produces. An extra draw from
             // the shared generator would shift all later draws. So each option declared after SOURCE_NETWORKS gets its
@@ -73,11 +73,11 @@ record Scenario(
             Random generator = option.compareTo(Feature.SOURCE_NETWORKS) > 0
                     ? Seed.random(Objects.hash(seed, service.number(), option.name()))
                     : random;
-            if (generator.nextBoolean() && own.containsAll(option.needs())) {
-                add(own, option);
+            if (generator.nextBoolean() && serviceFeatures.containsAll(option.prerequisites())) {
+                add(serviceFeatures, option);
             }
         }
-        return new Service(service.number(), own);
+        return new Service(service.number(), serviceFeatures);
     }
 
     /**
@@ -87,13 +87,13 @@ record Scenario(
      * <p>Adding faults must not change the rest of the scenario that a seed produces. So this method uses a separate
      * random generator, and skips faults that would need extra features.
      */
-    private Scenario withAccidents() {
+    private Scenario withConfigFaults() {
         Random random = Seed.random(~seed);
-        List<Feature> accidents = shuffled(Kind.ACCIDENT, random).stream()
-                .filter(accident -> features.containsAll(accident.needs()))
+        List<Feature> faults = shuffled(Kind.CONFIG_FAULT, random).stream()
+                .filter(fault -> features.containsAll(fault.prerequisites()))
                 .limit(has(Feature.REVISION) ? 4 : random.nextInt(2))
                 .toList();
-        return withEvents(accidents, random);
+        return withEvents(faults, random);
     }
 
     /** Inserts events that the last Weir release does not support. The rest of the scenario stays the same. */
@@ -106,27 +106,27 @@ record Scenario(
                 random);
     }
 
-    private Scenario withEvents(List<Feature> more, Random random) {
-        List<Feature> all = new ArrayList<>(events);
-        more.forEach(event -> all.add(random.nextInt(all.size() + 1), event));
+    private Scenario withEvents(List<Feature> additions, Random random) {
+        List<Feature> allEvents = new ArrayList<>(events);
+        additions.forEach(event -> allEvents.add(random.nextInt(allEvents.size() + 1), event));
         return new Scenario(
                 seed,
-                union(features, more),
-                all,
+                union(features, additions),
+                allEvents,
                 services.stream()
-                        .map(service -> new Service(service.number(), union(service.features(), more)))
+                        .map(service -> new Service(service.number(), union(service.features(), additions)))
                         .toList(),
                 releasedKeysOnly);
     }
 
-    private static Set<Feature> union(Set<Feature> features, List<Feature> more) {
-        Set<Feature> all = EnumSet.copyOf(features);
-        all.addAll(more);
-        return all;
+    private static Set<Feature> union(Set<Feature> features, List<Feature> additions) {
+        Set<Feature> result = EnumSet.copyOf(features);
+        result.addAll(additions);
+        return result;
     }
 
-    Scenario withoutAccidents() {
-        return without(Kind.ACCIDENT);
+    Scenario withoutConfigFaults() {
+        return without(Kind.CONFIG_FAULT);
     }
 
     Scenario withReleasedKeysOnly() {
@@ -153,7 +153,7 @@ record Scenario(
         return chosen;
     }
 
-    private static void sprinkle(Set<Feature> features, Kind kind, double probability, Random random) {
+    private static void addRandomly(Set<Feature> features, Kind kind, double probability, Random random) {
         for (Feature feature : shuffled(kind, random)) {
             if (random.nextDouble() < probability) {
                 add(features, feature);
@@ -162,9 +162,9 @@ record Scenario(
     }
 
     private static List<Feature> shuffled(Kind kind, Random random) {
-        List<Feature> all = new ArrayList<>(kind.features());
-        Collections.shuffle(all, random);
-        return all;
+        List<Feature> result = new ArrayList<>(kind.features());
+        Collections.shuffle(result, random);
+        return result;
     }
 
     /**
@@ -172,17 +172,17 @@ record Scenario(
      * set has changed.
      */
     private static boolean add(Set<Feature> features, Feature feature) {
-        Set<Feature> more = EnumSet.of(feature);
-        more.addAll(feature.needs());
-        more.addAll(features);
-        return Feature.areCompatible(more) && features.addAll(more);
+        Set<Feature> combined = EnumSet.of(feature);
+        combined.addAll(feature.prerequisites());
+        combined.addAll(features);
+        return Feature.areCompatible(combined) && features.addAll(combined);
     }
 
     boolean has(Feature feature) {
         return features.contains(feature);
     }
 
-    int nodes() {
+    int nodeCount() {
         return has(Feature.THREE_NODES) ? 3 : 2;
     }
 
@@ -191,12 +191,12 @@ record Scenario(
     }
 
     /** Chooses whether an event affects server 0 or server 1. The choice depends only on the seed and the event. */
-    int victim(Feature event) {
-        return choice(event, 2);
+    int affectedServer(Feature event) {
+        return chooseVariant(event, 2);
     }
 
     /** Chooses one of an event's variants. */
-    int choice(Feature event, int variants) {
+    int chooseVariant(Feature event, int variants) {
         return Seed.random(seed + event.ordinal()).nextInt(variants);
     }
 
@@ -206,7 +206,7 @@ record Scenario(
                         services.stream().map(Service::name),
                         services.stream()
                                 .flatMap(service -> service.features().stream())
-                                .filter(feature -> !feature.kind.isChoice())
+                                .filter(feature -> !feature.kind.isExclusive())
                                 .sorted()
                                 .distinct()
                                 .map(Feature::toString))
@@ -215,27 +215,27 @@ record Scenario(
 
     /** This scenario with only some of its {@link #parts}. */
     Scenario keep(List<String> parts) {
-        Set<Feature> kept = kept(features, parts);
+        Set<Feature> kept = retainedFeatures(features, parts);
         return new Scenario(
                 seed,
                 kept,
                 events.stream().filter(kept::contains).toList(),
                 services.stream()
                         .filter(service -> parts.contains(service.name()))
-                        .map(service -> new Service(service.number(), kept(service.features(), parts)))
+                        .map(service -> new Service(service.number(), retainedFeatures(service.features(), parts)))
                         .toList(),
                 releasedKeysOnly);
     }
 
-    private static Set<Feature> kept(Set<Feature> features, List<String> parts) {
+    private static Set<Feature> retainedFeatures(Set<Feature> features, List<String> parts) {
         return features.stream()
-                .filter(feature -> Stream.concat(Stream.of(feature), feature.needs().stream())
-                        .allMatch(part -> part.kind.isChoice() || parts.contains(part.toString())))
+                .filter(feature -> Stream.concat(Stream.of(feature), feature.prerequisites().stream())
+                        .allMatch(part -> part.kind.isExclusive() || parts.contains(part.toString())))
                 .collect(Collectors.toCollection(() -> EnumSet.noneOf(Feature.class)));
     }
 
     /** The command that runs this scenario. */
-    String replay() {
+    String replayCommand() {
         return "sudo ./weir system-test --seed " + seed
                 + (equals(of(seed)) ? "" : " --keep " + String.join(",", parts()));
     }

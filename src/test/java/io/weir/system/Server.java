@@ -68,9 +68,9 @@ final class Server implements AutoCloseable {
             ServerSocket listener = host.in(() -> new ServerSocket(port, service.has(SMALL_BACKLOG) ? 4 : 128));
             serve(listener, listener::isClosed, () -> accept(listener));
             for (Family family : service.has(UDP) ? service.targetFamilies() : List.<Family>of()) {
-                Address own = service.has(DSR) ? service.vip() : service.server(number);
-                DatagramSocket socket = host.in(() -> new DatagramSocket(port, own.inet(family)));
-                serve(socket, socket::isClosed, () -> answer(socket));
+                Address bindAddress = service.has(DSR) ? service.vip() : service.server(number);
+                DatagramSocket socket = host.in(() -> new DatagramSocket(port, bindAddress.inet(family)));
+                serve(socket, socket::isClosed, () -> echoDatagram(socket));
             }
         }
     }
@@ -86,10 +86,10 @@ final class Server implements AutoCloseable {
             while (!isClosed.getAsBoolean()) {
                 try {
                     step.run();
-                } catch (IOException failed) {
+                } catch (IOException e) {
                     if (!isClosed.getAsBoolean()) {
                         history.log(
-                                "%s: server %d failed to serve a client: %s".formatted(service.name(), number, failed));
+                                "%s: server %d failed to serve a client: %s".formatted(service.name(), number, e));
                     }
                 }
             }
@@ -100,23 +100,23 @@ final class Server implements AutoCloseable {
      * Simulates a busy server, which stops accepting connections for the given time. An accept() call that is already
      * waiting still completes.
      */
-    void beBusy(Duration time) {
-        busyUntilNanos = System.nanoTime() + time.toNanos();
+    void pauseAccepting(Duration duration) {
+        busyUntilNanos = System.nanoTime() + duration.toNanos();
     }
 
     private void accept(ServerSocket listener) throws IOException {
         Socket socket = listener.accept();
         sockets.add(socket);
-        Thread.startVirtualThread(() -> session(socket));
+        Thread.startVirtualThread(() -> handleConnection(socket));
         LockSupport.parkNanos(busyUntilNanos - System.nanoTime());
     }
 
-    private void session(Socket socket) {
+    private void handleConnection(Socket socket) {
         Optional<Connection> connection = Optional.empty();
         try (socket) {
             socket.setTcpNoDelay(true);
             DataInputStream in = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            Optional<ProxyHeader> header = service.hasHeader()
+            Optional<ProxyHeader> header = service.usesProxyProtocol()
                     ? Optional.of(service.has(PROXY_V1) ? ProxyHeader.readV1(in) : ProxyHeader.readV2(in))
                     : Optional.empty();
             if (service.has(SERVER_SPEAKS_FIRST)) {
@@ -128,33 +128,33 @@ final class Server implements AutoCloseable {
             connection.get().peer = Optional.of((InetSocketAddress) socket.getRemoteSocketAddress());
             connection.get().server = number;
             socket.getOutputStream().write(number);
-            converse(connection.get(), socket, in);
-        } catch (ProtocolException wrong) {
+            serveRequests(connection.get(), socket, in);
+        } catch (ProtocolException e) {
             history.log("%s: server %d got from %s: %s"
-                    .formatted(service.name(), number, socket.getRemoteSocketAddress(), wrong.getMessage()));
-            connection.ifPresent(known -> known.corruption = Optional.of(wrong.getMessage()));
-        } catch (IOException ended) {
+                    .formatted(service.name(), number, socket.getRemoteSocketAddress(), e.getMessage()));
+            connection.ifPresent(identified -> identified.corruption = Optional.of(e.getMessage()));
+        } catch (IOException ignored) {
             // The peer reset the connection, or a health check closed it.
         } finally {
             sockets.remove(socket);
-            connection.ifPresent(known -> known.serverEnded = history.now());
+            connection.ifPresent(identified -> identified.serverEndedAt = history.now());
         }
     }
 
     private Connection identify(DataInputStream in) throws IOException {
-        int first = in.readUnsignedByte();
-        if (first == TLS_HANDSHAKE) {
+        int firstByte = in.readUnsignedByte();
+        if (firstByte == TLS_HANDSHAKE) {
             in.skipNBytes(2);
             in.skipNBytes(in.readUnsignedShort());
-            first = in.readUnsignedByte();
+            firstByte = in.readUnsignedByte();
         }
-        if (first != OPEN) {
-            throw new ProtocolException("a wrong first byte, " + first);
+        if (firstByte != OPEN) {
+            throw new ProtocolException("a wrong first byte, " + firstByte);
         }
         return history.connection(in.readUnsignedShort()).orElseThrow(() -> new ProtocolException("an unknown id"));
     }
 
-    private void converse(Connection connection, Socket socket, DataInputStream in) throws IOException {
+    private void serveRequests(Connection connection, Socket socket, DataInputStream in) throws IOException {
         OutputStream out = socket.getOutputStream();
         for (int request = in.read(); request >= 0; request = in.read()) {
             switch (request) {
@@ -169,14 +169,14 @@ final class Server implements AutoCloseable {
                 default -> throw new ProtocolException("a wrong request, " + request);
             }
         }
-        while (connection.plan.kind() == Connection.Kind.HALF_CLOSED && !connection.finishing) {
+        while (connection.plan.kind() == Connection.Kind.HALF_CLOSED && !connection.finishRequested) {
             out.write(connection.bytesAfterFin);
             connection.bytesAfterFin++;
             LockSupport.parkNanos(Client.PAUSE.toNanos());
         }
     }
 
-    private void answer(DatagramSocket socket) throws IOException {
+    private void echoDatagram(DatagramSocket socket) throws IOException {
         DatagramPacket packet = DatagramClient.buffer();
         socket.receive(packet);
         history.connection(ByteBuffer.wrap(packet.getData()).getChar()).ifPresent(flow -> {
@@ -200,8 +200,8 @@ final class Server implements AutoCloseable {
             for (Thread acceptor : acceptors) {
                 acceptor.join();
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }

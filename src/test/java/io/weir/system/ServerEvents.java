@@ -6,7 +6,7 @@ import static io.weir.system.Feature.RESET_UNHEALTHY;
 import static io.weir.system.Feature.RETRIES;
 import static io.weir.system.Feature.REVISION;
 import static io.weir.system.Feature.STORED_PERSISTENCE;
-import static io.weir.system.Violation.Invariant.BOTH_ENDS_LEARN;
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_SEE_CLOSE;
 import static io.weir.system.Violation.Invariant.DRAINS_COMPLETE;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -28,30 +28,30 @@ import java.util.stream.Stream;
  */
 record ServerEvents(Site site, History history, int server) {
 
-    private static final Duration NOTICE = Duration.ofSeconds(12);
-    private static final Duration DRAIN_TIME = Duration.ofSeconds(30);
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(12);
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(30);
 
     /**
      * Makes the server fail.
      *
-     * @param crashes true to close all of the server's sockets; false to close only its listening sockets
+     * @param isCrash true to close all of the server's sockets; false to close only its listening sockets
      */
-    void fail(boolean crashes) {
-        history.log("server " + server + (crashes ? " dies" : " stops listening"));
-        List<Connection> open = established();
-        Predicate<Service> ends = service -> crashes || service.has(RESET_UNHEALTHY);
-        Period changes = changes();
-        Period ending = mayEnd(ends);
+    void fail(boolean isCrash) {
+        history.log("server " + server + (isCrash ? " dies" : " stops listening"));
+        List<Connection> openConnections = established();
+        Predicate<Service> endsConnections = service -> isCrash || service.has(RESET_UNHEALTHY);
+        Period changePeriod = beginPoolChange();
+        Period resetPeriod = allowConnectionsToEnd(endsConnections);
         // How long new connections may be refused depends on the service:
         // - With retries: only at the moment of the failure, when the server's accept queue is lost.
         // - With health checks but no retries: until the checks detect the failure.
         // - With neither: until the server returns.
-        Period down =
-                history.begin(Rule.MAY_BE_REFUSED, one -> !one.plan.service().has(HEALTH_CHECK) && !isRetried(one));
-        Period undetected = history.begin(Rule.MAY_BE_REFUSED, one -> !isRetried(one));
+        Period downPeriod =
+                history.begin(Rule.MAY_BE_REFUSED, connection -> !connection.plan.service().has(HEALTH_CHECK) && !isRetried(connection));
+        Period detectionPeriod = history.begin(Rule.MAY_BE_REFUSED, connection -> !isRetried(connection));
         history.during(Rule.MAY_BE_REFUSED, _ -> true, () -> {
             for (Service service : services()) {
-                if (crashes) {
+                if (isCrash) {
                     site.server(service, server).close();
                 } else {
                     site.server(service, server).stopListening();
@@ -60,14 +60,14 @@ record ServerEvents(Site site, History history, int server) {
         });
         services().stream()
                 .filter(service -> service.has(HEALTH_CHECK))
-                .forEach(service -> new Pools(site).awaitUnhealthy(service, server));
-        undetected.end();
-        awaitEnd(open.stream().filter(one -> crashes || isResetWhenUnhealthy(one)));
-        Trial.letTrafficRun();
+                .forEach(service -> new PoolWaiter(site).awaitUnhealthy(service, server));
+        detectionPeriod.end();
+        awaitClosed(openConnections.stream().filter(connection -> isCrash || isResetWhenUnhealthy(connection)));
+        ScenarioRunner.letTrafficRun();
         history.log("server " + server + " returns");
         services().forEach(service -> site.startServer(service, server));
-        down.end();
-        restore(changes, ending);
+        downPeriod.end();
+        restore(changePeriod, resetPeriod);
     }
 
     private static boolean isRetried(Connection connection) {
@@ -80,108 +80,108 @@ record ServerEvents(Site site, History history, int server) {
 
     void forceUnhealthy() {
         history.log("force server " + server + " unhealthy");
-        takeOut(() -> force("unhealthy"), () -> force("auto"));
+        disableTemporarily(() -> forceHealth("unhealthy"), () -> forceHealth("auto"));
     }
 
-    private void force(String status) {
+    private void forceHealth(String status) {
         forEachTarget((proxy, target) ->
-                site.steering.active().call("PUT", "health/" + proxy + "/" + target, Map.of("status", status)));
+                site.steering.activeNode().call("PUT", "health/" + proxy + "/" + target, Map.of("status", status)));
     }
 
     /** Removes the server from the configuration, and then adds it again with different weights. */
     void reconfigure() {
-        takeOut(() -> apply(Version.SERVER_REMOVED), () -> apply(Version.WEIGHTS_CHANGED));
+        disableTemporarily(() -> apply(Version.SERVER_REMOVED), () -> apply(Version.WEIGHTS_CHANGED));
     }
 
     private void apply(Version version) {
         history.log((site.scenario.has(REVISION) ? "revision " : "reload ") + version);
         site.apply(site.configuration().with(version));
         if (version != Version.SERVER_REMOVED) {
-            new TargetFiles(site).awaitComplete();
+            new TargetFiles(site).awaitAllTargets();
         }
     }
 
-    private void takeOut(Runnable out, Runnable in) {
-        List<Connection> open = established();
-        Predicate<Service> ends = service -> service.has(RESET_UNHEALTHY);
-        Period changes = changes();
-        Period ending = mayEnd(ends);
-        history.during(Rule.MAY_BE_REFUSED, one -> ends.test(one.plan.service()), () -> {
-            out.run();
-            services().forEach(this::awaitOut);
+    private void disableTemporarily(Runnable disable, Runnable enable) {
+        List<Connection> openConnections = established();
+        Predicate<Service> endsConnections = service -> service.has(RESET_UNHEALTHY);
+        Period changePeriod = beginPoolChange();
+        Period resetPeriod = allowConnectionsToEnd(endsConnections);
+        history.during(Rule.MAY_BE_REFUSED, connection -> endsConnections.test(connection.plan.service()), () -> {
+            disable.run();
+            services().forEach(this::awaitOutOfService);
         });
-        Period unused = history.begin(Rule.FORBIDDEN, one -> one.server == server);
-        awaitEnd(open.stream().filter(this::isResetWhenUnhealthy));
-        Trial.letTrafficRun();
-        unused.end();
+        Period disabledPeriod = history.begin(Rule.FORBIDDEN, connection -> connection.server == server);
+        awaitClosed(openConnections.stream().filter(this::isResetWhenUnhealthy));
+        ScenarioRunner.letTrafficRun();
+        disabledPeriod.end();
         history.log("server " + server + " is back in service");
-        in.run();
-        restore(changes, ending);
+        enable.run();
+        restore(changePeriod, resetPeriod);
     }
 
     void deleteConnections() {
         history.log("delete the connections of server " + server);
-        List<Connection> open = established();
-        Period ending = mayEnd(_ -> true);
+        List<Connection> openConnections = established();
+        Period resetPeriod = allowConnectionsToEnd(_ -> true);
         history.during(
                 Rule.MAY_BE_REFUSED,
                 _ -> true,
                 () -> forEachTarget((proxy, target) -> site.nodes.forEach(
                         node -> node.call("DELETE", "connections?proxy=" + proxy + "&target=" + target, Map.of()))));
-        ending.end();
-        awaitEnd(open.stream());
+        resetPeriod.end();
+        awaitClosed(openConnections.stream());
     }
 
     void drain() {
         history.log("drain server " + server);
         Node node = site.nodes.getLast();
-        Period changes = changes();
+        Period changePeriod = beginPoolChange();
         List<String> targets = services().stream()
                 .flatMap(service ->
                         service.proxies().stream().flatMap(proxy -> service.targetIds(proxy, server).stream()))
                 .distinct()
                 .toList();
-        List<Connection> open = established();
+        List<Connection> openConnections = established();
         targets.forEach(target -> node.call("POST", "drains", Map.of("target", target, "timeout-ms", 600_000)));
-        services().forEach(this::awaitOut);
-        Period drained = history.begin(
+        services().forEach(this::awaitOutOfService);
+        Period drainPeriod = history.begin(
                 Rule.FORBIDDEN,
-                one -> one.server == server && !one.plan.service().has(STORED_PERSISTENCE));
-        Trial.letTrafficRun();
-        requireWaiting(node.get("drains"), open);
+                connection -> connection.server == server && !connection.plan.service().has(STORED_PERSISTENCE));
+        ScenarioRunner.letTrafficRun();
+        requireDrainsPending(node.get("drains"), openConnections);
 
         history.log("disconnect the clients of the drained server");
-        DRAINS_COMPLETE.await(DRAIN_TIME, () -> {
-            sendClientsAway(node);
+        DRAINS_COMPLETE.await(DRAIN_TIMEOUT, () -> {
+            disconnectClients(node);
             return node.get("drains")
                     .valueStream()
                     .filter(drain -> targets.contains(drain.path("target-id").asText()))
                     .filter(drain -> !drain.path("status").asText().equals("completed"))
-                    .filter(drain -> !Counts.mayBeCounted(site, drain))
+                    .filter(drain -> !ConnectionCountCheck.mayBeCounted(site, drain))
                     .map(drain -> drain.path("proxy-name").asText() + ": the drain does not complete: " + drain)
                     .findFirst();
         });
-        drained.end();
+        drainPeriod.end();
         history.log("undrain server " + server);
         targets.forEach(target -> node.call("DELETE", "drains/" + target, Map.of()));
-        restore(changes);
+        restore(changePeriod);
     }
 
-    private void requireWaiting(JsonNode drains, List<Connection> open) {
+    private void requireDrainsPending(JsonNode drains, List<Connection> openConnections) {
         for (JsonNode drain : drains) {
-            Optional<Connection> left = open.stream()
-                    .filter(one ->
-                            one.isOpenAtServer() && Counts.isCertain(history, one) && Counts.belongsTo(one, drain))
+            Optional<Connection> stillOpen = openConnections.stream()
+                    .filter(connection ->
+                            connection.isOpenAtServer() && ConnectionCountCheck.mustBeCounted(history, connection) && ConnectionCountCheck.belongsTo(connection, drain))
                     .findFirst();
-            if (left.isPresent() && drain.path("status").asText().equals("completed")) {
-                throw DRAINS_COMPLETE.violated(left.get() + " is open, but its drain is over: " + drain);
+            if (stillOpen.isPresent() && drain.path("status").asText().equals("completed")) {
+                throw DRAINS_COMPLETE.violated(stillOpen.get() + " is open, but its drain is over: " + drain);
             }
         }
     }
 
-    private void sendClientsAway(Node node) {
-        Counts.abortLost(history);
-        history.connections().filter(one -> one.server == server).forEach(one -> one.finishing = true);
+    private void disconnectClients(Node node) {
+        ConnectionCountCheck.abortLost(history);
+        history.connections().filter(connection -> connection.server == server).forEach(connection -> connection.finishRequested = true);
         for (Service service : services()) {
             if (service.has(STORED_PERSISTENCE)) {
                 service.targetFamilies()
@@ -199,8 +199,8 @@ record ServerEvents(Site site, History history, int server) {
     /** The server's long-lived connections, except those that an earlier event may have broken. */
     private List<Connection> established() {
         return history.connections()
-                .filter(one -> one.server == server && one.plan.kind().isLasting())
-                .filter(one -> one.wasServed() && one.isOpenAtClient() && !history.mayBeLost(one))
+                .filter(connection -> connection.server == server && connection.plan.kind().isLongLived())
+                .filter(connection -> connection.wasServed() && connection.isOpenAtClient() && !history.mayBeLost(connection))
                 .toList();
     }
 
@@ -208,33 +208,33 @@ record ServerEvents(Site site, History history, int server) {
         return connection.plan.service().has(RESET_UNHEALTHY) && !history.mayBeLost(connection);
     }
 
-    private void awaitEnd(Stream<Connection> ending) {
-        List<Connection> connections = ending.toList();
-        BOTH_ENDS_LEARN.await(
-                NOTICE,
+    private void awaitClosed(Stream<Connection> closing) {
+        List<Connection> connections = closing.toList();
+        BOTH_ENDS_SEE_CLOSE.await(
+                CLOSE_TIMEOUT,
                 () -> connections.stream()
                         .filter(Connection::isOpen)
-                        .map(one -> one + "; it is still open at the " + (one.isOpenAtClient() ? "client" : "server"))
+                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }
 
-    private Period changes() {
-        return history.begin(Rule.POOL_CHANGES, one -> one.server == server || !Judge.staysWhenOthersFail(one));
+    private Period beginPoolChange() {
+        return history.begin(Rule.POOL_CHANGES, connection -> connection.server == server || !HistoryChecker.staysWhenOthersFail(connection));
     }
 
-    private Period mayEnd(Predicate<Service> ends) {
+    private Period allowConnectionsToEnd(Predicate<Service> endsConnections) {
         return history.begin(
                 Rule.MAY_END,
-                one -> one.server == server
-                        && (ends.test(one.plan.service()) || one.plan.kind() == Connection.Kind.UDP));
+                connection -> connection.server == server
+                        && (endsConnections.test(connection.plan.service()) || connection.plan.kind() == Connection.Kind.UDP));
     }
 
-    private void awaitOut(Service service) {
-        new Pools(site).awaitOut(service, server);
+    private void awaitOutOfService(Service service) {
+        new PoolWaiter(site).awaitOutOfService(service, server);
     }
 
     private void restore(Period... periods) {
-        services().forEach(new Pools(site)::restore);
+        services().forEach(new PoolWaiter(site)::restore);
         List.of(periods).forEach(Period::end);
     }
 

@@ -69,9 +69,9 @@ record Service(int number, Set<Feature> features) {
     }
 
     /** Returns the address family (IPv4 or IPv6) of the targets that serve clients of the given address family. */
-    Family targetFamily(Family clients) {
+    Family targetFamily(Family clientFamily) {
         if (!has(CROSS_FAMILY)) {
-            return clients;
+            return clientFamily;
         }
         boolean hasIpv6Targets = has(DUAL_STACK) ? number % 2 == 0 : has(IPV4);
         return hasIpv6Targets ? Family.V6 : Family.V4;
@@ -122,7 +122,7 @@ record Service(int number, Set<Feature> features) {
     }
 
     /** A client's address as it arrives at Weir. */
-    Address seen(Address client) {
+    Address visibleAddress(Address client) {
         return has(Feature.CLIENTS_BEHIND_NAT) && client.net() > Address.ROUTED ? client.translated() : client;
     }
 
@@ -154,7 +154,7 @@ record Service(int number, Set<Feature> features) {
         return has(BACKUP) && server >= (has(MIN_TARGETS) ? 2 : 1);
     }
 
-    boolean hasHeader() {
+    boolean usesProxyProtocol() {
         return has(PROXY_V1) || has(PROXY_V2);
     }
 

@@ -9,33 +9,33 @@ import java.util.function.Function;
 /** Minimizes a failed scenario. Removes services, events and features that are not needed to reproduce the failure. */
 final class Shrinker {
 
-    private final Function<Scenario, Outcome> trial;
+    private final Function<Scenario, Outcome> runner;
     private final Violation.Invariant invariant;
     private int trialsLeft;
     private Outcome smallest;
 
-    private Shrinker(Outcome failed, int trials, Function<Scenario, Outcome> trial) {
-        this.trial = trial;
-        this.invariant = failed.violations().getFirst().invariant;
-        this.trialsLeft = trials;
-        this.smallest = failed;
+    private Shrinker(Outcome failure, int maxTrials, Function<Scenario, Outcome> runner) {
+        this.runner = runner;
+        this.invariant = failure.violations().getFirst().invariant;
+        this.trialsLeft = maxTrials;
+        this.smallest = failure;
     }
 
     /** Returns the smallest failing scenario found within the given number of trials. */
-    static Outcome shrink(Outcome failed, int trials, Function<Scenario, Outcome> trial) {
-        Shrinker shrinker = new Shrinker(failed, trials, trial);
-        String message = failed.violations().getFirst().getMessage();
+    static Outcome shrink(Outcome failure, int maxTrials, Function<Scenario, Outcome> runner) {
+        Shrinker shrinker = new Shrinker(failure, maxTrials, runner);
+        String message = failure.violations().getFirst().getMessage();
         List<String> services =
-                failed.scenario().services().stream().map(Service::name).toList();
+                failure.scenario().services().stream().map(Service::name).toList();
         Optional<String> suspect = services.stream().filter(message::startsWith).findFirst();
-        shrinker.drop(services.stream()
+        shrinker.tryRemove(services.stream()
                 .filter(name -> !suspect.equals(Optional.of(name)))
                 .toList());
-        failed.scenario().events().reversed().forEach(event -> shrinker.drop(List.of(event.toString())));
+        failure.scenario().events().reversed().forEach(event -> shrinker.tryRemove(List.of(event.toString())));
         List<String> features = new ArrayList<>(shrinker.smallest.scenario().parts());
         features.removeAll(services);
-        failed.scenario().events().forEach(event -> features.remove(event.toString()));
-        shrinker.drop(features);
+        failure.scenario().events().forEach(event -> features.remove(event.toString()));
+        shrinker.tryRemove(features);
         return shrinker.smallest;
     }
 
@@ -43,7 +43,7 @@ final class Shrinker {
      * Tries to remove these parts (services, events or features) from a failing scenario. If the scenario still fails,
      * the parts stay removed. Otherwise, this method calls itself for each half of the list.
      */
-    private void drop(List<String> parts) {
+    private void tryRemove(List<String> parts) {
         List<String> kept = new ArrayList<>(smallest.scenario().parts());
         if (trialsLeft == 0 || !kept.removeAll(parts)) {
             return;
@@ -51,15 +51,15 @@ final class Shrinker {
         Scenario smaller = smallest.scenario().keep(kept);
         if (!smaller.services().isEmpty()) {
             trialsLeft--;
-            Outcome outcome = trial.apply(smaller);
+            Outcome outcome = runner.apply(smaller);
             if (outcome.violations().stream().anyMatch(violation -> violation.invariant == invariant)) {
                 smallest = outcome;
                 return;
             }
         }
         if (parts.size() > 1) {
-            drop(parts.subList(0, parts.size() / 2));
-            drop(parts.subList(parts.size() / 2, parts.size()));
+            tryRemove(parts.subList(0, parts.size() / 2));
+            tryRemove(parts.subList(parts.size() / 2, parts.size()));
         }
     }
 }

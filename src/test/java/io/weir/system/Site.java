@@ -21,7 +21,7 @@ import java.util.function.Function;
 /** The running parts of a scenario: the network, the nodes and the servers. */
 final class Site {
 
-    private static final Duration SYNC = Duration.ofSeconds(45);
+    private static final Duration SYNC_TIMEOUT = Duration.ofSeconds(45);
 
     final Scenario scenario;
     final History history;
@@ -41,14 +41,14 @@ final class Site {
         configuration = new Configuration(scenario, Version.FIRST);
         directory = lab.file("");
         network = new Network(lab, scenario);
-        for (int index = 0; index < scenario.nodes(); index++) {
+        for (int index = 0; index < scenario.nodeCount(); index++) {
             nodes.add(new Node(index, lab, network, checkout));
         }
         for (Service service : scenario.services()) {
             servers.put(
                     service,
                     Service.SERVERS.stream()
-                            .map(number -> lab.closes(new Server(service, number, history)))
+                            .map(number -> lab.autoClose(new Server(service, number, history)))
                             .toList());
             Service.SERVERS.forEach(number -> startServer(service, number));
         }
@@ -79,7 +79,7 @@ final class Site {
         new TargetFiles(this).write(_ -> next.version() != Version.SERVER_REMOVED);
         if (scenario.has(Feature.REVISION)) {
             nodes.forEach(node -> node.writeHosts(next));
-            nodes.getLast().call("POST", "revisions", Map.of("text", next.shared()));
+            nodes.getLast().call("POST", "revisions", Map.of("text", next.sharedText()));
             return;
         }
         for (Node node : nodes) {
@@ -102,8 +102,8 @@ final class Site {
         return inService.contains(node);
     }
 
-    void setInService(Node node, boolean is) {
-        if (is) {
+    void setInService(Node node, boolean isInService) {
+        if (isInService) {
             inService.add(node);
         } else {
             inService.remove(node);
@@ -117,18 +117,18 @@ final class Site {
     }
 
     /** Applies a check to each running node, and returns the first problem found. */
-    Optional<String> onAnyNode(Function<Node, Optional<String>> problem) {
+    Optional<String> findProblem(Function<Node, Optional<String>> check) {
         return nodes.stream()
                 .filter(Node::isPowered)
-                .flatMap(node -> problem.apply(node).map(text -> text + " on " + node).stream())
+                .flatMap(node -> check.apply(node).map(text -> text + " on " + node).stream())
                 .findFirst();
     }
 
     /** Waits until the nodes report that a failover is safe, as a careful operator would. */
     void awaitSync() {
         OPERATIONS_SUCCEED.await(
-                SYNC,
-                () -> onAnyNode(node -> {
+                SYNC_TIMEOUT,
+                () -> findProblem(node -> {
                     JsonNode status = node.get("cluster/status");
                     return Violation.unless(
                             status.at("/nodes/alive").asInt() == nodes.size()
@@ -140,9 +140,9 @@ final class Site {
     }
 
     /** Waits until a node has declared a peer dead. */
-    void awaitDeath(Node observer) {
+    void awaitDeadPeer(Node observer) {
         OPERATIONS_SUCCEED.await(
-                SYNC,
+                SYNC_TIMEOUT,
                 () -> Violation.unless(
                         observer.get("cluster/status").at("/nodes/dead").asInt() > 0, observer + " has not declared any peer dead"));
     }

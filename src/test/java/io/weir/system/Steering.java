@@ -5,7 +5,7 @@ package io.weir.system;
 interface Steering {
 
     /** A node that gets clients' packets. */
-    Node active();
+    Node activeNode();
 
     /** Whether traffic is spread over all nodes. If so, a node that joins gets some of the existing connections. */
     boolean usesAllNodes();

@@ -37,29 +37,29 @@ class SystemScenariosTest {
 
     @Test
     void every_configuration_key_of_a_proxy_occurs_in_some_scenario() {
-        Set<String> used = new HashSet<>();
+        Set<String> usedKeys = new HashSet<>();
         scenarios(50).forEach(scenario -> {
-            String text = new Configuration(scenario, Version.FIRST).shared();
-            collect(
+            String text = new Configuration(scenario, Version.FIRST).sharedText();
+            collectKeys(
                     "FILE",
                     Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text)),
-                    used);
+                    usedKeys);
         });
         for (String table : Set.copyOf(TABLES.values())) {
             assertThat(KeyTable.all().get(table).stream().map(row -> table + " " + row.key()))
                     .as("a new key needs a Feature")
                     .isNotEmpty()
-                    .isSubsetOf(used);
+                    .isSubsetOf(usedKeys);
         }
     }
 
-    private static void collect(String place, Object value, Set<String> keys) {
+    private static void collectKeys(String section, Object value, Set<String> keys) {
         if (value instanceof List<?> items) {
-            items.forEach(item -> collect(place, item, keys));
+            items.forEach(item -> collectKeys(section, item, keys));
         } else if (value instanceof Map<?, ?> map) {
             map.forEach((key, inner) -> {
-                keys.add(place + " " + key);
-                collect(TABLES.getOrDefault(key.toString(), place + " " + key), inner, keys);
+                keys.add(section + " " + key);
+                collectKeys(TABLES.getOrDefault(key.toString(), section + " " + key), inner, keys);
             });
         }
     }
@@ -77,13 +77,13 @@ class SystemScenariosTest {
     @Test
     void injecting_file_faults_does_not_change_the_rest_of_a_scenario() {
         scenarios(50).forEach(scenario -> {
-            Scenario plain = scenario.withoutAccidents();
-            assertThat(plain.withReleasedKeysOnly().events())
+            Scenario withoutFaults = scenario.withoutConfigFaults();
+            assertThat(withoutFaults.withReleasedKeysOnly().events())
                     .hasSize(3)
                     .allMatch(event -> event.kind == Feature.Kind.EVENT);
-            assertThat(scenario.events()).containsSubsequence(plain.events());
-            assertThat(new Configuration(plain, Version.FIRST).shared())
-                    .isEqualTo(new Configuration(scenario, Version.FIRST).shared());
+            assertThat(scenario.events()).containsSubsequence(withoutFaults.events());
+            assertThat(new Configuration(withoutFaults, Version.FIRST).sharedText())
+                    .isEqualTo(new Configuration(scenario, Version.FIRST).sharedText());
         });
     }
 
@@ -92,10 +92,10 @@ class SystemScenariosTest {
         String[] newerKeys = {
             ":optional", ":local-clients", ":cross-family", ":per-datagram", ":on-idle", ":srv", ":file"
         };
-        Function<Scenario, String> text = scenario -> new Configuration(scenario, Version.FIRST).shared();
+        Function<Scenario, String> text = scenario -> new Configuration(scenario, Version.FIRST).sharedText();
         assertThat(String.join("", scenarios(50).map(text).toList())).contains(newerKeys);
         scenarios(50)
-                .map(scenario -> scenario.withReleasedKeysOnly().withoutAccidents())
+                .map(scenario -> scenario.withReleasedKeysOnly().withoutConfigFaults())
                 .forEach(scenario -> assertThat(text.apply(scenario)).doesNotContain(newerKeys));
     }
 
@@ -108,7 +108,7 @@ class SystemScenariosTest {
 
     @Test
     void shrinking_a_failed_scenario_keeps_the_parts_that_the_failing_event_needs() {
-        Function<Scenario, Outcome> trial = scenario -> new Outcome(
+        Function<Scenario, Outcome> runner = scenario -> new Outcome(
                 scenario,
                 0,
                 0,
@@ -117,13 +117,13 @@ class SystemScenariosTest {
                         : List.of(),
                 List.of(),
                 List.of());
-        Outcome failed = scenarios(100)
-                .map(trial)
+        Outcome failure = scenarios(100)
+                .map(runner)
                 .filter(outcome -> !outcome.passed())
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(Shrinker.shrink(failed, 100, trial).scenario().parts())
+        assertThat(Shrinker.shrink(failure, 100, runner).scenario().parts())
                 .containsExactly("p2", "revision", "rollback");
     }
 
@@ -132,7 +132,7 @@ class SystemScenariosTest {
         scenarios(50)
                 .forEach(scenario -> Stream.of(Version.values()).forEach(version -> {
                     String text = new Configuration(scenario, version)
-                            .file(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"), 10_000);
+                            .nodeText(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"), 10_000);
                     assertThat(ConfigFile.parse(text, "seed " + scenario.seed()).proxies())
                             .hasSizeGreaterThanOrEqualTo(scenario.services().size());
                 }));
@@ -140,23 +140,23 @@ class SystemScenariosTest {
 
     @Test
     void a_failing_scenario_is_minimized_and_can_be_replayed_by_the_printed_command() {
-        Scenario whole = scenarios(100)
-                .filter(scenario -> !trial(scenario).passed())
+        Scenario original = scenarios(100)
+                .filter(scenario -> !fakeRun(scenario).passed())
                 .findFirst()
                 .orElseThrow();
 
         Scenario smallest =
-                Shrinker.shrink(trial(whole), 100, SystemScenariosTest::trial).scenario();
+                Shrinker.shrink(fakeRun(original), 100, SystemScenariosTest::fakeRun).scenario();
 
         String service = smallest.services().getFirst().name();
         assertThat(smallest.parts()).containsExactly(service, "power-off", "health-check", "backup");
-        assertThat(smallest.replay())
-                .endsWith("--seed " + whole.seed() + " --keep " + service + ",power-off,health-check,backup");
-        assertThat(Scenario.of(whole.seed()).keep(smallest.parts())).isEqualTo(smallest);
+        assertThat(smallest.replayCommand())
+                .endsWith("--seed " + original.seed() + " --keep " + service + ",power-off,health-check,backup");
+        assertThat(Scenario.of(original.seed()).keep(smallest.parts())).isEqualTo(smallest);
     }
 
     /** Pretends to run a scenario. Reports a violation for each service that has both BACKUP and POWER_OFF. */
-    private static Outcome trial(Scenario scenario) {
+    private static Outcome fakeRun(Scenario scenario) {
         List<Violation> violations = scenario.services().stream()
                 .filter(service -> service.has(Feature.BACKUP) && service.has(Feature.POWER_OFF))
                 .map(service -> Invariant.CONNECTIONS_SURVIVE.violated(service.name() + ": lost"))

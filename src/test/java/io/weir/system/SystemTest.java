@@ -87,22 +87,22 @@ class SystemTest {
 
     @Test
     void a_random_scenario_passes_all_checks_in_each_network_topology() {
-        SEEDS.forEach((seed, sets) ->
-                sets.forEach(features -> assertThat(Scenario.of(seed).services())
-                        .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, sets)
+        SEEDS.forEach((seed, featureSets) ->
+                featureSets.forEach(features -> assertThat(Scenario.of(seed).services())
+                        .as("the scenario of seed %d has changed: choose a seed that covers %s", seed, featureSets)
                         .anyMatch(service -> service.features().containsAll(features))));
 
         // Run the scenarios in parallel, because they spend most of their time waiting.
-        List<CompletableFuture<Outcome>> trials = SEEDS.keySet().stream()
+        List<CompletableFuture<Outcome>> runs = SEEDS.keySet().stream()
                 .map(seed -> CompletableFuture.supplyAsync(
-                        () -> Trial.run(Scenario.of(seed), ROOT), Thread.ofPlatform()::start))
+                        () -> ScenarioRunner.run(Scenario.of(seed), ROOT), Thread.ofPlatform()::start))
                 .toList();
 
-        assertThat(trials.stream()
+        assertThat(runs.stream()
                         .map(CompletableFuture::join)
                         .filter(outcome -> !outcome.passed())
-                        .map(failed ->
-                                failed.report() + "\ndetails: " + failed.save(ROOT.resolve("target/system-test"))))
+                        .map(failure ->
+                                failure.report() + "\ndetails: " + failure.save(ROOT.resolve("target/system-test"))))
                 .isEmpty();
     }
 }

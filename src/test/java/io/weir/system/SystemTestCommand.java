@@ -56,31 +56,31 @@ public final class SystemTestCommand implements Callable<Integer> {
             System.err.println(error.get());
             return 2;
         }
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         Coverage coverage = new Coverage();
-        List<Long> failed = new ArrayList<>();
-        long next = seed;
+        List<Long> failedSeeds = new ArrayList<>();
+        long nextSeed = seed;
         do {
-            Scenario scenario = keep.isEmpty() || next != seed
-                    ? whole(next)
-                    : Scenario.of(next).keep(keep);
-            Outcome outcome = trial(scenario);
+            Scenario scenario = keep.isEmpty() || nextSeed != seed
+                    ? fullScenario(nextSeed)
+                    : Scenario.of(nextSeed).keep(keep);
+            Outcome outcome = runScenario(scenario);
             System.out.println(outcome.summary());
             coverage.add(scenario);
             if (!outcome.passed()) {
-                failed.add(next);
+                failedSeeds.add(nextSeed);
                 report(outcome);
             }
-            next++;
-        } while (System.nanoTime() - began < minutes * 60e9);
+            nextSeed++;
+        } while (System.nanoTime() - startNanos < minutes * 60e9);
         System.out.printf(
                 "seeds %d to %d in %.1f minutes, with %s: %s%n",
                 seed,
-                next - 1,
-                (System.nanoTime() - began) / 60e9,
+                nextSeed - 1,
+                (System.nanoTime() - startNanos) / 60e9,
                 coverage,
-                failed.isEmpty() ? "all passed" : "failed: " + failed);
-        return failed.isEmpty() ? 0 : 1;
+                failedSeeds.isEmpty() ? "all passed" : "failed: " + failedSeeds);
+        return failedSeeds.isEmpty() ? 0 : 1;
     }
 
     /**
@@ -90,9 +90,9 @@ public final class SystemTestCommand implements Callable<Integer> {
      * commands. The scenario then avoids those keys. By default it also skips fault injection, which needs those
      * commands; {@code --accidents} turns fault injection back on.
      */
-    private Scenario whole(long number) {
-        Scenario scenario = against.isPresent() ? Scenario.of(number).withReleasedKeysOnly() : Scenario.of(number);
-        return against.isPresent() && !accidents ? scenario.withoutAccidents() : scenario;
+    private Scenario fullScenario(long scenarioSeed) {
+        Scenario scenario = against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
+        return against.isPresent() && !accidents ? scenario.withoutConfigFaults() : scenario;
     }
 
     private Optional<String> usageError() {
@@ -106,31 +106,31 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (against.isPresent() && !Files.exists(against.get().resolve("target/java.options"))) {
             return Optional.of("--against: " + against.get() + " is not a built checkout; run ./weir build there");
         }
-        Scenario whole = Scenario.of(seed);
+        Scenario fullScenario = Scenario.of(seed);
         if (!keep.isEmpty()
-                && (!whole.parts().containsAll(keep)
-                        || whole.keep(keep).services().isEmpty())) {
-            return Optional.of("--keep takes a service and any other parts of seed " + seed + ": " + whole.parts());
+                && (!fullScenario.parts().containsAll(keep)
+                        || fullScenario.keep(keep).services().isEmpty())) {
+            return Optional.of("--keep takes a service and any other parts of seed " + seed + ": " + fullScenario.parts());
         }
         return Optional.empty();
     }
 
-    private Outcome trial(Scenario scenario) {
-        return Trial.run(scenario, against.orElse(ROOT));
+    private Outcome runScenario(Scenario scenario) {
+        return ScenarioRunner.run(scenario, against.orElse(ROOT));
     }
 
-    private void report(Outcome failed) {
+    private void report(Outcome failure) {
         Path directory = ROOT.resolve("target/system-test");
-        System.out.println(failed.findings() + "\n  details: " + failed.save(directory));
-        Outcome smallest = Shrinker.shrink(failed, shrink.orElse(keep.isEmpty() ? 20 : 0), smaller -> {
-            Outcome outcome = trial(smaller);
+        System.out.println(failure.violationSummary() + "\n  details: " + failure.save(directory));
+        Outcome smallest = Shrinker.shrink(failure, shrink.orElse(keep.isEmpty() ? 20 : 0), smaller -> {
+            Outcome outcome = runScenario(smaller);
             System.out.println("  " + (outcome.passed() ? "passes" : "fails") + " with " + smaller.parts());
             return outcome;
         });
         System.out.println(smallest.report()
                 + against.map(path -> " --against " + path + (accidents ? " --accidents" : ""))
                         .orElse(""));
-        if (smallest != failed) {
+        if (smallest != failure) {
             System.out.println("details: " + smallest.save(directory));
         }
     }

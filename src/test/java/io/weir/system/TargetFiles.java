@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.system;
 
-import static io.weir.system.Configuration.REMOVED;
+import static io.weir.system.Configuration.REMOVED_SERVER;
 import static io.weir.system.Violation.Invariant.OPERATIONS_SUCCEED;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -27,18 +27,18 @@ import java.util.stream.Stream;
  */
 record TargetFiles(Site site) {
 
-    /** The test deletes the target files during these events. See {@link #changeAround}. */
+    /** The test deletes the target files during these events. See {@link #runWithFilesMissing}. */
     static final Set<Feature> EVENTS =
             Set.of(Feature.KILL, Feature.RESTART, Feature.POWER_OFF, Feature.STANDBY, Feature.PLANNED_REBOOT);
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     /** Whether this server is listed in the route's target file, rather than directly in the configuration. */
-    static boolean lists(Service service, Route route, int server) {
+    static boolean containsServer(Service service, Route route, int server) {
         return service.has(Feature.TARGET_FILES) && !(route == Route.DEFAULT && service.isBackup(server));
     }
 
-    static String name(Service service, String proxy, Route route) {
+    static String fileName(Service service, String proxy, Route route) {
         return proxy + "-" + route + (isJson(service) ? ".json" : ".txt");
     }
 
@@ -56,19 +56,19 @@ record TargetFiles(Site site) {
      * Writes all target files.
      *
      * @param isComplete selects the services whose files list all servers. The files of the other services omit the
-     *     server {@link Configuration#REMOVED}
+     *     server {@link Configuration#REMOVED_SERVER}
      */
     void write(Predicate<Service> isComplete) {
         for (Service service : services()) {
             for (String proxy : service.proxies()) {
                 for (Route route : Route.values()) {
                     Stream<String> ids = route.servers.stream()
-                            .filter(server -> lists(service, route, server))
-                            .filter(server -> server != REMOVED || isComplete.test(service))
+                            .filter(server -> containsServer(service, route, server))
+                            .filter(server -> server != REMOVED_SERVER || isComplete.test(service))
                             .flatMap(server -> service.targetFamilies().stream()
                                     .map(family -> Configuration.hostAndPort(service, proxy, server, family)));
                     replace(
-                            site.directory.resolve(name(service, proxy, route)),
+                            site.directory.resolve(fileName(service, proxy, route)),
                             isJson(service)
                                     ? ids.collect(Collectors.joining("\", \"", "[{\"targets\": [\"", "\"]}]"))
                                     : ids.collect(Collectors.joining("\n", "", "\n")));
@@ -80,8 +80,8 @@ record TargetFiles(Site site) {
     private static void replace(Path file, String text) {
         try {
             Files.move(Files.writeString(Path.of(file + ".new"), text), file, StandardCopyOption.ATOMIC_MOVE);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -97,49 +97,49 @@ record TargetFiles(Site site) {
      * <p>Step 1 skips services that have backup servers. Removing a server could activate a backup, which the test
      * would report as an error.
      */
-    void changeAround(Runnable event) {
+    void runWithFilesMissing(Runnable event) {
         if (services().isEmpty()) {
             event.run();
             return;
         }
         History history = site.history;
-        List<Service> changing = services().stream()
+        List<Service> changedServices = services().stream()
                 .filter(service -> !service.has(Feature.BACKUP))
                 .toList();
-        Predicate<Connection> isChanging = one -> changing.contains(one.plan.service());
-        Predicate<Connection> isReset = isChanging.and(one -> one.plan.service().has(Feature.RESET_UNHEALTHY));
-        history.log("remove server " + REMOVED + " from the target files, then delete the files");
-        Period changes = history.begin(
-                Rule.POOL_CHANGES, isChanging.and(one -> one.server == REMOVED || !Judge.staysWhenOthersFail(one)));
-        Period ending = history.begin(
+        Predicate<Connection> isChanging = connection -> changedServices.contains(connection.plan.service());
+        Predicate<Connection> isReset = isChanging.and(connection -> connection.plan.service().has(Feature.RESET_UNHEALTHY));
+        history.log("remove server " + REMOVED_SERVER + " from the target files, then delete the files");
+        Period changePeriod = history.begin(
+                Rule.POOL_CHANGES, isChanging.and(connection -> connection.server == REMOVED_SERVER || !HistoryChecker.staysWhenOthersFail(connection)));
+        Period resetPeriod = history.begin(
                 Rule.MAY_END,
-                isReset.or(isChanging.and(one -> one.plan.kind() == Connection.Kind.UDP))
-                        .and(one -> one.server == REMOVED));
+                isReset.or(isChanging.and(connection -> connection.plan.kind() == Connection.Kind.UDP))
+                        .and(connection -> connection.server == REMOVED_SERVER));
         history.during(Rule.MAY_BE_REFUSED, isReset, () -> {
-            write(service -> !changing.contains(service));
-            changing.forEach(service -> new Pools(site).awaitOut(service, REMOVED));
-            changing.forEach(this::awaitStored);
+            write(service -> !changedServices.contains(service));
+            changedServices.forEach(service -> new PoolWaiter(site).awaitOutOfService(service, REMOVED_SERVER));
+            changedServices.forEach(this::awaitRemovalStored);
         });
-        Period unused = history.begin(Rule.FORBIDDEN, isChanging.and(one -> one.server == REMOVED));
+        Period removedPeriod = history.begin(Rule.FORBIDDEN, isChanging.and(connection -> connection.server == REMOVED_SERVER));
         Run.shell("cd " + site.directory + "; rm p*-DEFAULT.* p*-BY_SOURCE.* p*-BY_NAME.*");
         event.run();
-        unused.end();
-        history.log("restore the target files, including server " + REMOVED);
+        removedPeriod.end();
+        history.log("restore the target files, including server " + REMOVED_SERVER);
         write(_ -> true);
-        awaitComplete();
-        changing.forEach(new Pools(site)::restore);
-        changes.end();
-        ending.end();
+        awaitAllTargets();
+        changedServices.forEach(new PoolWaiter(site)::restore);
+        changePeriod.end();
+        resetPeriod.end();
     }
 
     /** Waits until the removed server is gone from every node's on-disk target list. */
-    private void awaitStored(Service service) {
+    private void awaitRemovalStored(Service service) {
         OPERATIONS_SUCCEED.await(
                 TIMEOUT,
-                () -> site.onAnyNode(node -> {
+                () -> site.findProblem(node -> {
                     String stored = Run.shell("cat " + node.file("state") + "/discovered-????????");
                     return service.proxies().stream()
-                            .flatMap(proxy -> service.targetIds(proxy, REMOVED).stream())
+                            .flatMap(proxy -> service.targetIds(proxy, REMOVED_SERVER).stream())
                             .filter(stored::contains)
                             .map(target -> service.name() + ": " + target + " is still stored")
                             .findFirst();
@@ -150,22 +150,22 @@ record TargetFiles(Site site) {
      * Waits until all nodes list server 1 as a target again. Call this after adding that server back to the target
      * files.
      */
-    void awaitComplete() {
+    void awaitAllTargets() {
         for (Service service : services()) {
             long routes = service.has(Feature.SOURCE_ROUTE) ? service.families().size() : 0;
             long expected = (1 + routes) * service.targetFamilies().size();
             OPERATIONS_SUCCEED.await(
                     TIMEOUT,
-                    () -> site.onAnyNode(node -> service.proxies().stream()
+                    () -> site.findProblem(node -> service.proxies().stream()
                             .filter(proxy -> node.get("health/" + proxy)
                                             .path("targets")
                                             .valueStream()
                                             .map(target -> target.path("target-id"))
                                             .map(JsonNode::asText)
-                                            .filter(service.targetIds(proxy, REMOVED)::contains)
+                                            .filter(service.targetIds(proxy, REMOVED_SERVER)::contains)
                                             .count()
                                     < expected)
-                            .map(proxy -> proxy + ": server " + REMOVED + " is still missing")
+                            .map(proxy -> proxy + ": server " + REMOVED_SERVER + " is still missing")
                             .findFirst()));
         }
     }

@@ -30,7 +30,7 @@ final class Traffic implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMillis(200);
 
     /** The number of long-lived connections of each kind that a service keeps open. */
-    private static final int LASTING = 4;
+    private static final int LONG_LIVED_PER_KIND = 4;
 
     private final Site site;
     private final Random random;
@@ -38,9 +38,9 @@ final class Traffic implements AutoCloseable {
     private volatile boolean running;
 
     /** The client that the access list files currently deny. Empty while the files are being changed. */
-    private Optional<Address> blocked = Optional.empty();
+    private Optional<Address> blockedClient = Optional.empty();
 
-    private CompletableFuture<Void> opener = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> generator = CompletableFuture.completedFuture(null);
 
     Traffic(Site site) {
         this.site = site;
@@ -49,10 +49,10 @@ final class Traffic implements AutoCloseable {
 
     void start() {
         running = true;
-        opener = CompletableFuture.runAsync(
+        generator = CompletableFuture.runAsync(
                 () -> {
                     while (running) {
-                        site.scenario.services().forEach(this::openSome);
+                        site.scenario.services().forEach(this::openConnections);
                         LockSupport.parkNanos(INTERVAL.toNanos());
                     }
                 },
@@ -62,59 +62,59 @@ final class Traffic implements AutoCloseable {
     /** Opens no more connections. */
     void stop() {
         running = false;
-        opener.join();
+        generator.join();
     }
 
     /** Records which of the two {@link Address#LISTED_CLIENTS} the access lists should now block. */
     synchronized void expectBlocked(Address client) {
-        blocked = Optional.of(client);
+        blockedClient = Optional.of(client);
     }
 
     /** Pauses the two clients that test the access lists. Call this before changing the access list files. */
     synchronized void pauseListedClients() {
-        blocked = Optional.empty();
+        blockedClient = Optional.empty();
     }
 
     /**
      * Opens connections from the two clients that test the access lists. The blocked client connects on every call, so
      * that the test notices even a brief gap in the blocking. The allowed client connects on about one call in five.
      */
-    private synchronized void openListed(Service service) {
+    private synchronized void openFromListedClients(Service service) {
         for (Address client : Address.LISTED_CLIENTS) {
-            if (blocked.isPresent() && (client.equals(blocked.get()) || random.nextInt(5) == 0)) {
+            if (blockedClient.isPresent() && (client.equals(blockedClient.get()) || random.nextInt(5) == 0)) {
                 open(plan(service, Kind.CLIENT_CLOSES, client));
             }
         }
     }
 
-    private void openSome(Service service) {
-        openListed(service);
-        List<Kind> brief = new ArrayList<>(List.of(Kind.CLIENT_CLOSES));
+    private void openConnections(Service service) {
+        openFromListedClients(service);
+        List<Kind> shortLivedKinds = new ArrayList<>(List.of(Kind.CLIENT_CLOSES));
         for (Kind kind : Kind.values()) {
             if (kind == Kind.CLIENT_CLOSES || !service.has(Feature.valueOf(kind.name()))) {
                 continue;
             }
-            if (!kind.isLasting()) {
-                brief.add(kind);
-            } else if (open(service, kind) < LASTING) {
-                open(plan(service, kind, any(clients(service))));
+            if (!kind.isLongLived()) {
+                shortLivedKinds.add(kind);
+            } else if (open(service, kind) < LONG_LIVED_PER_KIND) {
+                open(plan(service, kind, pickRandom(clients(service))));
             }
         }
         List<Address> clients = clients(service);
         if (service.has(ALLOW) || service.has(DENY)) {
             clients.add(Address.DENIED_CLIENT);
         }
-        Kind kind = any(brief);
+        Kind kind = pickRandom(shortLivedKinds);
         // Replace two out of three UDP flows with TCP connections. A UDP flow counts towards its target's connection
         // limit for seconds after its last datagram, so too many UDP flows would exhaust the limit.
-        boolean skips = kind == Kind.UDP && random.nextInt(3) > 0;
-        open(plan(service, skips ? Kind.CLIENT_CLOSES : kind, any(clients)));
+        boolean useTcpInstead = kind == Kind.UDP && random.nextInt(3) > 0;
+        open(plan(service, useTcpInstead ? Kind.CLIENT_CLOSES : kind, pickRandom(clients)));
     }
 
     private long open(Service service, Kind kind) {
         return site.history
                 .connections()
-                .filter(one -> one.plan.service() == service && one.plan.kind() == kind && one.isOpenAtClient())
+                .filter(connection -> connection.plan.service() == service && connection.plan.kind() == kind && connection.isOpenAtClient())
                 .count();
     }
 
@@ -143,29 +143,29 @@ final class Traffic implements AutoCloseable {
                 openings.add(Opening.SILENT);
             }
         }
-        String proxy = any(service.proxies());
-        boolean isBlocked = client.equals(Address.DENIED_CLIENT) || blocked.equals(Optional.of(client));
+        String proxy = pickRandom(service.proxies());
+        boolean isBlocked = client.equals(Address.DENIED_CLIENT) || blockedClient.equals(Optional.of(client));
         return new Plan(
                 service,
                 proxy,
-                any(service.ports(proxy)),
-                any(service.families()),
+                pickRandom(service.ports(proxy)),
+                pickRandom(service.families()),
                 client,
                 kind,
-                any(openings),
+                pickRandom(openings),
                 isBlocked);
     }
 
-    private <T> T any(List<T> some) {
-        return some.get(random.nextInt(some.size()));
+    private <T> T pickRandom(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
     }
 
     private void open(Plan plan) {
-        prepare(plan).ifPresent(Prepared::start);
+        prepare(plan).ifPresent(PreparedConnection::start);
     }
 
     /** A connection that is ready to start: its socket is bound, but not yet connected. */
-    record Prepared(Connection connection, Runnable client) {
+    record PreparedConnection(Connection connection, Runnable client) {
         Connection start() {
             Thread.startVirtualThread(client);
             return connection;
@@ -178,7 +178,7 @@ final class Traffic implements AutoCloseable {
     }
 
     /** Binds a socket for a planned connection. Returns empty if the port is already in use on the node. */
-    synchronized Optional<Prepared> prepare(Plan plan) {
+    synchronized Optional<PreparedConnection> prepare(Plan plan) {
         Connection connection = new Connection(plan, nextPort++, site.history.now());
         Host host = host(plan.client());
         boolean isOnNode = site.nodeOf(plan.client()).isPresent();
@@ -187,12 +187,12 @@ final class Traffic implements AutoCloseable {
                     ? new DatagramClient(connection, host, isOnNode, site.history)
                     : new Client(connection, host, site.history);
             site.history.add(connection);
-            return Optional.of(new Prepared(connection, client));
-        } catch (IllegalStateException failed) {
-            if (failed.getCause() instanceof BindException && isOnNode) {
+            return Optional.of(new PreparedConnection(connection, client));
+        } catch (IllegalStateException e) {
+            if (e.getCause() instanceof BindException && isOnNode) {
                 return Optional.empty();
             }
-            throw failed;
+            throw e;
         }
     }
 

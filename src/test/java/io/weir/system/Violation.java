@@ -11,13 +11,13 @@ import java.util.function.Supplier;
 final class Violation extends RuntimeException {
 
     private static final long serialVersionUID = 1;
-    private static final Duration POLL = Duration.ofMillis(250);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
     enum Invariant {
         /** An established connection stays on its server and loses no data, except in documented cases. */
         CONNECTIONS_SURVIVE,
         /** When a connection ends, both the client and the server notice. */
-        BOTH_ENDS_LEARN,
+        BOTH_ENDS_SEE_CLOSE,
         /** New connections succeed, apart from a bounded time around a failure. */
         NEW_CONNECTIONS_SUCCEED,
         /** The number of connections that Weir reports equals the number of open sockets on the servers. */
@@ -44,7 +44,7 @@ final class Violation extends RuntimeException {
         /** If all connections of a proxy fail, a node reports an outage of that proxy. */
         OUTAGES_ARE_REPORTED,
         /** If a node refuses to reload or start because of a damaged file, its error message names that file. */
-        REFUSALS_SAY_WHY,
+        ERRORS_NAME_THE_FILE,
         /** Routine operations work: nodes start, find each other, notice failures and accept commands. */
         OPERATIONS_SUCCEED;
 
@@ -58,15 +58,15 @@ final class Violation extends RuntimeException {
             while (true) {
                 // Check the deadline before polling, not after. This way, the test fails only if a poll that began
                 // after the deadline still finds the problem.
-                boolean isLast = System.nanoTime() > deadline;
-                Optional<String> found = problem.get();
-                if (found.isEmpty()) {
+                boolean isLastAttempt = System.nanoTime() > deadline;
+                Optional<String> message = problem.get();
+                if (message.isEmpty()) {
                     return;
                 }
-                if (isLast) {
-                    throw violated(found.get() + " (after " + timeout.toSeconds() + " s)");
+                if (isLastAttempt) {
+                    throw violated(message.get() + " (after " + timeout.toSeconds() + " s)");
                 }
-                LockSupport.parkNanos(POLL.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
             }
         }
 
@@ -83,8 +83,8 @@ final class Violation extends RuntimeException {
         this.invariant = invariant;
     }
 
-    static Optional<String> unless(boolean holds, String problem) {
-        return holds ? Optional.empty() : Optional.of(problem);
+    static Optional<String> unless(boolean condition, String problem) {
+        return condition ? Optional.empty() : Optional.of(problem);
     }
 
     @Override

@@ -24,28 +24,28 @@ final class Vrrp implements Steering {
             Pattern.compile("(?<address>\\S+) dev (?<device>\\S+) lladdr (?<mac>\\S+)");
 
     private final List<Node> nodes;
-    private final List<Address> addresses = new ArrayList<>();
+    private final List<Address> floatingAddresses = new ArrayList<>();
     private final Optional<Cloud> cloud;
     private Node master;
 
     Vrrp(Lab lab, Scenario scenario, Network network, List<Node> nodes) {
         this.nodes = nodes;
-        addresses.add(network.gateway());
+        floatingAddresses.add(network.gateway());
         for (Service service : scenario.services()) {
             if (service.listsSourceAddresses()) {
-                addresses.addAll(service.sourceAddresses());
+                floatingAddresses.addAll(service.sourceAddresses());
             }
-            addresses.add(service.vip());
+            floatingAddresses.add(service.vip());
         }
         cloud = scenario.has(Feature.ADDRESS_HOOK)
-                ? Optional.of(new Cloud(lab, scenario, network, nodes, addresses))
+                ? Optional.of(new Cloud(lab, scenario, network, nodes, floatingAddresses))
                 : Optional.empty();
         master = nodes.getFirst();
-        claim(master);
+        claimAddresses(master);
     }
 
     @Override
-    public Node active() {
+    public Node activeNode() {
         return master;
     }
 
@@ -62,9 +62,9 @@ final class Vrrp implements Steering {
     @Override
     public void leave(Node node) {
         if (node == master) {
-            release(node);
+            releaseAddresses(node);
             master = backup();
-            claim(master);
+            claimAddresses(master);
             cloud.ifPresent(network -> network.awaitRoutedTo(master));
         }
     }
@@ -77,7 +77,7 @@ final class Vrrp implements Steering {
      * Adds the floating addresses to a node, and announces them to the neighbours. Only IPv4 needs arping. The kernel
      * announces a new IPv6 address itself, provided that the address is added without {@code nodad}.
      */
-    void claim(Node node) {
+    void claimAddresses(Node node) {
         node.host()
                 .run(forEachAddress("ip address add %1$s dev %3$s; ip address add %2$s dev %3$s preferred_lft 0")
                         + forEachAddress("arping -q -U -c 1 -I %3$s %1$s >/dev/null 2>&1 &"));
@@ -104,7 +104,7 @@ final class Vrrp implements Steering {
     }
 
     private Stream<MatchResult> neighbourEntries(Host host) {
-        List<InetAddress> floating = addresses.stream()
+        List<InetAddress> floating = floatingAddresses.stream()
                 .flatMap(address -> Stream.of(Family.values()).map(address::text))
                 .map(InetAddress::ofLiteral)
                 .toList();
@@ -116,18 +116,18 @@ final class Vrrp implements Steering {
 
     /** Ends a split brain: the current master releases the VIPs, and {@code winner} becomes the only master. */
     void yieldTo(Node winner) {
-        release(master);
+        releaseAddresses(master);
         master = winner;
     }
 
-    private void release(Node node) {
+    private void releaseAddresses(Node node) {
         if (node.isPowered()) {
             node.host().run(forEachAddress("ip address delete %1$s/32 dev %3$s; ip address delete %2$s/128 dev %3$s"));
         }
     }
 
     private String forEachAddress(String command) {
-        return addresses.stream()
+        return floatingAddresses.stream()
                 .map(address -> command.formatted(
                         address.text(Family.V4), address.text(Family.V6), Network.device(address.net())))
                 .collect(Collectors.joining("\n", "", "\n"));

@@ -22,7 +22,7 @@ public final class BackgroundProcess implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 60;
 
     private final Process process;
-    private final List<String> said = new CopyOnWriteArrayList<>();
+    private final List<String> output = new CopyOnWriteArrayList<>();
     private final Semaphore newLines = new Semaphore(0);
     private final Thread reader;
 
@@ -31,15 +31,15 @@ public final class BackgroundProcess implements AutoCloseable {
         this.reader = Thread.ofVirtual().start(this::read);
     }
 
-    public static BackgroundProcess start(Path namespace, List<String> words) {
-        List<String> all = new ArrayList<>(List.of("nsenter", "--net=" + namespace, "--"));
-        all.addAll(words);
+    public static BackgroundProcess start(Path namespace, List<String> command) {
+        List<String> commandLine = new ArrayList<>(List.of("nsenter", "--net=" + namespace, "--"));
+        commandLine.addAll(command);
         try {
-            Process process = new ProcessBuilder(all).redirectErrorStream(true).start();
+            Process process = new ProcessBuilder(commandLine).redirectErrorStream(true).start();
             Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(process::destroy));
             return new BackgroundProcess(process);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -48,10 +48,10 @@ public final class BackgroundProcess implements AutoCloseable {
     }
 
     /** Returns the ids of the process and its descendants, with the descendants first. */
-    public List<Long> processes() {
-        List<Long> all = new ArrayList<>(List.of(pid()));
-        process.descendants().map(ProcessHandle::pid).forEach(all::add);
-        return all.reversed();
+    public List<Long> pids() {
+        List<Long> pids = new ArrayList<>(List.of(pid()));
+        process.descendants().map(ProcessHandle::pid).forEach(pids::add);
+        return pids.reversed();
     }
 
     public boolean isAlive() {
@@ -59,12 +59,12 @@ public final class BackgroundProcess implements AutoCloseable {
     }
 
     /** Returns the lines that the process has printed so far. */
-    public List<String> said() {
-        return List.copyOf(said);
+    public List<String> output() {
+        return List.copyOf(output);
     }
 
     /** Returns the CPU time used by all threads of the process, in nanoseconds. */
-    public long spent() {
+    public long cpuNanos() {
         try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid()), "task"))) {
             long sum = 0;
             for (Path thread : threads.toList()) {
@@ -72,8 +72,8 @@ public final class BackgroundProcess implements AutoCloseable {
                         Files.readString(thread.resolve("schedstat")).split(" ")[0]);
             }
             return sum;
-        } catch (IOException gone) {
-            throw new UncheckedIOException(gone);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -94,8 +94,8 @@ public final class BackgroundProcess implements AutoCloseable {
                     .mapToDouble(line -> Double.parseDouble(line.replaceAll("[^0-9]", "")) / 1024)
                     .findFirst()
                     .orElseThrow();
-        } catch (IOException gone) {
-            throw new UncheckedIOException(gone);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -103,15 +103,15 @@ public final class BackgroundProcess implements AutoCloseable {
      * Waits for a matching output line and returns it. Fails if the process exits first, or after a timeout. The error
      * message contains the whole output.
      */
-    public String await(Predicate<String> line) {
+    public String awaitLine(Predicate<String> matcher) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (true) {
-            Optional<String> found = said.stream().filter(line).findFirst();
+            Optional<String> found = output.stream().filter(matcher).findFirst();
             if (found.isPresent()) {
                 return found.get();
             }
             if (!process.isAlive() && !reader.isAlive() || System.nanoTime() > deadline) {
-                throw new IllegalStateException("the expected line did not appear; output: " + said);
+                throw new IllegalStateException("the expected line did not appear; output: " + output);
             }
             awaitNewLine();
         }
@@ -148,7 +148,7 @@ public final class BackgroundProcess implements AutoCloseable {
         try (BufferedReader lines =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
             lines.lines().forEach(line -> {
-                said.add(line);
+                output.add(line);
                 newLines.release();
             });
         } catch (IOException | UncheckedIOException closed) {

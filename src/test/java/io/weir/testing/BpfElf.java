@@ -63,25 +63,25 @@ public final class BpfElf {
         file = ByteBuffer.wrap(elf).order(ByteOrder.LITTLE_ENDIAN);
         sections = IntStream.range(0, file.getShort(0x3c))
                 .map(index -> file.getInt(0x28) + index * SECTION_BYTES)
-                .mapToObj(at -> new Section(
-                        file.getInt(at),
-                        file.getInt(at + 4),
-                        file.getInt(at + 24),
-                        file.getInt(at + 32),
-                        file.getInt(at + 40),
-                        file.getInt(at + 44)))
+                .mapToObj(offset -> new Section(
+                        file.getInt(offset),
+                        file.getInt(offset + 4),
+                        file.getInt(offset + 24),
+                        file.getInt(offset + 32),
+                        file.getInt(offset + 40),
+                        file.getInt(offset + 44)))
                 .toList();
         Section table = sections.stream()
                 .filter(section -> section.type() == SHT_SYMTAB)
                 .findFirst()
                 .orElseThrow();
-        for (int at = table.offset(); at < table.offset() + table.size(); at += SYMBOL_BYTES) {
+        for (int offset = table.offset(); offset < table.offset() + table.size(); offset += SYMBOL_BYTES) {
             symbols.add(new Symbol(
-                    string(table.link(), file.getInt(at)),
-                    file.get(at + 4) & 0xf,
-                    file.getShort(at + 6),
-                    file.getInt(at + 8),
-                    file.getInt(at + 16)));
+                    string(table.link(), file.getInt(offset)),
+                    file.get(offset + 4) & 0xf,
+                    file.getShort(offset + 6),
+                    file.getInt(offset + 8),
+                    file.getInt(offset + 16)));
         }
     }
 
@@ -99,12 +99,12 @@ public final class BpfElf {
     public List<Instruction> instructions(Function function) {
         return IntStream.range(0, function.size() / INSTRUCTION_BYTES)
                 .map(index -> position(function) + index * INSTRUCTION_BYTES)
-                .mapToObj(at -> new Instruction(
-                        file.get(at) & 0xff,
-                        file.get(at + 1) & 0xf,
-                        file.get(at + 1) >> 4 & 0xf,
-                        file.getShort(at + 2),
-                        file.getInt(at + 4)))
+                .mapToObj(offset -> new Instruction(
+                        file.get(offset) & 0xff,
+                        file.get(offset + 1) & 0xf,
+                        file.get(offset + 1) >> 4 & 0xf,
+                        file.getShort(offset + 2),
+                        file.getInt(offset + 4)))
                 .toList();
     }
 
@@ -113,17 +113,17 @@ public final class BpfElf {
         List<Instruction> code = instructions(function);
         List<Function> callees = new ArrayList<>();
         for (int index = 0; index < code.size(); index++) {
-            Instruction one = code.get(index);
-            int at = function.start() + index * INSTRUCTION_BYTES;
-            if (one.opcode() == CALL && one.source() == PSEUDO_CALL) {
+            Instruction instruction = code.get(index);
+            int offset = function.start() + index * INSTRUCTION_BYTES;
+            if (instruction.opcode() == CALL && instruction.source() == PSEUDO_CALL) {
                 // Find the called function. If the call has an ELF relocation, its immediate operand is relative to the
                 // relocation's symbol. Otherwise the operand is relative to the call instruction.
-                Symbol base = relocation(function.section(), at).orElse(new Symbol("", 0, function.section(), at, 0));
-                callees.add(functionAt(base.section(), base.value() + (one.immediate() + 1) * INSTRUCTION_BYTES));
-            } else if (one.opcode() == LOAD_WIDE) {
-                relocation(function.section(), at)
+                Symbol base = relocation(function.section(), offset).orElse(new Symbol("", 0, function.section(), offset, 0));
+                callees.add(functionAt(base.section(), base.value() + (instruction.immediate() + 1) * INSTRUCTION_BYTES));
+            } else if (instruction.opcode() == LOAD_WIDE) {
+                relocation(function.section(), offset)
                         .filter(base -> isText(base.section()))
-                        .ifPresent(base -> callees.add(functionAt(base.section(), base.value() + one.immediate())));
+                        .ifPresent(base -> callees.add(functionAt(base.section(), base.value() + instruction.immediate())));
             }
         }
         return callees.stream().distinct().toList();
@@ -133,7 +133,7 @@ public final class BpfElf {
      * Returns a copy of the object in which the named program is invalid. The program's first instruction reads the
      * uninitialized register r9, so every verifier rejects it.
      */
-    public byte[] withRefused(String name) {
+    public byte[] withInvalidProgram(String name) {
         Function program = functions().stream()
                 .filter(function -> function.name().equals(name))
                 .findFirst()
@@ -164,9 +164,9 @@ public final class BpfElf {
         return sections.stream()
                 .filter(table -> table.type() == SHT_REL && table.info() == section)
                 .flatMapToInt(table -> IntStream.iterate(
-                        table.offset(), at -> at < table.offset() + table.size(), at -> at + RELOCATION_BYTES))
+                        table.offset(), offset -> offset < table.offset() + table.size(), offset -> offset + RELOCATION_BYTES))
                 .boxed()
-                .collect(Collectors.toMap(file::getInt, at -> symbols.get(file.getInt(at + 12))));
+                .collect(Collectors.toMap(file::getInt, offset -> symbols.get(file.getInt(offset + 12))));
     }
 
     private boolean isText(int section) {

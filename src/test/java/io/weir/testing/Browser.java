@@ -17,11 +17,11 @@ import java.util.stream.Stream;
 /** A headless Chromium with one window, controlled by clicks and keys over the WebDriver protocol (W3C). */
 public final class Browser implements AutoCloseable {
 
-    private static final String FILES = "weir-browser";
-    private static final String ELEMENT = "element-6066-11e4-a52e-4f735466cecf";
+    private static final String PROFILE_PREFIX = "weir-browser";
+    private static final String ELEMENT_KEY = "element-6066-11e4-a52e-4f735466cecf";
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
-    private static final long SHORTEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-    private static final long LONGEST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long MIN_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Setting {@code session.restore_on_startup} to this value makes Chromium open a given list of URLs at startup. */
     private static final int OPEN_STARTUP_URLS = 4;
@@ -53,10 +53,10 @@ public final class Browser implements AutoCloseable {
         this.session = "/session/" + session;
     }
 
-    public static Browser open(Chromedriver.Place place) {
-        Leftovers.ofTheDead(FILES);
-        Path profile = Path.of(System.getProperty("java.io.tmpdir"), Leftovers.ownName(FILES));
-        Chromedriver driver = Chromedriver.start(place);
+    public static Browser open(Chromedriver.Namespace namespace) {
+        Leftovers.removeOrphans(PROFILE_PREFIX);
+        Path profile = Path.of(System.getProperty("java.io.tmpdir"), Leftovers.ownName(PROFILE_PREFIX));
+        Chromedriver driver = Chromedriver.start(namespace);
         try {
             List<String> arguments = List.of(
                     "--headless=new",
@@ -81,12 +81,12 @@ public final class Browser implements AutoCloseable {
                     "browserName", "chrome",
                     "goog:chromeOptions", Map.of("args", arguments, "prefs", preferences),
                     "goog:loggingPrefs", Map.of("browser", "ALL"));
-            JsonNode made = driver.call(
+            JsonNode response = driver.call(
                     "POST", "/session", Optional.of(Map.of("capabilities", Map.of("alwaysMatch", capabilities))));
-            return new Browser(driver, made.path("sessionId").asText());
-        } catch (RuntimeException failed) {
+            return new Browser(driver, response.path("sessionId").asText());
+        } catch (RuntimeException e) {
             driver.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -100,7 +100,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Sets the window size, and selects the dark or the light colour scheme. */
-    public void look(int width, int height, boolean dark) {
+    public void setViewport(int width, int height, boolean dark) {
         this.width = width;
         devTools(
                 "Emulation.setDeviceMetricsOverride",
@@ -116,7 +116,7 @@ public final class Browser implements AutoCloseable {
      * <p>When a timer fires early, the page's clock jumps ahead by the time saved. Between timers, the clock runs at
      * normal speed. Otherwise Weir's responses would seem slower than they are, and the page could report a timeout.
      */
-    public void hasten(int times) {
+    public void speedUpTimers(int factor) {
         devTools("Page.addScriptToEvaluateOnNewDocument", Map.of("source", """
                         const now = performance.now.bind(performance);
                         const wait = window.setTimeout;
@@ -129,10 +129,10 @@ public final class Browser implements AutoCloseable {
                             work(...rest);
                           }, time / %d);
                         };
-                        """.formatted(times)));
+                        """.formatted(factor)));
     }
 
-    public void go(String url) {
+    public void navigate(String url) {
         post("/url", Map.of("url", url));
     }
 
@@ -142,16 +142,16 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Waits until an expression is true. */
-    public void await(String what, String expression, Object... arguments) {
-        long began = System.nanoTime();
+    public void await(String description, String expression, Object... arguments) {
+        long startNanos = System.nanoTime();
         while (!run("return Boolean(" + expression + ")", arguments).asBoolean()) {
-            long waited = System.nanoTime() - began;
-            if (waited > TIMEOUT.toNanos()) {
-                throw new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + what
-                        + "; page text: " + text("body") + " " + complaints());
+            long elapsedNanos = System.nanoTime() - startNanos;
+            if (elapsedNanos > TIMEOUT.toNanos()) {
+                throw new AssertionError("timed out after " + TIMEOUT.toSeconds() + " s waiting until " + description
+                        + "; page text: " + text("body") + " " + consoleErrors());
             }
             // Poll less often as the wait gets longer. A poll is expensive, because it passes through three processes.
-            LockSupport.parkNanos(Math.clamp(waited / 3, SHORTEST_PAUSE_NANOS, LONGEST_PAUSE_NANOS));
+            LockSupport.parkNanos(Math.clamp(elapsedNanos / 3, MIN_POLL_NANOS, MAX_POLL_NANOS));
         }
     }
 
@@ -163,14 +163,14 @@ public final class Browser implements AutoCloseable {
                 .asText();
     }
 
-    public int number(String selector) {
+    public int count(String selector) {
         return run("return document.querySelectorAll(arguments[0]).length", selector)
                 .asInt();
     }
 
     private String find(String selector) {
         return post("/element", Map.of("using", "css selector", "value", selector))
-                .path(ELEMENT)
+                .path(ELEMENT_KEY)
                 .asText();
     }
 
@@ -194,7 +194,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** The errors, warnings and policy violations that the browser has logged since the last call. */
-    public List<String> complaints() {
+    public List<String> consoleErrors() {
         return post("/se/log", Map.of("type", "browser"))
                 .valueStream()
                 .filter(entry -> List.of("SEVERE", "WARNING")
@@ -204,25 +204,25 @@ public final class Browser implements AutoCloseable {
     }
 
     /** Saves a screenshot of the whole page under target/. */
-    public Path keep(String name) {
+    public Path saveScreenshot(String name) {
         JsonNode height = run("return document.documentElement.scrollHeight");
-        Map<String, Object> whole = Map.of("x", 0, "y", 0, "width", width, "height", height.asInt(), "scale", 1);
-        JsonNode picture = devTools(
+        Map<String, Object> clip = Map.of("x", 0, "y", 0, "width", width, "height", height.asInt(), "scale", 1);
+        JsonNode screenshot = devTools(
                 "Page.captureScreenshot",
-                Map.of("captureBeyondViewport", true, "clip", whole, "optimizeForSpeed", true));
+                Map.of("captureBeyondViewport", true, "clip", clip, "optimizeForSpeed", true));
         Path file = Path.of("target", "dashboard", name + ".png");
         try {
             Files.createDirectories(file.getParent());
             return Files.write(
-                    file, Base64.getDecoder().decode(picture.path("data").asText()));
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+                    file, Base64.getDecoder().decode(screenshot.path("data").asText()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     @Override
     public void close() {
         driver.close();
-        Leftovers.remove(Leftovers.ownName(FILES));
+        Leftovers.remove(Leftovers.ownName(PROFILE_PREFIX));
     }
 }

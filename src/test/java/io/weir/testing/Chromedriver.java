@@ -28,45 +28,45 @@ public final class Chromedriver implements AutoCloseable {
     private static final Pattern STARTED = Pattern.compile("started successfully on port (\\d+)");
     private static final int TIMEOUT_MS = 30_000;
 
-    private final Place place;
+    private final Namespace namespace;
     private final Process process;
     private final String url;
 
-    private Chromedriver(Place place, Process process, String url) {
-        this.place = place;
+    private Chromedriver(Namespace namespace, Process process, String url) {
+        this.namespace = namespace;
         this.process = process;
         this.url = url;
     }
 
     /** The network namespace in which the browser runs. */
-    public interface Place {
+    public interface Namespace {
 
         /** The network namespace of this process. */
-        Place HERE = new Place() {
+        Namespace CURRENT = new Namespace() {
             @Override
-            public List<String> words(List<String> program) {
+            public List<String> command(List<String> program) {
                 return program;
             }
 
             @Override
-            public <T> T in(Callable<T> work) {
+            public <T> T in(Callable<T> task) {
                 try {
-                    return work.call();
-                } catch (Exception failed) {
-                    throw new IllegalStateException(failed);
+                    return task.call();
+                } catch (Exception e) {
+                    throw new IllegalStateException(e);
                 }
             }
         };
 
         /** Returns the command line that runs a program in this network namespace. */
-        List<String> words(List<String> program);
+        List<String> command(List<String> program);
 
         /** Runs work on a thread in this network namespace. */
-        <T> T in(Callable<T> work);
+        <T> T in(Callable<T> task);
     }
 
-    static Chromedriver start(Place place) {
-        List<String> words = place.words(List.of(
+    static Chromedriver start(Namespace namespace) {
+        List<String> command = namespace.command(List.of(
                 "unshare",
                 "--pid",
                 "--mount-proc",
@@ -77,35 +77,35 @@ public final class Chromedriver implements AutoCloseable {
                 "chromedriver --port=0 </dev/null & read -r _"));
         try {
             Process process =
-                    new ProcessBuilder(words).redirectErrorStream(true).start();
+                    new ProcessBuilder(command).redirectErrorStream(true).start();
             try {
-                return new Chromedriver(place, process, "http://127.0.0.1:" + port(process));
-            } catch (IOException | RuntimeException failed) {
+                return new Chromedriver(namespace, process, "http://127.0.0.1:" + readPort(process));
+            } catch (IOException | RuntimeException e) {
                 process.destroyForcibly();
-                throw failed;
+                throw e;
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
-    private static int port(Process process) throws IOException {
-        BufferedReader said =
+    private static int readPort(Process process) throws IOException {
+        BufferedReader reader =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
-        StringBuilder all = new StringBuilder();
-        for (String line = said.readLine(); line != null; line = said.readLine()) {
-            all.append(line).append('\n');
+        StringBuilder output = new StringBuilder();
+        for (String line = reader.readLine(); line != null; line = reader.readLine()) {
+            output.append(line).append('\n');
             Matcher started = STARTED.matcher(line);
             if (started.find()) {
                 return Integer.parseInt(started.group(1));
             }
         }
-        throw new IOException("chromedriver does not start: " + all);
+        throw new IOException("chromedriver does not start: " + output);
     }
 
     /** Sends a WebDriver command, and returns the "value" field of the response. */
     JsonNode call(String method, String path, Optional<Object> body) {
-        return place.in(() -> {
+        return namespace.in(() -> {
             HttpURLConnection connection =
                     (HttpURLConnection) URI.create(url + path).toURL().openConnection();
             connection.setRequestMethod(method);
@@ -118,10 +118,10 @@ public final class Chromedriver implements AutoCloseable {
                     out.write(JSON.writeValueAsBytes(body.get()));
                 }
             }
-            boolean isGood = connection.getResponseCode() < 400;
-            try (InputStream in = isGood ? connection.getInputStream() : connection.getErrorStream()) {
+            boolean isSuccess = connection.getResponseCode() < 400;
+            try (InputStream in = isSuccess ? connection.getInputStream() : connection.getErrorStream()) {
                 JsonNode value = JSON.readTree(in).path("value");
-                if (!isGood) {
+                if (!isSuccess) {
                     throw new IllegalStateException(
                             method + " " + path + ": " + value.path("message").asText());
                 }
@@ -134,7 +134,7 @@ public final class Chromedriver implements AutoCloseable {
     public void close() {
         try {
             process.getOutputStream().close(); // closing the pipe ends the PID namespace's init process
-        } catch (IOException gone) {
+        } catch (IOException ignored) {
             // The process has already exited.
         }
         process.onExit().join();

@@ -17,17 +17,17 @@ public final class Clang {
     private Clang() {}
 
     /** Compiles source text to a BPF object. {@code bpf/} is on the include path. */
-    public static byte[] object(String source, String... flags) {
-        List<String> words = new ArrayList<>(List.of("-O2", "-g", "-Wall", "-target", "bpf", "-mcpu=v3", "-I", "bpf"));
-        words.addAll(List.of(
+    public static byte[] compileBpf(String source, String... flags) {
+        List<String> arguments = new ArrayList<>(List.of("-O2", "-g", "-Wall", "-target", "bpf", "-mcpu=v3", "-I", "bpf"));
+        arguments.addAll(List.of(
                 "-I", "/usr/include/" + System.getProperty("os.arch").replace("amd64", "x86_64") + "-linux-gnu"));
-        words.addAll(List.of(flags));
-        words.add("-c");
-        return compile(source, words);
+        arguments.addAll(List.of(flags));
+        arguments.add("-c");
+        return compile(source, arguments);
     }
 
     /** Compiles source text for this machine, runs it, and returns its output. */
-    public static String printed(String source) {
+    public static String compileAndRun(String source) {
         try {
             Path program = Files.createTempFile("printed", "");
             try {
@@ -37,30 +37,30 @@ public final class Clang {
             } finally {
                 Files.delete(program);
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static byte[] compile(String source, List<String> flags) {
         try {
             Path directory = Files.createTempDirectory("clang");
-            Path in = directory.resolve("source.c");
-            Path out = directory.resolve("out");
+            Path sourceFile = directory.resolve("source.c");
+            Path outputFile = directory.resolve("out");
             try {
-                Files.writeString(in, source);
-                List<String> words = new ArrayList<>(List.of(compiler()));
-                words.addAll(flags);
-                words.addAll(List.of(in.toString(), "-o", out.toString()));
-                Run.command(words.toArray(String[]::new));
-                return Files.readAllBytes(out);
+                Files.writeString(sourceFile, source);
+                List<String> arguments = new ArrayList<>(List.of(compiler()));
+                arguments.addAll(flags);
+                arguments.addAll(List.of(sourceFile.toString(), "-o", outputFile.toString()));
+                Run.command(arguments.toArray(String[]::new));
+                return Files.readAllBytes(outputFile);
             } finally {
-                Files.deleteIfExists(in);
-                Files.deleteIfExists(out);
+                Files.deleteIfExists(sourceFile);
+                Files.deleteIfExists(outputFile);
                 Files.delete(directory);
             }
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

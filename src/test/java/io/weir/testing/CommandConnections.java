@@ -25,19 +25,19 @@ final class CommandConnections {
         URL.setURLStreamHandlerFactory(protocol -> protocol.equals("http") ? handler : null);
     }
 
-    private final List<URLConnection> opened = new CopyOnWriteArrayList<>();
+    private final List<URLConnection> connections = new CopyOnWriteArrayList<>();
 
     /** Tracks the connections that this thread and its child threads open from now on. */
-    void watchThisThread() {
+    void trackCurrentThread() {
         CURRENT.set(this);
     }
 
     /** Closes the responses that are still being read. */
     void close() {
-        for (URLConnection connection : opened) {
+        for (URLConnection connection : connections) {
             try {
                 connection.getInputStream().close();
-            } catch (IOException ended) {
+            } catch (IOException ignored) {
                 // The request has failed, so there is no response to close.
             }
         }
@@ -66,12 +66,12 @@ final class CommandConnections {
 
         @Override
         protected URLConnection openConnection(URL url) throws IOException {
-            return watched(withOriginalHandler(url).openConnection());
+            return track(withOriginalHandler(url).openConnection());
         }
 
         @Override
         protected URLConnection openConnection(URL url, Proxy proxy) throws IOException {
-            return watched(withOriginalHandler(url).openConnection(proxy));
+            return track(withOriginalHandler(url).openConnection(proxy));
         }
 
         @SuppressWarnings("deprecation") // only this deprecated constructor can copy another URL's protocol handler
@@ -79,11 +79,11 @@ final class CommandConnections {
             return new URL(original, url.toExternalForm());
         }
 
-        private static URLConnection watched(URLConnection connection) {
-            CommandConnections command = CURRENT.get();
-            if (command != null) {
+        private static URLConnection track(URLConnection connection) {
+            CommandConnections tracker = CURRENT.get();
+            if (tracker != null) {
                 connection.setRequestProperty("Connection", "close");
-                command.opened.add(connection);
+                tracker.connections.add(connection);
             }
             return connection;
         }

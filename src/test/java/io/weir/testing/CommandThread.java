@@ -31,7 +31,7 @@ final class CommandThread extends Process {
             try (PrintWriter out = writer(output);
                     PrintWriter err = writer(errors)) {
                 Libc.enterNetworkNamespace(namespace.toString());
-                connections.watchThisThread();
+                connections.trackCurrentThread();
                 status = new Cli(new LocalServices(), out, err).run(arguments);
             }
         });
@@ -40,8 +40,8 @@ final class CommandThread extends Process {
     private static Pipe pipe() {
         try {
             return Pipe.open();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -22,18 +22,18 @@ public final class FakeCounts implements DataPathCounts {
      * Sets a target's counters, as if the target had received {@code packets} packets and sent half as many. Each
      * packet has 100 bytes.
      */
-    public void put(int index, long active, long packets) {
-        targets.put(index, traffic(active, packets));
+    public void put(int targetIndex, long active, long packets) {
+        targets.put(targetIndex, traffic(active, packets));
     }
 
     /** Sets a target's counters to one open connection, no packets to the target, and {@code packets} replies. */
-    public void putReplies(int index, long packets) {
-        targets.put(index, new Traffic(1, new Volume(0, 0), new Volume(packets, packets * 100)));
+    public void putReplies(int targetIndex, long packets) {
+        targets.put(targetIndex, new Traffic(1, new Volume(0, 0), new Volume(packets, packets * 100)));
     }
 
     /** Sets the counters for the traffic between one proxy and one target. */
-    public void put(int proxy, int index, long active, long packets) {
-        byProxy.put(new Place(proxy, index), traffic(active, packets));
+    public void put(int proxy, int targetIndex, long active, long packets) {
+        byProxy.put(new Place(proxy, targetIndex), traffic(active, packets));
     }
 
     private static Traffic traffic(long active, long packets) {
@@ -46,15 +46,15 @@ public final class FakeCounts implements DataPathCounts {
     }
 
     /** Sets the numbers of opened and active connections between one proxy and one target. */
-    public void connect(int proxy, int index, long opened, long active) {
-        connections.put(new Place(proxy, index), new Connections(opened, active));
+    public void putConnections(int proxy, int targetIndex, long opened, long active) {
+        connections.put(new Place(proxy, targetIndex), new Connections(opened, active));
     }
 
     @Override
     public Map<Integer, Traffic> targets(Set<Integer> indices) {
-        Map<Integer, Traffic> found = new HashMap<>(targets);
-        found.keySet().retainAll(indices);
-        return found;
+        Map<Integer, Traffic> selected = new HashMap<>(targets);
+        selected.keySet().retainAll(indices);
+        return selected;
     }
 
     @Override

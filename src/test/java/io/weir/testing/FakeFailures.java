@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /** A fake that reports the connection failures that a test adds to it. */
 public final class FakeFailures implements FailureSource {
 
-    public final Queue<FailedConnection> waiting = new ConcurrentLinkedQueue<>();
+    public final Queue<FailedConnection> queue = new ConcurrentLinkedQueue<>();
     public volatile long omitted;
 
     public void add(Failure failure, int clientPort, Instant time) {
@@ -26,7 +26,7 @@ public final class FakeFailures implements FailureSource {
     }
 
     public void add(Protocol protocol, Failure failure, int clientPort, Instant time) {
-        waiting.add(new FailedConnection(
+        queue.add(new FailedConnection(
                 time,
                 protocol,
                 new Flow.Peer(IpAddress.parse("198.51.100.7"), clientPort),
@@ -40,7 +40,7 @@ public final class FakeFailures implements FailureSource {
 
     @Override
     public void read(Consumer<FailedConnection> reader) {
-        for (FailedConnection next = waiting.poll(); next != null; next = waiting.poll()) {
+        for (FailedConnection next = queue.poll(); next != null; next = queue.poll()) {
             reader.accept(next);
         }
     }
@@ -51,7 +51,7 @@ public final class FakeFailures implements FailureSource {
     }
 
     @Override
-    public List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit) {
+    public List<FailedConnection> pending(Predicate<FailedConnection> filter, int limit) {
         return List.of();
     }
 }

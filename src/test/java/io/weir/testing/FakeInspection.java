@@ -5,7 +5,7 @@ import io.weir.model.IpAddress;
 import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
-import io.weir.stats.diagnosis.Question;
+import io.weir.stats.diagnosis.ExplainQuery;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -15,7 +15,7 @@ import java.util.logging.Filter;
 public final class FakeInspection implements Inspection {
 
     @Override
-    public Prediction predict(Question question, int interfaceIndex) {
+    public Prediction predict(ExplainQuery query, int interfaceIndex) {
         return new Prediction(
                 Optional.empty(),
                 Optional.empty(),

@@ -15,7 +15,7 @@ final class KernelCondition implements ExecutionCondition {
 
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {
-        Optional<String> missing = missing();
+        Optional<String> missing = missingRequirement();
         if (missing.isEmpty()) {
             return ConditionEvaluationResult.enabled("root and a BPF file system are available");
         }
@@ -25,7 +25,7 @@ final class KernelCondition implements ExecutionCondition {
         return ConditionEvaluationResult.disabled("lacks " + missing.get());
     }
 
-    private static Optional<String> missing() {
+    private static Optional<String> missingRequirement() {
         try {
             if (!Files.readAllLines(Path.of("/proc/self/status")).stream()
                     .anyMatch(line -> line.matches("Uid:\\s+\\d+\\s+0\\s.*"))) {

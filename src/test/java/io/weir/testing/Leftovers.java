@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  */
 public final class Leftovers {
 
-    private static final Path NAMESPACES = Path.of("/run/netns");
-    private static final Path BPF = Path.of("/sys/fs/bpf");
-    private static final Path FILES = Path.of(System.getProperty("java.io.tmpdir"));
-    private static final Path RUN = Path.of("/run");
+    private static final Path NETNS_DIR = Path.of("/run/netns");
+    private static final Path BPF_FS = Path.of("/sys/fs/bpf");
+    private static final Path TEMP_DIR = Path.of(System.getProperty("java.io.tmpdir"));
+    private static final Path RUN_DIR = Path.of("/run");
 
     private Leftovers() {}
 
@@ -28,15 +28,15 @@ public final class Leftovers {
     }
 
     /** Removes the network namespaces, BPF pins and files that dead test processes have left behind. */
-    public static void ofTheDead(String prefix) {
-        Stream.of(NAMESPACES, BPF, FILES)
+    public static void removeOrphans(String prefix) {
+        Stream.of(NETNS_DIR, BPF_FS, TEMP_DIR)
                 .flatMap(directory -> children(directory).stream())
                 .map(Leftovers::name)
                 .filter(name -> name.matches(prefix + "-[0-9]{1,9}(-.*)?"))
                 .map(name -> name.substring(prefix.length() + 1).split("-")[0])
                 .distinct()
-                .filter(process -> ProcessHandle.of(Long.parseLong(process)).isEmpty())
-                .forEach(process -> remove(prefix + "-" + process));
+                .filter(pid -> ProcessHandle.of(Long.parseLong(pid)).isEmpty())
+                .forEach(pid -> remove(prefix + "-" + pid));
     }
 
     /**
@@ -44,21 +44,21 @@ public final class Leftovers {
      * processes in the removed namespaces.
      */
     public static void remove(String name) {
-        removeNamespaces(children(NAMESPACES).stream()
-                .filter(namespace -> isOf(name(namespace), name))
+        removeNamespaces(children(NETNS_DIR).stream()
+                .filter(namespace -> matchesName(name(namespace), name))
                 .toList());
-        for (Path directory : List.of(BPF, FILES)) {
-            children(directory).stream().filter(path -> isOf(name(path), name)).forEach(Leftovers::removeTree);
+        for (Path directory : List.of(BPF_FS, TEMP_DIR)) {
+            children(directory).stream().filter(path -> matchesName(name(path), name)).forEach(Leftovers::removeTree);
         }
         // Also remove the test's files in /run/weir. They are named after the whole BPF pin path, which contains the
         // test's name. So look for the test's name anywhere in a file name.
-        tree(RUN.resolve("weir")).stream()
+        tree(RUN_DIR.resolve("weir")).stream()
                 .filter(path -> name(path).matches(".*" + name + "([^0-9].*)?"))
                 .forEach(Leftovers::removeTree);
     }
 
-    private static boolean isOf(String found, String name) {
-        return found.equals(name) || found.startsWith(name + "-");
+    private static boolean matchesName(String candidate, String name) {
+        return candidate.equals(name) || candidate.startsWith(name + "-");
     }
 
     private static void removeNamespaces(List<Path> namespaces) {
@@ -97,8 +97,8 @@ public final class Leftovers {
         }
         try (Stream<Path> children = Files.list(directory)) {
             return children.toList();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -114,8 +114,8 @@ public final class Leftovers {
         children(root).forEach(Leftovers::removeTree);
         try {
             Files.deleteIfExists(root);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

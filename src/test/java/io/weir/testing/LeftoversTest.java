@@ -14,49 +14,49 @@ import org.junit.jupiter.api.Test;
 class LeftoversTest {
 
     private static final String PREFIX = "weirleft";
-    private static final Path FILES = Path.of(System.getProperty("java.io.tmpdir"));
+    private static final Path TEMP_DIR = Path.of(System.getProperty("java.io.tmpdir"));
     private static final long TIMEOUT_SECONDS = 30;
 
     @Test
     void the_cleanup_removes_only_the_resources_of_dead_processes() throws Exception {
-        Process maker = new ProcessBuilder("sleep", "600").start();
-        String dead = PREFIX + "-" + maker.pid();
-        String living = Leftovers.ownName(PREFIX);
+        Process owner = new ProcessBuilder("sleep", "600").start();
+        String deadName = PREFIX + "-" + owner.pid();
+        String liveName = Leftovers.ownName(PREFIX);
         try {
-            make(dead);
-            make(living);
-            Process guest = new ProcessBuilder("nsenter", "--net=" + namespace(dead), "sleep", "600").start();
-            awaitGuest(dead);
+            createResources(deadName);
+            createResources(liveName);
+            Process namespaceProcess = new ProcessBuilder("nsenter", "--net=" + namespace(deadName), "sleep", "600").start();
+            awaitProcessInNamespace(deadName);
 
-            maker.destroyForcibly().waitFor();
-            Leftovers.ofTheDead(PREFIX);
+            owner.destroyForcibly().waitFor();
+            Leftovers.removeOrphans(PREFIX);
 
-            assertThat(guest.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
-            assertThat(places(dead)).noneMatch(Files::exists);
-            assertThat(places(living)).allMatch(Files::exists);
+            assertThat(namespaceProcess.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(resourcePaths(deadName)).noneMatch(Files::exists);
+            assertThat(resourcePaths(liveName)).allMatch(Files::exists);
         } finally {
-            maker.destroyForcibly();
-            Leftovers.remove(dead);
-            Leftovers.remove(living);
+            owner.destroyForcibly();
+            Leftovers.remove(deadName);
+            Leftovers.remove(liveName);
         }
-        assertThat(places(living)).noneMatch(Files::exists);
+        assertThat(resourcePaths(liveName)).noneMatch(Files::exists);
     }
 
     private static Path namespace(String name) {
         return Path.of("/run/netns", name + "-host");
     }
 
-    private static List<Path> places(String name) {
-        return List.of(namespace(name), Path.of("/sys/fs/bpf", name), FILES.resolve(name + "-file"));
+    private static List<Path> resourcePaths(String name) {
+        return List.of(namespace(name), Path.of("/sys/fs/bpf", name), TEMP_DIR.resolve(name + "-file"));
     }
 
-    private static void make(String name) throws IOException {
+    private static void createResources(String name) throws IOException {
         Run.command("ip", "netns", "add", name + "-host");
         Files.createDirectories(Path.of("/sys/fs/bpf", name, "maps"));
-        Files.writeString(FILES.resolve(name + "-file"), "left");
+        Files.writeString(TEMP_DIR.resolve(name + "-file"), "left");
     }
 
-    private static void awaitGuest(String name) {
+    private static void awaitProcessInNamespace(String name) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (Run.command("ip", "netns", "pids", name + "-host").isBlank()) {
             assertThat(System.nanoTime()).as("timed out waiting for a process in the namespace").isLessThan(deadline);

@@ -42,14 +42,14 @@ import java.util.function.Predicate;
  */
 public final class MemoryDataplane implements Dataplane {
 
-    public static final Endpoint FIRST = Endpoint.of("10.0.0.1", 80);
+    public static final Endpoint FIRST_TARGET = Endpoint.of("10.0.0.1", 80);
 
     /** A configuration for tests: a proxy with two targets. */
     public static final Desired TWO_TARGETS = new Desired(
             List.of(new Proxy(
                     "web",
                     new Listen(List.of("eth0"), 80, Optional.empty(), Set.of(Protocol.TCP)),
-                    new Group(List.of(Target.of(FIRST, 50), Target.of(Endpoint.of("10.0.0.2", 80), 50))),
+                    new Group(List.of(Target.of(FIRST_TARGET, 50), Target.of(Endpoint.of("10.0.0.2", 80), 50))),
                     List.of(),
                     List.of(),
                     false,
@@ -69,29 +69,29 @@ public final class MemoryDataplane implements Dataplane {
     public final Queue<Write> writes = new ConcurrentLinkedQueue<>();
 
     /** Selects the writes that are to fail. */
-    public volatile Predicate<Write> refuses = write -> false;
+    public volatile Predicate<Write> failsWrite = write -> false;
 
     /** The error message of a failed write. */
-    public volatile Function<Write, String> refusal =
+    public volatile Function<Write, String> failureMessage =
             write -> "the kernel refused " + write.getClass().getSimpleName();
 
     /** Matching writes take effect but still throw an exception, to simulate a spurious error. */
-    public volatile Predicate<Write> lies = write -> false;
+    public volatile Predicate<Write> failsAfterWrite = write -> false;
 
     public volatile boolean unreadable;
 
     /** If true, the consistency check accepts references to empty target groups. See {@link #strict}. */
-    public volatile boolean emptyGroups;
+    public volatile boolean allowsEmptyGroups;
 
     /** A latch that blocks every write until it is released. */
-    public volatile CountDownLatch gate = new CountDownLatch(0);
+    public volatile CountDownLatch writeLatch = new CountDownLatch(0);
 
     public volatile Runnable afterWrite = () -> {};
     public volatile Runnable onNetworkChange = () -> {};
 
     private final boolean isStrict;
     private final Map<String, Attachment> attachments;
-    private final Map<Slots, Set<Integer>> distinct = new HashMap<>();
+    private final Map<Slots, Set<Integer>> targetIndexCache = new HashMap<>();
 
     /** Creates a fake data path that reports no attached interfaces. */
     public MemoryDataplane() {
@@ -139,29 +139,29 @@ public final class MemoryDataplane implements Dataplane {
     @Override
     public void apply(Write write) {
         try {
-            gate.await();
+            writeLatch.await();
         } catch (InterruptedException interrupted) {
             throw new IllegalStateException(interrupted);
         }
-        if (refuses.test(write)) {
-            throw new DataplaneException(refusal.apply(write), 1);
+        if (failsWrite.test(write)) {
+            throw new DataplaneException(failureMessage.apply(write), 1);
         }
-        carryOut(write);
+        updateTables(write);
         writes.add(write);
         if (isStrict) {
-            check(write);
+            checkReferences(write);
         }
         afterWrite.run();
-        if (lies.test(write)) {
+        if (failsAfterWrite.test(write)) {
             throw new DataplaneException("timed out after " + write.getClass().getSimpleName(), 110);
         }
     }
 
-    private void carryOut(Write write) {
+    private void updateTables(Write write) {
         switch (write) {
             case Write.PutTarget put -> targets.put(put.index(), put.endpoint());
             case Write.RemoveTarget remove -> targets.remove(remove.index());
-            case Write.PutSlots put -> fill(put);
+            case Write.PutSlots put -> putSlots(put);
             case Write.PutGroup put -> {
                 if (put.slice().equals(Slice.EMPTY)) {
                     groups.remove(put.group());
@@ -183,7 +183,7 @@ public final class MemoryDataplane implements Dataplane {
         }
     }
 
-    private void fill(Write.PutSlots put) {
+    private void putSlots(Write.PutSlots put) {
         slots.keySet().stream().filter(other -> overlaps(other, put.slice())).forEach(other -> {
             if (isStrict && groups.containsValue(other) && !put.slots().equals(slots.get(other))) {
                 throw new AssertionError(put.slice() + " overwrites " + other + ", which a group points at");
@@ -193,18 +193,18 @@ public final class MemoryDataplane implements Dataplane {
         slots.put(put.slice(), put.slots());
     }
 
-    private static boolean overlaps(Slice one, Slice other) {
-        return one.offset() < other.offset() + other.size() && other.offset() < one.offset() + one.size();
+    private static boolean overlaps(Slice slice, Slice other) {
+        return slice.offset() < other.offset() + other.size() && other.offset() < slice.offset() + slice.size();
     }
 
-    private void check(Write write) {
+    private void checkReferences(Write write) {
         groups.forEach((key, slice) -> {
-            Slots filled = slots.get(slice);
-            if (filled == null) {
+            Slots groupSlots = slots.get(slice);
+            if (groupSlots == null) {
                 throw new AssertionError(
                         "after " + write + ": " + key + " points at " + slice + ", which is not filled");
             }
-            for (int target : distinct(filled)) {
+            for (int target : targetIndices(groupSlots)) {
                 if (!targets.containsKey(target)) {
                     throw new AssertionError(
                             "after " + write + ": " + key + " leads to target " + target + ", not set");
@@ -216,29 +216,29 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     private void checkGroup(Write write, Object key, int group) {
-        boolean set = groups.containsKey(new GroupKey(group, Family.V4))
+        boolean exists = groups.containsKey(new GroupKey(group, Family.V4))
                 || groups.containsKey(new GroupKey(group, Family.V6));
-        if (!set && !emptyGroups) {
+        if (!exists && !allowsEmptyGroups) {
             throw new AssertionError(
                     "after " + write + ": " + key + " points at group " + group + ", which is not set");
         }
     }
 
     /** Returns the group's targets that can get new connections. */
-    public Set<Endpoint> reachable(int group) {
+    public Set<Endpoint> reachableTargets(int group) {
         Set<Endpoint> endpoints = new TreeSet<>();
         for (Family family : Family.values()) {
             Slice slice = groups.get(new GroupKey(group, family));
             if (slice != null) {
-                distinct(slots.get(slice)).forEach(index -> endpoints.add(targets.get(index)));
+                targetIndices(slots.get(slice)).forEach(index -> endpoints.add(targets.get(index)));
             }
         }
         return endpoints;
     }
 
-    private Set<Integer> distinct(Slots filled) {
-        return distinct.computeIfAbsent(
-                filled,
+    private Set<Integer> targetIndices(Slots groupSlots) {
+        return targetIndexCache.computeIfAbsent(
+                groupSlots,
                 key -> new TreeSet<>(Arrays.stream(key.toArray()).boxed().toList()));
     }
 
@@ -264,10 +264,10 @@ public final class MemoryDataplane implements Dataplane {
     }
 
     @Override
-    public void tidy() {}
+    public void removeUnused() {}
 
     @Override
-    public Optional<String> loadDelayedBinding() {
+    public Optional<String> loadSniPrograms() {
         return Optional.empty();
     }
 }

@@ -28,7 +28,7 @@ public final class Namespaces implements AutoCloseable {
     }
 
     /** Makes a network namespace with lo up and forwarding off, and returns its path. */
-    public Path make(String role) {
+    public Path create(String role) {
         String name = prefix + role;
         Run.command("ip", "netns", "add", name);
         names.add(name);
@@ -42,8 +42,8 @@ public final class Namespaces implements AutoCloseable {
     }
 
     /** Runs a shell command in a namespace. The command sees the host's /sys, which contains the BPF pins. */
-    public String in(String role, String line) {
-        return Run.command("nsenter", "--net=" + path(role), "sh", "-ec", line);
+    public String run(String role, String command) {
+        return Run.command("nsenter", "--net=" + path(role), "sh", "-ec", command);
     }
 
     /** Connects two namespaces by a veth pair, and brings it up. Checksum and segmentation offloads are off. */
@@ -63,7 +63,7 @@ public final class Namespaces implements AutoCloseable {
                 "netns",
                 prefix + otherRole);
         for (String[] end : new String[][] {{role, device}, {otherRole, otherDevice}}) {
-            in(
+            run(
                     end[0],
                     "ip link set " + end[1] + " up; ethtool -K " + end[1]
                             + " tx off tso off gso off gro on >/dev/null");
@@ -98,8 +98,8 @@ public final class Namespaces implements AutoCloseable {
                 }
                 return true;
             });
-        } catch (Exception failed) {
-            throw new IllegalStateException("cannot set " + List.of(settings) + " in " + namespace, failed);
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot set " + List.of(settings) + " in " + namespace, e);
         }
     }
 }

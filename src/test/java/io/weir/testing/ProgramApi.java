@@ -69,17 +69,17 @@ public final class ProgramApi {
     /** Returns all members of the API in sorted order. */
     public static SortedSet<String> lines() {
         SortedSet<String> lines = new TreeSet<>();
-        Deque<String> open = new ArrayDeque<>(ROOTS);
+        Deque<String> pending = new ArrayDeque<>(ROOTS);
         Set<String> seen = new TreeSet<>(ROOTS);
-        while (!open.isEmpty()) {
-            for (String line : members(type(open.pop()))) {
+        while (!pending.isEmpty()) {
+            for (String line : members(type(pending.pop()))) {
                 lines.add(line);
                 TYPE.matcher(line)
                         .results()
-                        .map(found -> found.group())
+                        .map(match -> match.group())
                         .filter(ProgramApi::isType)
                         .filter(seen::add)
-                        .forEach(open::push);
+                        .forEach(pending::push);
             }
         }
         return lines;
@@ -94,21 +94,21 @@ public final class ProgramApi {
                 .map(Field::toGenericString);
         Stream<Executable> executables =
                 Stream.concat(Arrays.stream(type.getDeclaredConstructors()), Arrays.stream(type.getDeclaredMethods()));
-        Stream<String> kinds = Stream.concat(
+        Stream<String> relatedTypes = Stream.concat(
                         Stream.ofNullable(type.getPermittedSubclasses()).flatMap(Arrays::stream),
                         Arrays.stream(type.getDeclaredClasses()))
-                .filter(kind -> Modifier.isPublic(kind.getModifiers()))
-                .map(kind -> name(type) + " has " + name(kind));
+                .filter(related -> Modifier.isPublic(related.getModifiers()))
+                .map(related -> name(type) + " has " + name(related));
         // A record's components are part of the API. A record pattern must list all components, so a new component
         // breaks source compatibility.
         Stream<String> components = Stream.ofNullable(type.getRecordComponents())
-                .map(all -> Arrays.stream(all)
+                .map(recordComponents -> Arrays.stream(recordComponents)
                         .map(RecordComponent::getName)
                         .collect(Collectors.joining(", ", "record " + name(type) + "(", ")")));
         return Stream.of(
                         components,
                         supertypes,
-                        kinds,
+                        relatedTypes,
                         fields,
                         executables
                                 .filter(member -> Modifier.isPublic(member.getModifiers()) && !member.isSynthetic())
@@ -140,7 +140,7 @@ public final class ProgramApi {
         try {
             type(name);
             return true;
-        } catch (IllegalStateException notOne) {
+        } catch (IllegalStateException e) {
             return false;
         }
     }

@@ -18,16 +18,16 @@ public final class Run {
     private Run() {}
 
     /** Runs a command that must succeed, and returns its output. */
-    public static String command(String... words) {
-        return withInput("", words);
+    public static String command(String... command) {
+        return withInput("", command);
     }
 
     /** Runs a command that must succeed, with a short text as its input, and returns its output. */
-    public static String withInput(String input, String... words) {
-        Result result = run(input, words);
+    public static String withInput(String input, String... command) {
+        Result result = run(input, command);
         if (result.status() != 0) {
             throw new IllegalStateException(
-                    (String.join(" ", words) + " " + input).strip() + " failed: " + result.output());
+                    (String.join(" ", command) + " " + input).strip() + " failed: " + result.output());
         }
         return result.output().replace(NAMESPACE_RACE, "");
     }
@@ -37,28 +37,28 @@ public final class Run {
         return command("sh", "-ec", line);
     }
 
-    public static int status(String... words) {
-        return run("", words).status();
+    public static int status(String... command) {
+        return run("", command).status();
     }
 
     /** Runs a command with a short text as its input, and returns its exit status. */
-    static int statusWithInput(String input, String... words) {
-        return run(input, words).status();
+    static int statusWithInput(String input, String... command) {
+        return run(input, command).status();
     }
 
     private record Result(int status, String output) {}
 
-    private static Result run(String input, String... words) {
+    private static Result run(String input, String... command) {
         try {
             Process process =
-                    new ProcessBuilder(List.of(words)).redirectErrorStream(true).start();
+                    new ProcessBuilder(List.of(command)).redirectErrorStream(true).start();
             try (OutputStream stream = process.getOutputStream()) {
                 stream.write(input.getBytes(StandardCharsets.UTF_8));
             }
             String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             return new Result(process.waitFor(), output);
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(interrupted);

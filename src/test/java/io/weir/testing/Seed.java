@@ -14,7 +14,7 @@ import java.util.stream.LongStream;
 public final class Seed {
 
     private static final String PROPERTY = "seed";
-    private static final long IN_CI = 1;
+    private static final long CI_SEED = 1;
 
     private static final boolean IS_CI = "true".equals(System.getenv("CI"));
 
@@ -22,7 +22,7 @@ public final class Seed {
      * Quick runs execute 1/10 of the random test cases, and CI executes 1/8. CI repeats the same seeds every time, so
      * more cases would add little.
      */
-    private static final int THINNING = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
+    private static final int CASE_DIVISOR = Boolean.getBoolean("weir.quick") ? 10 : IS_CI ? 8 : 1;
 
     private Seed() {}
 
@@ -36,11 +36,11 @@ public final class Seed {
      */
     public static long pick() {
         return Long.getLong(
-                PROPERTY, IS_CI ? IN_CI : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
+                PROPERTY, IS_CI ? CI_SEED : ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE));
     }
 
     /** Returns a hint that tells the user how to repeat a run with this seed. */
-    public static String replay(long seed) {
+    public static String replayHint(long seed) {
         return "replay with --seed " + seed;
     }
 
@@ -50,8 +50,8 @@ public final class Seed {
     }
 
     /** Returns how many random test cases to run. CI and quick runs get a fraction; other runs get all cases. */
-    public static int thinned(int cases) {
-        return Math.ceilDiv(cases, THINNING);
+    public static int scaledCount(int cases) {
+        return Math.ceilDiv(cases, CASE_DIVISOR);
     }
 
     /** One case of a random test. */
@@ -64,25 +64,25 @@ public final class Seed {
      * Runs random test cases with consecutive seeds, starting from the seed that {@link #pick} returns. The first
      * failure ends the test and reports its seed.
      */
-    public static void times(int cases, Case one) {
-        long first = pick();
-        for (long seed = first; seed < first + thinned(cases); seed++) {
-            run(one, seed);
+    public static void runCases(int cases, Case testCase) {
+        long firstSeed = pick();
+        for (long seed = firstSeed; seed < firstSeed + scaledCount(cases); seed++) {
+            run(testCase, seed);
         }
     }
 
     /**
-     * Like {@link #times}, but runs the cases in parallel, so they must be independent. Reports only one failure, which
+     * Like {@link #runCases}, but runs the cases in parallel, so they must be independent. Reports only one failure, which
      * may not be the first.
      */
-    public static void timesInParallel(int cases, Case one) {
-        long first = pick();
+    public static void runCasesInParallel(int cases, Case testCase) {
+        long firstSeed = pick();
         if (isGiven()) {
-            run(one, first);
+            run(testCase, firstSeed);
         }
-        Optional<AssertionError> failure = LongStream.range(first, first + thinned(cases))
+        Optional<AssertionError> failure = LongStream.range(firstSeed, firstSeed + scaledCount(cases))
                 .parallel()
-                .mapToObj(seed -> failure(one, seed))
+                .mapToObj(seed -> tryRun(testCase, seed))
                 .flatMap(Optional::stream)
                 .findAny();
         if (failure.isPresent()) {
@@ -90,20 +90,20 @@ public final class Seed {
         }
     }
 
-    private static Optional<AssertionError> failure(Case one, long seed) {
+    private static Optional<AssertionError> tryRun(Case testCase, long seed) {
         try {
-            run(one, seed);
+            run(testCase, seed);
             return Optional.empty();
-        } catch (AssertionError failed) {
-            return Optional.of(failed);
+        } catch (AssertionError e) {
+            return Optional.of(e);
         }
     }
 
-    private static void run(Case one, long seed) {
+    private static void run(Case testCase, long seed) {
         try {
-            one.run(random(seed));
-        } catch (Exception | AssertionError failed) {
-            throw new AssertionError(replay(seed) + ": " + failed.getMessage(), failed);
+            testCase.run(random(seed));
+        } catch (Exception | AssertionError e) {
+            throw new AssertionError(replayHint(seed) + ": " + e.getMessage(), e);
         }
     }
 }

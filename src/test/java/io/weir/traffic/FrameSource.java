@@ -20,8 +20,8 @@ public sealed interface FrameSource extends AutoCloseable permits LiveFrames, Re
         try {
             live.send(1);
             return live;
-        } catch (KernelException refused) {
-            return RelayedFrames.open(program, frameBytes, refused);
+        } catch (KernelException e) {
+            return RelayedFrames.open(program, frameBytes, e);
         }
     }
 
@@ -29,7 +29,7 @@ public sealed interface FrameSource extends AutoCloseable permits LiveFrames, Re
     void send(int frames);
 
     /** Describes how the frames are generated. The text is printed with each benchmark result. */
-    String way();
+    String description();
 
     @Override
     void close();

@@ -11,11 +11,11 @@ record LiveFrames(BpfProgram program, int frameBytes) implements FrameSource {
         TestRun.packet(new byte[frameBytes])
                 .withFlags(TestRun.LIVE_FRAMES)
                 .repeat(frames)
-                .on(program);
+                .run(program);
     }
 
     @Override
-    public String way() {
+    public String description() {
         return "sent as live frames";
     }
 

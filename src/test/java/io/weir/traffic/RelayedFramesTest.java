@@ -70,22 +70,22 @@ class RelayedFramesTest {
     @Test
     void the_af_xdp_fallback_delivers_each_frame_exactly_once() throws Exception {
         try (Namespaces lab = new Namespaces("frames")) {
-            lab.make("from");
-            lab.make("to");
+            lab.create("from");
+            lab.create("to");
             lab.connect("to", "in", "from", "out");
-            int out = NetworkNamespace.run(lab.path("from"), () -> index("out"));
-            try (BpfObject object = BpfObject.open("frames", Clang.object(PROGRAMS, "-DOUT=" + out))) {
+            int outIfindex = NetworkNamespace.run(lab.path("from"), () -> ifindex("out"));
+            try (BpfObject object = BpfObject.open("frames", Clang.compileBpf(PROGRAMS, "-DOUT=" + outIfindex))) {
                 object.load();
-                try (BpfProgram writes = object.program("writes").loaded();
-                        BpfProgram adds = object.program("adds").loaded();
+                try (BpfProgram sender = object.program("writes").loaded();
+                        BpfProgram receiver = object.program("adds").loaded();
                         BpfMap numbers = object.map("numbers").loaded();
                         BpfLink _ = NetworkNamespace.run(
-                                lab.path("to"), () -> BpfLink.xdp(adds, index("in"), Xdp.Mode.NATIVE))) {
-                    String way = NetworkNamespace.run(lab.path("from"), () -> send(writes));
-                    assertThat(way).isEqualTo("sent by AF_XDP, live frames refused: EPERM");
+                                lab.path("to"), () -> BpfLink.xdp(receiver, ifindex("in"), Xdp.Mode.NATIVE))) {
+                    String description = NetworkNamespace.run(lab.path("from"), () -> send(sender));
+                    assertThat(description).isEqualTo("sent by AF_XDP, live frames refused: EPERM");
                     assertThat(read(numbers, 0)).isEqualTo(FRAMES);
                     Await.until("all frames have arrived", () -> read(numbers, 1) == FRAMES * (FRAMES + 1L) / 2);
-                    assertThat(lab.in("from", "ip -o link")).doesNotContain("frames-near");
+                    assertThat(lab.run("from", "ip -o link")).doesNotContain("frames-near");
                 }
             }
         }
@@ -94,11 +94,11 @@ class RelayedFramesTest {
     private static String send(BpfProgram program) {
         try (FrameSource source = RelayedFrames.open(program, 60, new KernelException("live frames", Errno.EPERM))) {
             source.send(FRAMES);
-            return source.way();
+            return source.description();
         }
     }
 
-    private static int index(String device) {
+    private static int ifindex(String device) {
         return NetworkInterfaces.index(device).orElseThrow();
     }
 

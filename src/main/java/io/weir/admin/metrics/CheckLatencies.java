@@ -26,21 +26,21 @@ public final class CheckLatencies {
     }
 
     /** Frees the histograms of removed targets. They would otherwise pile up on a node that is never scraped. */
-    public void keep(Set<ProxyTarget> present) {
+    public void retainOnly(Set<ProxyTarget> present) {
         targets.keySet().retainAll(present);
     }
 
     <T> void forEach(Map<ProxyTarget, T> present, BiConsumer<T, Histogram> visitor) {
         int visited = 0;
         for (Map.Entry<ProxyTarget, T> target : present.entrySet()) {
-            Histogram times = targets.get(target.getKey());
-            if (times != null) {
-                visitor.accept(target.getValue(), times);
+            Histogram histogram = targets.get(target.getKey());
+            if (histogram != null) {
+                visitor.accept(target.getValue(), histogram);
                 visited++;
             }
         }
         if (visited != targets.size()) {
-            keep(present.keySet());
+            retainOnly(present.keySet());
         }
     }
 }

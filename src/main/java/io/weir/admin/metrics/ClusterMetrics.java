@@ -22,7 +22,7 @@ final class ClusterMetrics {
         MetricFamily nodes = page.add(
                 "lb_cluster_nodes_total", Type.UNKNOWN, "Cluster nodes by state, including this node.", "state");
         // This gauge includes connections that are closing, as does lb_unprotected_connections.
-        MetricFamily shadows = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");
+        MetricFamily replicas = page.gauge("lb_cluster_conntrack_sync", "Connections replicated from peers.");
         MetricFamily inSync =
                 page.gauge("lb_cluster_in_sync", "Whether this node is synchronized with all live peers (1=yes).");
         MetricFamily lag =
@@ -44,7 +44,7 @@ final class ClusterMetrics {
             nodes.add(Collections.frequency(states, state), Keyword.nameOf(state));
         }
         ReplicationStatus flows = status.flows();
-        shadows.add(flows.shadows());
+        replicas.add(flows.shadows());
         inSync.add(status.isInSync());
         lag.add(MetricFamily.seconds(flows.lagMedian()), "50");
         lag.add(MetricFamily.seconds(flows.lag99()), "99");

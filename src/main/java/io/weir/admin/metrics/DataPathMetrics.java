@@ -48,10 +48,10 @@ final class DataPathMetrics {
      * the first increment.
      */
     private void addHellos(Page page, Snapshot snapshot) {
-        Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
+        Map<Integer, Map<HelloOutcome, Long>> byProxy = counts.hellos();
         Map<String, Map<Integer, long[]>> rows = new TreeMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
-            Map<HelloOutcome, Long> outcomes = counted.getOrDefault(status.number(), Map.of());
+            Map<HelloOutcome, Long> outcomes = byProxy.getOrDefault(status.number(), Map.of());
             // Publish existing counts even if the proxy no longer has SNI routes. If the counts vanished and later
             // reappeared, Prometheus would report a false spike.
             if (!status.proxy().sniRoutes().isEmpty() || !outcomes.isEmpty()) {
@@ -63,7 +63,7 @@ final class DataPathMetrics {
         }
         String help = "Connections to a proxy with SNI routes, by the result of reading their TLS hello.";
         MetricFamily family = page.counter("lb_tls_hellos_total", help, "proxy_name", "outcome");
-        hellos.settle(rows).forEach((proxy, row) -> {
+        hellos.updateAll(rows).forEach((proxy, row) -> {
             for (int i = 0; i < row.length; i++) {
                 family.add(row[i], proxy, OUTCOMES.get(i).text());
             }
@@ -88,8 +88,8 @@ final class DataPathMetrics {
                         .filter(source ->
                                 source.family() == target.endpoint().address().family())
                         .count();
-                Place place = new Place(backend.status().number(), backend.index());
-                used.add(ports.getOrDefault(place, 0L), backend.labels());
+                Place key = new Place(backend.status().number(), backend.index());
+                used.add(ports.getOrDefault(key, 0L), backend.labels());
                 limit.add(Math.max(1, addresses) * perAddress, backend.labels());
             }
         });

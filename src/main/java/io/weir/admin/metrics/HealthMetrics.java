@@ -29,8 +29,8 @@ record HealthMetrics(CheckLatencies latencies) {
         Conditions conditions = snapshot.conditions();
         backends.forEach((target, backend) -> {
             Proxy proxy = backend.status().proxy();
-            HealthStatus checked = conditions.health().get(target);
-            boolean passes = checked == null ? !proxy.isChecked(settings) : checked.status() != Status.UNHEALTHY;
+            HealthStatus check = conditions.health().get(target);
+            boolean passes = check == null ? !proxy.isChecked(settings) : check.status() != Status.UNHEALTHY;
             health.add(conditions.forced().getOrDefault(target, passes) ? 1 : 0, backend.labels());
             if (conditions.circuits().containsKey(target)
                     || proxy.circuitBreaker(settings).enabled()) {

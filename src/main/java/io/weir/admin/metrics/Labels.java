@@ -17,12 +17,12 @@ final class Labels {
         if (values.length != names.size()) {
             throw new IllegalArgumentException("the values " + List.of(values) + " do not match the labels " + names);
         }
-        StringBuilder all = new StringBuilder(96);
+        StringBuilder builder = new StringBuilder(96);
         for (int i = 0; i < values.length; i++) {
-            all.append(i == 0 ? '{' : ',').append(names.get(i)).append("=\"");
-            all.append(escaped(values[i])).append('"');
+            builder.append(i == 0 ? '{' : ',').append(names.get(i)).append("=\"");
+            builder.append(escaped(values[i])).append('"');
         }
-        text = all.toString().getBytes(StandardCharsets.UTF_8);
+        text = builder.toString().getBytes(StandardCharsets.UTF_8);
     }
 
     private static String escaped(String value) {

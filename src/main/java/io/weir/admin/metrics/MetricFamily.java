@@ -17,7 +17,7 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
         /**
          * A histogram sample. Its buckets are fetched on demand, because copying them for all targets takes megabytes.
          */
-        record Times(Labels labels, Supplier<Distribution> distribution) implements Sample {}
+        record Histogram(Labels labels, Supplier<Distribution> distribution) implements Sample {}
     }
 
     static final class Page {
@@ -59,14 +59,14 @@ record MetricFamily(String name, Type type, String help, List<String> labels, Li
     }
 
     void add(Supplier<Distribution> distribution, Labels encoded) {
-        samples.add(new Sample.Times(encoded, distribution));
+        samples.add(new Sample.Histogram(encoded, distribution));
     }
 
     static double seconds(Duration time) {
         return time.toNanos() / 1e9;
     }
 
-    long bytes() {
+    long estimatedHeapBytes() {
         return samples.size() * (type == Type.HISTOGRAM ? 600L : 150L);
     }
 }

@@ -114,7 +114,7 @@ public final class Metrics {
                 switch (sample) {
                     case MetricFamily.Sample.Value(Labels labels, double value) ->
                         samples.add(new Sample(family.name(), family.labels(), labels.values(), value));
-                    case MetricFamily.Sample.Times(Labels labels, Supplier<Distribution> times) ->
+                    case MetricFamily.Sample.Histogram(Labels labels, Supplier<Distribution> times) ->
                         addHistogram(family, labels.values(), times.get(), samples);
                 }
             }
@@ -123,19 +123,19 @@ public final class Metrics {
 
         private static void addHistogram(
                 MetricFamily family, List<String> values, Distribution times, List<Sample> samples) {
-            List<String> labels = with(family.labels(), "le");
-            String bucket = family.name() + "_bucket";
-            for (Distribution.Bucket below : times.buckets()) {
-                String bound = doubleToGoString(MetricFamily.seconds(below.bound()));
-                samples.add(new Sample(bucket, labels, with(values, bound), below.count()));
+            List<String> labels = append(family.labels(), "le");
+            String bucketName = family.name() + "_bucket";
+            for (Distribution.Bucket bucket : times.buckets()) {
+                String bound = doubleToGoString(MetricFamily.seconds(bucket.bound()));
+                samples.add(new Sample(bucketName, labels, append(values, bound), bucket.count()));
             }
-            samples.add(new Sample(bucket, labels, with(values, "+Inf"), times.count()));
+            samples.add(new Sample(bucketName, labels, append(values, "+Inf"), times.count()));
             samples.add(new Sample(family.name() + "_count", family.labels(), values, times.count()));
             samples.add(new Sample(family.name() + "_sum", family.labels(), values, MetricFamily.seconds(times.sum())));
         }
 
-        private static List<String> with(List<String> words, String last) {
-            return Stream.concat(words.stream(), Stream.of(last)).toList();
+        private static List<String> append(List<String> list, String last) {
+            return Stream.concat(list.stream(), Stream.of(last)).toList();
         }
     }
 }

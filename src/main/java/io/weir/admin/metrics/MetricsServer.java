@@ -18,13 +18,13 @@ public final class MetricsServer implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetricsServer.class);
 
-    private static final int CONNECTIONS = 32;
+    private static final int MAX_CONNECTIONS = 32;
 
     /** One thread for each scrape in progress, plus Jetty's acceptor and selector threads. Idle threads exit. */
-    private static final int THREADS = CONNECTIONS + 2;
+    private static final int THREADS = MAX_CONNECTIONS + 2;
 
     /** A client must download at least this many bytes every 10 seconds, or the server closes its connection. */
-    private static final long PROGRESS_BYTES = 8 << 20;
+    private static final long MIN_PROGRESS_BYTES = 8 << 20;
 
     private final Server server;
     private final String url;
@@ -34,12 +34,12 @@ public final class MetricsServer implements AutoCloseable {
         QueuedThreadPool threads = HttpListener.threadPool("weir-metrics", THREADS);
         threads.setReservedThreads(0);
         server = new Server(threads, new ScheduledExecutorScheduler("weir-metrics-timer", true), null);
-        HttpListener.configure(server, CONNECTIONS, MetricsPage::refuseMalformed);
-        server.setHandler(new MetricsPage(settings.path(), metrics));
+        HttpListener.configure(server, MAX_CONNECTIONS, MetricsHandler::refuseMalformed);
+        server.setHandler(new MetricsHandler(settings.path(), metrics));
         HttpConfiguration http = new HttpConfiguration();
         http.setPersistentConnectionsEnabled(false);
         ServerConnector connector = listener.connector(server, http, Optional.empty(), timeout);
-        connector.addBean(new Lifetime(server, timeout));
+        connector.addBean(new SlowClientCloser(server, timeout));
         server.addConnector(connector);
         try {
             server.start();
@@ -52,7 +52,7 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     /** Closes a connection after a timeout unless it makes progress, so that slow clients cannot block others. */
-    private record Lifetime(Server server, Duration timeout) implements Connection.Listener {
+    private record SlowClientCloser(Server server, Duration timeout) implements Connection.Listener {
 
         @Override
         public void onOpened(Connection connection) {
@@ -61,7 +61,7 @@ public final class MetricsServer implements AutoCloseable {
 
         private void closeIfSlow(Connection connection, long sentBefore) {
             long sent = connection.getBytesOut();
-            if (sent - sentBefore >= PROGRESS_BYTES) {
+            if (sent - sentBefore >= MIN_PROGRESS_BYTES) {
                 server.getScheduler().schedule(() -> closeIfSlow(connection, sent), timeout);
             } else {
                 connection.getEndPoint().close();

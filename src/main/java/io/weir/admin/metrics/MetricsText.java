@@ -24,41 +24,41 @@ import java.util.function.Supplier;
 final class MetricsText {
 
     /** A double represents every integer up to 2^53 exactly. */
-    private static final double EXACT = 1L << 53;
+    private static final double MAX_EXACT_INTEGER = 1L << 53;
 
     private static final String TOTAL = "_total";
 
     private static final byte[] INFINITY = bound(Double.POSITIVE_INFINITY);
-    private static final int PART_BYTES = 128 << 10;
+    private static final int CHUNK_BYTES = 128 << 10;
 
     private final Format format;
-    private final Consumer<ByteBuffer> parts;
+    private final Consumer<ByteBuffer> chunks;
     private final Map<Duration, byte[]> bounds = new HashMap<>();
 
     /** An array is several times faster than a StringBuilder when the JVM's C2 compiler is off. */
-    private byte[] text = new byte[PART_BYTES + PART_BYTES / 8];
+    private byte[] text = new byte[CHUNK_BYTES + CHUNK_BYTES / 8];
 
     private int length;
 
-    private MetricsText(Format format, Consumer<ByteBuffer> parts) {
+    private MetricsText(Format format, Consumer<ByteBuffer> chunks) {
         this.format = format;
-        this.parts = parts;
+        this.chunks = chunks;
     }
 
     static String of(List<MetricFamily> families, Format format) {
-        ByteArrayOutputStream whole = new ByteArrayOutputStream();
-        whole.writeBytes(write(families, format, part -> whole.write(part.array(), 0, part.limit())));
-        return whole.toString(StandardCharsets.UTF_8);
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        out.writeBytes(write(families, format, chunk -> out.write(chunk.array(), 0, chunk.limit())));
+        return out.toString(StandardCharsets.UTF_8);
     }
 
     /**
      * Formats the metrics in chunks, because the output can be hundreds of megabytes.
      *
-     * @param parts receives all chunks except the last. It must not keep the buffer, which is reused
+     * @param chunks receives all chunks except the last. It must not keep the buffer, which is reused
      * @return the last chunk
      */
-    static byte[] write(List<MetricFamily> families, Format format, Consumer<ByteBuffer> parts) {
-        MetricsText page = new MetricsText(format, parts);
+    static byte[] write(List<MetricFamily> families, Format format, Consumer<ByteBuffer> chunks) {
+        MetricsText page = new MetricsText(format, chunks);
         families.stream().filter(family -> !family.samples().isEmpty()).forEach(page::add);
         page.put(bytes(format == Format.OPEN_METRICS ? "# EOF\n" : ""));
         return Arrays.copyOf(page.text, page.length);
@@ -77,16 +77,16 @@ final class MetricsText {
         byte[] count = bytes(name + "_count");
         byte[] sum = bytes(name + "_sum");
         for (Sample sample : family.samples()) {
-            if (sample instanceof Sample.Times(Labels labels, Supplier<Distribution> reading)) {
-                Distribution times = reading.get();
+            if (sample instanceof Sample.Histogram(Labels labels, Supplier<Distribution> supplier)) {
+                Distribution times = supplier.get();
                 addBuckets(bucket, labels, times);
                 add(count, labels, times.count());
                 add(sum, labels, MetricFamily.seconds(times.sum()));
-            } else if (sample instanceof Sample.Value one) {
-                add(plain, one.labels(), one.value());
+            } else if (sample instanceof Sample.Value scalar) {
+                add(plain, scalar.labels(), scalar.value());
             }
-            if (length >= PART_BYTES) {
-                parts.accept(ByteBuffer.wrap(text, 0, length));
+            if (length >= CHUNK_BYTES) {
+                chunks.accept(ByteBuffer.wrap(text, 0, length));
                 length = 0;
             }
         }
@@ -103,11 +103,11 @@ final class MetricsText {
         put(name);
         put(labels.text);
         put(labels.text.length == 0 ? '{' : ',');
-        byte[] beginning = Arrays.copyOfRange(text, start, length);
-        for (Distribution.Bucket below : times.buckets()) {
-            put(bounds.computeIfAbsent(below.bound(), time -> bound(MetricFamily.seconds(time))));
-            endLine(below.count());
-            put(beginning);
+        byte[] prefix = Arrays.copyOfRange(text, start, length);
+        for (Distribution.Bucket bucket : times.buckets()) {
+            put(bounds.computeIfAbsent(bucket.bound(), time -> bound(MetricFamily.seconds(time))));
+            endLine(bucket.count());
+            put(prefix);
         }
         put(INFINITY);
         endLine(times.count());
@@ -128,13 +128,13 @@ final class MetricsText {
 
     private void endLine(double value) {
         put(' ');
-        long whole = (long) value;
-        if (whole != value || Math.abs(value) > EXACT) {
+        long integer = (long) value;
+        if (integer != value || Math.abs(value) > MAX_EXACT_INTEGER) {
             put(bytes(Collector.doubleToGoString(value)));
-        } else if (whole >= 0 && whole <= 9) {
-            put((char) ('0' + whole));
+        } else if (integer >= 0 && integer <= 9) {
+            put((char) ('0' + integer));
         } else {
-            put(bytes(Long.toString(whole)));
+            put(bytes(Long.toString(integer)));
         }
         put('\n');
     }

@@ -17,16 +17,16 @@ import java.util.function.Predicate;
 final class MonotonicCounts<K, S> {
 
     /** The number of removed targets or proxies whose counts are remembered, in case they are added again. */
-    private static final int REMEMBERED = 16_384;
+    private static final int MAX_REMOVED = 16_384;
 
     /**
      * After a target disappears from its file or SRV records, its counts are remembered, for up to this many targets.
      * They are stored separately, so that they cannot evict the remembered counts of statically configured targets.
      */
-    private static final int REMEMBERED_DISCOVERED = 1_024;
+    private static final int MAX_REMOVED_DISCOVERED = 1_024;
 
     private final int rowLength;
-    private final Map<K, Account<S>> accounts = new LinkedHashMap<>();
+    private final Map<K, Counters<S>> byKey = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> removed = new LinkedHashMap<>();
     private final LinkedHashMap<K, long[]> removedDiscovered = new LinkedHashMap<>();
 
@@ -39,10 +39,10 @@ final class MonotonicCounts<K, S> {
     }
 
     /** The counters of one target or proxy. They are updated in place, so that scrapes create no long-lived garbage. */
-    private static final class Account<S> {
+    private static final class Counters<S> {
 
         /** The sum of the final values of removed or reset counters. It keeps the exported totals from falling. */
-        private final long[] carried;
+        private final long[] offsets;
 
         /** The counter values from the previous scrape, for each data path slot that is still in use. */
         private Map<S, long[]> last = Map.of();
@@ -52,25 +52,25 @@ final class MonotonicCounts<K, S> {
 
         private int lastScrape;
 
-        Account(long[] carried) {
-            this.carried = carried;
+        Counters(long[] offsets) {
+            this.offsets = offsets;
         }
 
-        long[] update(Map<S, long[]> now) {
-            boolean isSame = last.size() == now.size();
+        long[] update(Map<S, long[]> current) {
+            boolean isSame = last.size() == current.size();
             for (Map.Entry<S, long[]> before : last.entrySet()) {
-                long[] row = now.get(before.getKey());
+                long[] row = current.get(before.getKey());
                 isSame &= Arrays.equals(row, before.getValue());
-                if (row == null || isLess(row, before.getValue())) {
-                    add(carried, before.getValue());
+                if (row == null || hasDecreased(row, before.getValue())) {
+                    add(offsets, before.getValue());
                 }
             }
-            last = isSame ? last : now;
+            last = isSame ? last : current;
             return sum();
         }
 
         long[] sum() {
-            long[] sum = Arrays.copyOf(carried, carried.length);
+            long[] sum = Arrays.copyOf(offsets, offsets.length);
             for (Map.Entry<S, long[]> slot : last.entrySet()) {
                 add(sum, slot.getValue());
             }
@@ -78,59 +78,59 @@ final class MonotonicCounts<K, S> {
         }
     }
 
-    Map<K, long[]> settle(Map<K, Map<S, long[]>> now) {
-        return settle(now, _ -> true);
+    Map<K, long[]> updateAll(Map<K, Map<S, long[]>> current) {
+        return updateAll(current, _ -> true);
     }
 
     /**
      * Converts the data path's current counter values into values that never decrease.
      *
-     * @param now the current counters, keyed first by target or proxy, and then by slot in the data path's array
+     * @param current the current counters, keyed first by target or proxy, and then by slot in the data path's array
      * @param isConfigured returns false for a target that was discovered from a file or DNS
      */
-    Map<K, long[]> settle(Map<K, Map<S, long[]>> now, Predicate<K> isConfigured) {
-        Map<K, long[]> shown = LinkedHashMap.newLinkedHashMap(now.size());
-        now.forEach((key, rows) -> shown.put(key, update(key, rows, isConfigured.test(key))));
+    Map<K, long[]> updateAll(Map<K, Map<S, long[]>> current, Predicate<K> isConfigured) {
+        Map<K, long[]> totals = LinkedHashMap.newLinkedHashMap(current.size());
+        current.forEach((key, rows) -> totals.put(key, update(key, rows, isConfigured.test(key))));
         endScrape();
-        return shown;
+        return totals;
     }
 
     /** Updates and returns one key's counters. Call {@link #endScrape} once all keys have been updated. */
     long[] update(K key, Map<S, long[]> rows, boolean isConfigured) {
-        Account<S> account = accounts.get(key);
-        if (account == null) {
+        Counters<S> counters = byKey.get(key);
+        if (counters == null) {
             long[] before = (removed.containsKey(key) ? removed : removedDiscovered).remove(key);
-            account = new Account<>(before == null ? new long[rowLength] : before);
-            accounts.put(key, account);
+            counters = new Counters<>(before == null ? new long[rowLength] : before);
+            byKey.put(key, counters);
         }
-        keysUpdatedInScrape += account.lastScrape == currentScrape ? 0 : 1;
-        account.lastScrape = currentScrape;
+        keysUpdatedInScrape += counters.lastScrape == currentScrape ? 0 : 1;
+        counters.lastScrape = currentScrape;
         // Never clear this flag: endScrape() still needs it after the target has left the configuration.
-        account.wasConfigured |= isConfigured;
-        return account.update(rows);
+        counters.wasConfigured |= isConfigured;
+        return counters.update(rows);
     }
 
     /** Ends a metrics scrape. Targets and proxies that did not appear in the scrape are treated as removed. */
     void endScrape() {
-        if (accounts.size() > keysUpdatedInScrape) {
-            accounts.forEach((key, account) -> {
-                if (account.lastScrape != currentScrape) {
-                    (account.wasConfigured ? removed : removedDiscovered).put(key, account.sum());
+        if (byKey.size() > keysUpdatedInScrape) {
+            byKey.forEach((key, counters) -> {
+                if (counters.lastScrape != currentScrape) {
+                    (counters.wasConfigured ? removed : removedDiscovered).put(key, counters.sum());
                 }
             });
-            accounts.values().removeIf(account -> account.lastScrape != currentScrape);
+            byKey.values().removeIf(counters -> counters.lastScrape != currentScrape);
         }
-        while (removed.size() > REMEMBERED) {
+        while (removed.size() > MAX_REMOVED) {
             removed.pollFirstEntry();
         }
-        while (removedDiscovered.size() > REMEMBERED_DISCOVERED) {
+        while (removedDiscovered.size() > MAX_REMOVED_DISCOVERED) {
             removedDiscovered.pollFirstEntry();
         }
         currentScrape++;
         keysUpdatedInScrape = 0;
     }
 
-    private static boolean isLess(long[] row, long[] before) {
+    private static boolean hasDecreased(long[] row, long[] before) {
         for (int i = 0; i < row.length; i++) {
             if (row[i] < before[i]) {
                 return true;

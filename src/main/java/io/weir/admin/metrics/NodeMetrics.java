@@ -55,8 +55,8 @@ public record NodeMetrics(
         }
         MetricFamily algorithms = page.gauge("lb_algorithm", "1 for the configured algorithm.", "algorithm");
         snapshot.settings().ifPresent(settings -> {
-            for (Algorithm one : Algorithm.values()) {
-                algorithms.add(one == settings.control().loadBalancing().algorithm(), Keyword.nameOf(one));
+            for (Algorithm value : Algorithm.values()) {
+                algorithms.add(value == settings.control().loadBalancing().algorithm(), Keyword.nameOf(value));
             }
         });
         List<ProxyStatus> withNames = snapshot.proxies().stream()
@@ -66,7 +66,7 @@ public record NodeMetrics(
         addSources(page, withNames);
         MetricFamily results = page.counter("lb_config_reloads_total", "Configuration reloads.", "result");
         for (ReloadCounts.Result result : ReloadCounts.Result.values()) {
-            results.add(reloads.count(result), result.word());
+            results.add(reloads.count(result), result.label());
         }
         page.gauge("lb_config_last_reload_successful", "1 if the last reload succeeded, or there was none.")
                 .add(reloads.failure().isEmpty());
@@ -74,7 +74,7 @@ public record NodeMetrics(
                 .add(reloads.lastGoodAtEpochSec());
         MetricFamily roles = page.gauge("lb_vip_role", "1 for the node's role in a VRRP instance.", "instance", "role");
         Map<String, VipRole> current = vips.get();
-        current.forEach((instance, role) -> ROLES.forEach(word -> roles.add(word.equals(role.word()), instance, word)));
+        current.forEach((instance, role) -> ROLES.forEach(name -> roles.add(name.equals(role.word()), instance, name)));
     }
 
     private static void addSources(Page page, List<ProxyStatus> proxies) {
@@ -109,8 +109,8 @@ public record NodeMetrics(
                     names.merge(host.name(), !route.prefixes().isEmpty(), Boolean::logicalOr);
                 }
             });
-            names.forEach((host, known) -> family.add(
-                    resolved.apply(host).orElse(known), status.proxy().name(), host));
+            names.forEach((host, found) -> family.add(
+                    resolved.apply(host).orElse(found), status.proxy().name(), host));
         }
     }
 
@@ -123,7 +123,7 @@ public record NodeMetrics(
         List<Outage.Ongoing> ongoing = outages.get();
         for (Outage.Kind kind : Outage.Kind.values()) {
             problems.add(
-                    ongoing.stream().filter(one -> one.outage().kind() == kind).count(), kind.word());
+                    ongoing.stream().filter(item -> item.outage().kind() == kind).count(), kind.word());
         }
         long free = Runtime.getRuntime().freeMemory();
         long size = Runtime.getRuntime().totalMemory();

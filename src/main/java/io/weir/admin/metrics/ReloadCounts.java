@@ -16,11 +16,11 @@ public final class ReloadCounts {
         /** The data path or a listener could not be changed. The old configuration was restored. */
         FAILED;
 
-        public String word() {
+        public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
 
-        public boolean isGood() {
+        public boolean isSuccess() {
             return this == APPLIED || this == UNCHANGED;
         }
     }

@@ -30,7 +30,7 @@ final class TrafficMetrics {
     private final DataPathCounts counts;
     private final Latencies latencies;
     private final MonotonicCounts<Endpoint, Integer> volumes = new MonotonicCounts<>(4);
-    private final MonotonicCounts<ProxyTarget, Place> openings = new MonotonicCounts<>(1);
+    private final MonotonicCounts<ProxyTarget, Place> openedCounts = new MonotonicCounts<>(1);
     private final MonotonicCounts<ProxyTarget, Place> proxyVolumes = new MonotonicCounts<>(4);
 
     TrafficMetrics(Supplier<Snapshot> snapshots, DataPathCounts counts, Latencies latencies) {
@@ -42,7 +42,7 @@ final class TrafficMetrics {
     /** Snapshots from before and after the counters were read. Comparing them shows which targets changed meanwhile. */
     private record Scrape(Snapshot snapshot, Snapshot later, Predicate<Endpoint> configured) {
         /** Returns false if the target lost its BPF map index while the counters were being read. */
-        boolean hasKept(int index, Endpoint target) {
+        boolean keptIndex(int index, Endpoint target) {
             return later.targets() == snapshot.targets()
                     || target.equals(later.targets().get(index));
         }
@@ -51,28 +51,28 @@ final class TrafficMetrics {
             return configured.test(target.endpoint());
         }
 
-        Optional<ProxyTarget> target(Place place) {
-            String proxy = snapshot.proxyNames().get(place.proxy());
-            Endpoint endpoint = snapshot.targets().get(place.target());
-            return proxy == null || endpoint == null || !hasKept(place.target(), endpoint)
+        Optional<ProxyTarget> target(Place key) {
+            String proxy = snapshot.proxyNames().get(key.proxy());
+            Endpoint endpoint = snapshot.targets().get(key.target());
+            return proxy == null || endpoint == null || !keptIndex(key.target(), endpoint)
                     ? Optional.empty()
                     : Optional.of(new ProxyTarget(proxy, endpoint));
         }
     }
 
-    void addTo(Page page, Snapshot snapshot, MetricTargets sorted) {
+    void addTo(Page page, Snapshot snapshot, MetricTargets targets) {
         Map<Integer, Traffic> traffic = counts.targets(snapshot.targets().keySet());
         Map<Place, Connections> connections = counts.connections();
         Map<Place, Traffic> byProxy = counts.trafficByProxy(snapshot.targets().keySet());
         Scrape scrape = new Scrape(snapshot, snapshots.get(), configured(snapshot));
-        addTargetTraffic(page, scrape, sorted, traffic);
+        addTargetTraffic(page, scrape, targets, traffic);
         addProxyTraffic(page, scrape, byProxy);
-        addConnections(page, scrape, sorted, connections);
+        addConnections(page, scrape, targets, connections);
         MetricFamily handshakes = page.histogram(
                 "lb_backend_latency_seconds",
                 "Time from a client's SYN to the backend's reply. Measured only while statistics are enabled.",
                 MetricTargets.SERVER);
-        latencies.keep(snapshot.targets().values());
+        latencies.retainTargets(snapshot.targets().values());
         latencies
                 .handshakes()
                 .forEach((target, times) -> handshakes.add(
@@ -91,20 +91,20 @@ final class TrafficMetrics {
                 .collect(Collectors.toSet())::contains;
     }
 
-    private void addTargetTraffic(Page page, Scrape scrape, MetricTargets sorted, Map<Integer, Traffic> traffic) {
+    private void addTargetTraffic(Page page, Scrape scrape, MetricTargets targets, Map<Integer, Traffic> traffic) {
         MetricFamily open = page.gauge("lb_connections_active", "Open connections per backend.", MetricTargets.SERVER);
 
         MetricFamily bytes =
                 page.counter("lb_bytes_total", "Bytes transferred, with IP headers.", MetricTargets.SERVER_DIRECTED);
         MetricFamily packets = page.counter("lb_packets_total", "Packets transferred.", MetricTargets.SERVER_DIRECTED);
-        for (MetricTargets.Server server : sorted.servers()) {
+        for (MetricTargets.Server server : targets.servers()) {
             Map<Integer, long[]> rows = Map.of();
             long active = 0;
             for (Integer index : server.indices()) {
-                Traffic counted = traffic.get(index);
-                if (counted != null && scrape.hasKept(index, server.endpoint())) {
-                    rows = union(rows, Map.of(index, row(counted)));
-                    active += counted.active();
+                Traffic count = traffic.get(index);
+                if (count != null && scrape.keptIndex(index, server.endpoint())) {
+                    rows = union(rows, Map.of(index, row(count)));
+                    active += count.active();
                 }
             }
             if (!rows.isEmpty()) {
@@ -118,15 +118,15 @@ final class TrafficMetrics {
 
     private void addProxyTraffic(Page page, Scrape scrape, Map<Place, Traffic> traffic) {
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
-        traffic.forEach((place, counted) -> scrape.target(place)
-                .ifPresent(target -> rows.merge(target, Map.of(place, row(counted)), TrafficMetrics::union)));
+        traffic.forEach((key, count) -> scrape.target(key)
+                .ifPresent(target -> rows.merge(target, Map.of(key, row(count)), TrafficMetrics::union)));
         // These two metrics have no samples for a target until it has had traffic.
         MetricFamily bytes = page.counter(
                 "lb_backend_bytes_total", "Bytes transferred by the proxy, with IP headers.", PROXY_DIRECTED);
         MetricFamily packets =
                 page.counter("lb_backend_packets_total", "Packets transferred by the proxy.", PROXY_DIRECTED);
         List<String> names = bytes.labels();
-        proxyVolumes.settle(rows, scrape::isConfigured).forEach((target, row) -> {
+        proxyVolumes.updateAll(rows, scrape::isConfigured).forEach((target, row) -> {
             String address = target.endpoint().scopedAddress();
             String port = target.endpoint().portText();
             Labels forward = new Labels(names, target.proxy(), address, port, "forward");
@@ -135,25 +135,25 @@ final class TrafficMetrics {
         });
     }
 
-    private void addConnections(Page page, Scrape scrape, MetricTargets sorted, Map<Place, Connections> connections) {
+    private void addConnections(Page page, Scrape scrape, MetricTargets targets, Map<Place, Connections> connections) {
         MetricFamily open =
                 page.backendGauge("lb_backend_connections", "Open connections to a backend through the proxy.");
         MetricFamily opened = page.counter("lb_new_connections_total", "Connections opened.", MetricTargets.BACKEND);
         Map<ProxyTarget, Long> active = new HashMap<>();
         Map<ProxyTarget, Map<Place, long[]>> rows = new LinkedHashMap<>();
-        connections.forEach((place, counted) -> scrape.target(place).ifPresent(target -> {
-            active.merge(target, counted.active(), Long::sum);
-            rows.merge(target, Map.of(place, new long[] {counted.opened()}), TrafficMetrics::union);
+        connections.forEach((key, count) -> scrape.target(key).ifPresent(target -> {
+            active.merge(target, count.active(), Long::sum);
+            rows.merge(target, Map.of(key, new long[] {count.opened()}), TrafficMetrics::union);
         }));
-        sorted.backends().forEach((target, backend) -> {
-            if (backend.index() != 0 && scrape.hasKept(backend.index(), target.endpoint())) {
+        targets.backends().forEach((target, backend) -> {
+            if (backend.index() != 0 && scrape.keptIndex(backend.index(), target.endpoint())) {
                 open.add(active.getOrDefault(target, 0L), backend.labels());
-                Map<Place, long[]> own = Objects.requireNonNullElse(rows.remove(target), Map.of());
-                opened.add(openings.update(target, own, scrape.isConfigured(target))[0], backend.labels());
+                Map<Place, long[]> slots = Objects.requireNonNullElse(rows.remove(target), Map.of());
+                opened.add(openedCounts.update(target, slots, scrape.isConfigured(target))[0], backend.labels());
             }
         });
         // Only removed targets are left in "rows". Publish their counters, and end the scrape.
-        openings.settle(rows, scrape::isConfigured)
+        openedCounts.updateAll(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }
 

@@ -62,7 +62,7 @@ public final class OpenApi {
             json.put("name", parameter.name())
                     .put("in", parameter.inPath() ? "path" : "query")
                     .put("required", parameter.inPath())
-                    .put("description", parameter.meaning())
+                    .put("description", parameter.description())
                     .set("schema", schemas.json(Shape.of(parameter.type())));
         }
         route.request().ifPresent(shape -> {

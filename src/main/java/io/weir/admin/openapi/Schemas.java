@@ -53,11 +53,11 @@ final class Schemas {
 
     Schemas() {
         Map<String, Object> proxies = array(ProxyKeys.STRUCTURE.schema());
-        Map<String, Object> keys = JsonSchema.inOrder("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
+        Map<String, Object> keys = JsonSchema.ordered("proxies", proxies, "settings", SettingsKeys.STRUCTURE.schema());
         predefined.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
         CONFIG_PARTS.forEach(part -> predefined.put(part.name(), part.definition()));
         predefined.put("Targets", GroupKind.definition());
-        List<Object> forms = List.of(named(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
+        List<Object> forms = List.of(recordSchema(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
         predefined.put("CompactConnections", array(Map.of("anyOf", forms)));
     }
 
@@ -92,20 +92,20 @@ final class Schemas {
         if (type instanceof ParameterizedType generic) {
             return generic(generic);
         }
-        Class<?> plain = (Class<?>) type;
-        if (plain.isEnum()) {
-            return type("string", "enum", List.of(plain.getEnumConstants()));
+        Class<?> rawType = (Class<?>) type;
+        if (rawType.isEnum()) {
+            return type("string", "enum", List.of(rawType.getEnumConstants()));
         }
-        if (plain.isRecord()) {
-            return named(plain);
+        if (rawType.isRecord()) {
+            return recordSchema(rawType);
         }
-        return switch (plain.getSimpleName()) {
+        return switch (rawType.getSimpleName()) {
             case "Object" -> type("object");
             case "String" -> type("string");
             case "int", "Integer", "long", "Long" -> type("integer");
             case "double", "Double" -> type("number");
             case "boolean", "Boolean" -> type("boolean");
-            default -> throw new IllegalArgumentException("unsupported type in a view: " + plain);
+            default -> throw new IllegalArgumentException("unsupported type in a view: " + rawType);
         };
     }
 
@@ -119,14 +119,14 @@ final class Schemas {
         };
     }
 
-    private Map<String, Object> named(Class<?> view) {
+    private Map<String, Object> recordSchema(Class<?> view) {
         String shortName = view.getSimpleName().replaceFirst("View$", "");
         String name = predefined.containsKey(shortName) ? view.getSimpleName() : shortName;
-        Class<?> known = views.putIfAbsent(name, view);
-        if (known != null && known != view) {
+        Class<?> existing = views.putIfAbsent(name, view);
+        if (existing != null && existing != view) {
             throw new IllegalArgumentException("two views are called " + name);
         }
-        if (known == null) {
+        if (existing == null) {
 
             Map<String, Object> properties = properties(view);
             components.put(name, JsonSchema.object(properties, List.copyOf(properties.keySet())));

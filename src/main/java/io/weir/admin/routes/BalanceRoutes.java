@@ -61,8 +61,8 @@ record BalanceRoutes(ManagedNode node) {
     private Route limitRoute(String kind, String summary, Consumer<Rate> setLimit) {
         return Route.post("rate-limits/" + kind, summary).takes("Rate").returns(RateLimitsView.class, request -> {
             Fields fields = request.fields();
-            int perSecond = fields.requiredWhole("requests-per-sec", 1, Rate.MAX);
-            int burst = fields.requiredWhole("burst", 1, Rate.MAX);
+            int perSecond = fields.requiredInt("requests-per-sec", 1, Rate.MAX);
+            int burst = fields.requiredInt("burst", 1, Rate.MAX);
             Rate.Count count = fields.has("count") ? fields.oneOf("count", Rate.Count.values()) : Rate.Count.ATTEMPTS;
             fields.close();
             setLimit.accept(new Rate(perSecond, burst, count));

@@ -66,29 +66,29 @@ public record ClusterRoutes(ManagedNode node) {
     }
 
     private Done enterStandby(Request request) {
-        Optional<String> obstacle = node.standby().begin(request.flag("force"));
-        String result = obstacle.map(text -> "but " + text).orElse("and the VIPs have left it" + fullNatWarning());
+        Optional<String> warning = node.standby().begin(request.flag("force"));
+        String result = warning.map(text -> "but " + text).orElse("and the VIPs have left it" + fullNatWarning());
         if (node.standby().endsWithReboot()) {
             result += "; the standby ends with the next reboot, because the state directory cannot be written";
         }
-        return new Done(obstacle.isEmpty(), "this node is in standby, " + result);
+        return new Done(warning.isEmpty(), "this node is in standby, " + result);
     }
 
     private String forget(Request request) {
         Cluster cluster = node.cluster();
         String name = request.path("node");
-        List<ClusterNode> named = cluster.status().nodes().stream()
+        List<ClusterNode> matches = cluster.status().nodes().stream()
                 // Also accept "host (id)", which is how nodes are displayed when two of them have the same host name.
-                .filter(one -> one.node().name().equals(name)
-                        || Set.of(name, name + " (" + one.node() + ")").contains(cluster.nameOf(one.node())))
+                .filter(peer -> peer.node().name().equals(name)
+                        || Set.of(name, name + " (" + peer.node() + ")").contains(cluster.nameOf(peer.node())))
                 .toList();
-        if (named.isEmpty()) {
+        if (matches.isEmpty()) {
             String advice = "if a seed does not answer, take it out of :seeds and run 'weir reload'";
             throw HttpError.notFound("unknown-node", "'weir cluster nodes' lists no node " + name + "; " + advice);
         }
-        List<ClusterNode> gone =
-                named.stream().filter(one -> !one.state().isPresent()).toList();
-        (gone.isEmpty() ? named : gone).forEach(one -> cluster.forget(one.node()));
+        List<ClusterNode> absent =
+                matches.stream().filter(peer -> !peer.state().isPresent()).toList();
+        (absent.isEmpty() ? matches : absent).forEach(peer -> cluster.forget(peer.node()));
         return name
                 + " is forgotten; if it is among the :seeds and will not be replaced, take it out of each node's file";
     }
@@ -141,9 +141,9 @@ public record ClusterRoutes(ManagedNode node) {
                 result.isComplete() && dead.isEmpty(), "facts and connections compared: " + String.join("; ", parts));
     }
 
-    private void addPeers(List<String> parts, String what, Set<NodeId> peers) {
+    private void addPeers(List<String> parts, String prefix, Set<NodeId> peers) {
         if (!peers.isEmpty()) {
-            parts.add(what + peers.stream().map(node.cluster()::nameOf).sorted().collect(Collectors.joining(", ")));
+            parts.add(prefix + peers.stream().map(node.cluster()::nameOf).sorted().collect(Collectors.joining(", ")));
         }
     }
 

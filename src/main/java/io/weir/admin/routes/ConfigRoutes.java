@@ -48,14 +48,14 @@ public record ConfigRoutes(ManagedNode node) {
         return List.of(
                 withDryRun("reload", "Reload the configuration file atomically").returns(ReloadView.class, request -> {
                     request.reserve().forReload();
-                    return reload.file(request.flag(DRY_RUN));
+                    return reload.fromFile(request.flag(DRY_RUN));
                 }),
                 withDryRun("config", "Apply a configuration in the format of GET, until the next reload")
                         .takes("Configuration")
                         .returns(ReloadView.class, request -> {
                             Object body = request.body();
                             request.reserve().forReload();
-                            return reload.sent(body, request.flag(DRY_RUN));
+                            return reload.fromJson(body, request.flag(DRY_RUN));
                         }));
     }
 
@@ -63,6 +63,6 @@ public record ConfigRoutes(ManagedNode node) {
         Optional<Desired> applied = node.operations().status().desired();
         Desired desired =
                 applied.orElseThrow(() -> HttpError.unavailable("not-configured", "no configuration is applied yet"));
-        return request.may(Route.Access.WRITE) ? HiddenSecrets.hide(desired) : HiddenSecrets.hideForReaders(desired);
+        return request.allows(Route.Access.WRITE) ? HiddenSecrets.hide(desired) : HiddenSecrets.hideForReaders(desired);
     }
 }

@@ -33,14 +33,14 @@ import java.util.function.Supplier;
 /** The admin API endpoints for connections. Requests run one at a time, because each may scan the whole flow table. */
 public record ConnectionRoutes(ManagedNode node) {
 
-    public static final int LARGEST_PAGE = 1000;
+    public static final int MAX_PAGE_SIZE = 1000;
     /**
      * The maximum number of connections in one response of the compact format. A larger response would overflow the
      * garbage collector's survivor space, and the heap would grow.
      */
-    public static final int LARGEST_COMPACT_PAGE = 3000;
+    public static final int MAX_COMPACT_PAGE_SIZE = 3000;
 
-    private static final int PAGE = 100;
+    private static final int DEFAULT_LIMIT = 100;
 
     /**
      * The cursor for the first page; it sorts before all connections. Even the first page needs a cursor, because only
@@ -140,7 +140,7 @@ public record ConnectionRoutes(ManagedNode node) {
                     failed.failure().text(),
                     failed.reason(),
                     failed.isPending(),
-                    diagnosis.meaning(failed));
+                    diagnosis.describe(failed));
         }
     }
 
@@ -163,18 +163,18 @@ public record ConnectionRoutes(ManagedNode node) {
     List<Route> routes() {
         return List.of(
                 listing("connections", "List connections, one page at a time")
-                        .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
+                        .query("limit", "1 to " + MAX_PAGE_SIZE + "; default " + DEFAULT_LIMIT, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(PageView.class, this::page),
                 listing("connections/compact", "List many connections in a compact form, one page at a time")
-                        .query("limit", "1 to " + LARGEST_COMPACT_PAGE + "; default " + LARGEST_PAGE, int.class)
+                        .query("limit", "1 to " + MAX_COMPACT_PAGE_SIZE + "; default " + MAX_PAGE_SIZE, int.class)
                         .query("after", "the value of next from the previous page")
                         .returns(CompactPageView.class, this::compactPage),
                 filtered(Route.delete("connections", "End the matching connections"))
                         .query("all", "must be true if no filter is given", boolean.class)
                         .returns(EndedView.class, this::end),
                 listing("connections/failed", "List recent failed connections, newest first")
-                        .query("limit", "1 to " + LARGEST_PAGE + "; default " + PAGE, int.class)
+                        .query("limit", "1 to " + MAX_PAGE_SIZE + "; default " + DEFAULT_LIMIT, int.class)
                         .returns(FailuresView.class, this::failed),
                 listing("connections/count", "Count connections, including closing ones")
                         .returns(
@@ -203,26 +203,26 @@ public record ConnectionRoutes(ManagedNode node) {
                 proxy,
                 request.query("target", TargetName::address),
                 request.query("client", Cidr::parse),
-                request.query("protocol", text -> constant(Protocol.values(), text)),
-                request.query("state", text -> constant(Flow.State.values(), text)));
+                request.query("protocol", text -> parseEnum(Protocol.values(), text)),
+                request.query("state", text -> parseEnum(Flow.State.values(), text)));
     }
 
-    private static <E extends Enum<E>> E constant(E[] all, String text) {
-        List<String> words = MappedList.of(List.of(all), ViewJson::kebab);
-        return Arrays.stream(all)
-                .filter(one -> ViewJson.kebab(one).equalsIgnoreCase(text))
+    private static <E extends Enum<E>> E parseEnum(E[] values, String text) {
+        List<String> names = MappedList.of(List.of(values), ViewJson::kebab);
+        return Arrays.stream(values)
+                .filter(value -> ViewJson.kebab(value).equalsIgnoreCase(text))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("write one of " + String.join(", ", words)));
+                .orElseThrow(() -> new IllegalArgumentException("write one of " + String.join(", ", names)));
     }
 
-    private synchronized <T> T oneAtATime(Supplier<T> walk) {
-        return walk.get();
+    private synchronized <T> T oneAtATime(Supplier<T> scan) {
+        return scan.get();
     }
 
     private PageView page(Request request) {
         ConnectionFilter filter = filter(request);
         Optional<Cursor> after = request.query("after", Cursor::parse);
-        int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
+        int limit = request.intQuery("limit", 1, MAX_PAGE_SIZE).orElse(DEFAULT_LIMIT);
         Page page = oneAtATime(() -> node.connections().list(filter, after, limit));
         List<ConnectionView> views = new ArrayList<>(page.connections().size());
         for (int i = 0; i < page.connections().size(); i++) {
@@ -234,7 +234,7 @@ public record ConnectionRoutes(ManagedNode node) {
     private CompactPageView compactPage(Request request) {
         ConnectionFilter filter = filter(request);
         Cursor after = request.query("after", Cursor::parse).orElse(START);
-        int limit = request.wholeQuery("limit", 1, LARGEST_COMPACT_PAGE).orElse(LARGEST_PAGE);
+        int limit = request.intQuery("limit", 1, MAX_COMPACT_PAGE_SIZE).orElse(MAX_PAGE_SIZE);
         request.reserve().forConnections(limit); // reserve heap, because a page in this format can have very many rows
         Page page = oneAtATime(() -> node.connections().list(filter, Optional.of(after), limit));
         return new CompactPageView(ShortConnection.compact(page), page.next().map(Cursor::toString));
@@ -245,7 +245,7 @@ public record ConnectionRoutes(ManagedNode node) {
         if (filter.state().isPresent()) {
             throw HttpError.invalid("?state", "a failed connection has no state; leave it out");
         }
-        int limit = request.wholeQuery("limit", 1, LARGEST_PAGE).orElse(PAGE);
+        int limit = request.intQuery("limit", 1, MAX_PAGE_SIZE).orElse(DEFAULT_LIMIT);
         FailureLog log = node.diagnosis().failures();
         List<FailedView> views = oneAtATime(() -> log.latest(filter, limit)).stream()
                 .map(failed -> FailedView.of(failed, node.diagnosis()))
@@ -256,7 +256,7 @@ public record ConnectionRoutes(ManagedNode node) {
     static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
         Optional<String> target =
-                entry.target().map(known -> known.orPort(flow.target().port()).toString());
+                entry.target().map(endpoint -> endpoint.orPort(flow.target().port()).toString());
         return ConnectionView.of(flow, entry.proxy(), target, source);
     }
 

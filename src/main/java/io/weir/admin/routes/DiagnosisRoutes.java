@@ -13,7 +13,7 @@ import io.weir.model.TargetName;
 import io.weir.stats.diagnosis.Explanation;
 import io.weir.stats.diagnosis.Frame;
 import io.weir.stats.diagnosis.Inspection;
-import io.weir.stats.diagnosis.Question;
+import io.weir.stats.diagnosis.ExplainQuery;
 import io.weir.stats.diagnosis.TracedPacket;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,9 +27,9 @@ import java.util.function.Supplier;
 /** HTTP routes that trace packets, or that explain how a connection would be handled. */
 public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
 
-    private static final Duration POLL = Duration.ofMillis(25);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
     /** Writing a heartbeat reveals whether the client has disconnected. */
-    private static final int POLLS_TO_HEARTBEAT = 10;
+    private static final int POLLS_PER_HEARTBEAT = 10;
 
     /**
      * @param text a summary of addresses, ports and flags
@@ -104,13 +104,13 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
                     "?vip",
                     "the client and the VIP are of different address families; give both as IPv4 or both as IPv6");
         }
-        Question question = new Question(
+        ExplainQuery query = new ExplainQuery(
                 request.flag("udp") ? Protocol.UDP : Protocol.TCP,
                 client.address(),
                 Optional.of(client.port()).filter(_ -> client.hasPort()),
                 new Flow.Peer(vip.address(), vip.port()),
                 request.query("sni", SniRoute::normalised));
-        return node.diagnosis().explain(question, node.cluster()::nameOf, node.rebalances()::steering);
+        return node.diagnosis().explain(query, node.cluster()::nameOf, node.rebalances()::steering);
     }
 
     private Route.Stream trace(Request request) {
@@ -125,31 +125,31 @@ public record DiagnosisRoutes(ManagedNode node, EventStreams events) {
             Optional<Inspection.Trace> started = node.diagnosis().inspection().trace(filter);
             try (Inspection.Trace trace = started.orElseThrow(
                     () -> HttpError.notNow("another trace is running on this node; stop it first"))) {
-                pump(trace, () -> number.get().equals(filter.proxy()), EventStreams.begin(response));
+                sendPackets(trace, () -> number.get().equals(filter.proxy()), EventStreams.begin(response));
             }
         };
     }
 
-    private void requireTarget(Endpoint wanted) {
+    private void requireTarget(Endpoint target) {
         if (node.operations().status().targets().values().stream()
-                .noneMatch(known -> known.address().equals(wanted.address())
-                        && (!known.hasPort() || !wanted.hasPort() || known.port() == wanted.port()))) {
-            throw HttpError.notFound("unknown-target", "there is no target " + wanted + "; 'weir status' lists them");
+                .noneMatch(known -> known.address().equals(target.address())
+                        && (!known.hasPort() || !target.hasPort() || known.port() == target.port()))) {
+            throw HttpError.notFound("unknown-target", "there is no target " + target + "; 'weir status' lists them");
         }
     }
 
     /** Streams traced packets to the client. Stops if the traced proxy is removed, because its ID becomes invalid. */
-    private void pump(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
+    private void sendPackets(Inspection.Trace trace, BooleanSupplier hasProxy, OutputStream out)
             throws IOException, InterruptedException {
-        BooleanSupplier isAuthorized = events.admitted();
+        BooleanSupplier isAuthorized = events.whileAuthorized();
         for (int polls = 0; isAuthorized.getAsBoolean() && hasProxy.getAsBoolean(); polls++) {
             StringBuilder text = new StringBuilder();
             trace.read().forEach(packet -> text.append(EventStreams.event("packet", PacketView.of(packet))));
-            if (polls % POLLS_TO_HEARTBEAT == 0) {
+            if (polls % POLLS_PER_HEARTBEAT == 0) {
                 text.append(EventStreams.event("omitted", new OmittedView(Optional.of(trace.omitted()))));
             }
             EventStreams.send(out, text.toString());
-            Thread.sleep(POLL);
+            Thread.sleep(POLL_INTERVAL);
         }
     }
 }

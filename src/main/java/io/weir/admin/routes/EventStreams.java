@@ -35,7 +35,7 @@ import java.util.function.IntFunction;
  */
 public final class EventStreams implements AutoCloseable {
 
-    private static final int STREAMS = 32;
+    private static final int MAX_STREAMS = 32;
     private static final int QUEUE_SIZE = 1024;
     private static final int BATCH = 256;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
@@ -73,11 +73,11 @@ public final class EventStreams implements AutoCloseable {
 
     /** Starts a thread that records recent events. The thread also discards the queues of stalled clients. */
     public void startRecording() {
-        Sources sources = new Sources(EventView.REMEMBERED);
+        Subscriptions feeds = new Subscriptions(EventView.HISTORY_KINDS);
         Thread.ofPlatform().daemon().name("weir-admin-events").start(() -> {
-            try (sources) {
+            try (feeds) {
                 while (!closed) {
-                    sources.next().forEach(recent::add);
+                    feeds.next().forEach(recent::add);
                     backlogs.forEach(RouteBacklog::collect);
                 }
             } catch (InterruptedException stopped) {
@@ -92,7 +92,7 @@ public final class EventStreams implements AutoCloseable {
         if (kinds.isEmpty() || !EventView.KINDS.containsAll(kinds)) {
             throw HttpError.invalid("?kinds", "the kinds are " + String.join(", ", EventView.KINDS));
         }
-        if (kinds.contains(EventView.CONNECTIONS) && !request.may(Access.CLIENTS)) {
+        if (kinds.contains(EventView.CONNECTIONS) && !request.allows(Access.CLIENTS)) {
             String advice = "name the page's origin in :allowed-origins, or set an :api-key";
             throw new HttpError(
                     403, "foreign-origin", "without a key, pages of any origin may not see clients; " + advice);
@@ -101,21 +101,21 @@ public final class EventStreams implements AutoCloseable {
     }
 
     private void write(HttpServletResponse response, List<String> kinds) throws IOException, InterruptedException {
-        if (open.incrementAndGet() > STREAMS) {
+        if (open.incrementAndGet() > MAX_STREAMS) {
             open.decrementAndGet();
             throw HttpError.unavailable(
-                    "too-many-streams", "more than " + STREAMS + " event streams are open; close one");
+                    "too-many-streams", "more than " + MAX_STREAMS + " event streams are open; close one");
         }
-        try (Sources sources = new Sources(kinds)) {
+        try (Subscriptions feeds = new Subscriptions(kinds)) {
             OutputStream out = begin(response);
             response.setCharacterEncoding("UTF-8");
-            pump(out, sources);
+            sendEvents(out, feeds);
         } finally {
             open.decrementAndGet();
         }
     }
 
-    private final class Sources implements AutoCloseable {
+    private final class Subscriptions implements AutoCloseable {
 
         private final Subscription<Notice> notices = node.notices().apply(QUEUE_SIZE);
         private final Set<String> kinds;
@@ -124,9 +124,9 @@ public final class EventStreams implements AutoCloseable {
         private final Subscription<Sourced<FlowEvent>> flows;
 
         /** Notices are held here until all route changes are sent, so that clients see a cause before its effect. */
-        private final List<Notice> held = new ArrayList<>();
+        private final List<Notice> pending = new ArrayList<>();
 
-        Sources(List<String> kinds) {
+        Subscriptions(List<String> kinds) {
             this.kinds = Set.copyOf(kinds);
             routes = new RouteBacklog(
                     subscribeIfWanted(EventView.ROUTES, node.operations().proxies()::subscribeRoutes));
@@ -141,14 +141,14 @@ public final class EventStreams implements AutoCloseable {
 
         List<EventView> next() throws InterruptedException {
             List<EventView> views = new ArrayList<>();
-            if (held.isEmpty() && routes.isEmpty()) {
-                notices.next(POLL_INTERVAL).ifPresent(held::add);
+            if (pending.isEmpty() && routes.isEmpty()) {
+                notices.next(POLL_INTERVAL).ifPresent(pending::add);
             }
-            held.addAll(notices.take(BATCH - held.size()));
+            pending.addAll(notices.take(BATCH - pending.size()));
             routes.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             if (routes.isEmpty()) {
-                held.forEach(next -> views.add(EventView.of(next, node.cluster()::nameOf)));
-                held.clear();
+                pending.forEach(next -> views.add(EventView.of(next, node.cluster()::nameOf)));
+                pending.clear();
             }
             names.take(BATCH).forEach(next -> views.add(EventView.of(next)));
             flows.take(QUEUE_SIZE).forEach(next -> views.add(EventView.of(next)));
@@ -156,8 +156,8 @@ public final class EventStreams implements AutoCloseable {
             return views;
         }
 
-        boolean hasLost() {
-            return routes.hasLost() || notices.lost() + names.lost() + flows.lost() > 0;
+        boolean hasLostEvents() {
+            return routes.hasLostEvents() || notices.lost() + names.lost() + flows.lost() > 0;
         }
 
         @Override
@@ -170,30 +170,30 @@ public final class EventStreams implements AutoCloseable {
         }
     }
 
-    private void pump(OutputStream out, Sources sources) throws IOException, InterruptedException {
-        BooleanSupplier isAuthorized = admitted();
+    private void sendEvents(OutputStream out, Subscriptions feeds) throws IOException, InterruptedException {
+        BooleanSupplier isAuthorized = whileAuthorized();
         send(out, ": weir\n\n");
-        long last = System.nanoTime();
+        long lastSentNanos = System.nanoTime();
         while (isAuthorized.getAsBoolean()) {
             StringBuilder text = new StringBuilder();
-            sources.next().forEach(next -> text.append(event(next.kind(), next)));
-            if (sources.hasLost()) {
+            feeds.next().forEach(next -> text.append(event(next.kind(), next)));
+            if (feeds.hasLostEvents()) {
                 dropped.incrementAndGet();
                 send(out, text + "event: dropped\ndata: {\"reason\":\"read too slowly: events were lost\"}\n\n");
                 return;
             }
-            if (text.isEmpty() && System.nanoTime() - last > HEARTBEAT.toNanos()) {
+            if (text.isEmpty() && System.nanoTime() - lastSentNanos > HEARTBEAT.toNanos()) {
                 text.append(": alive\n\n");
             }
             if (!text.isEmpty()) {
                 send(out, text.toString());
-                last = System.nanoTime();
+                lastSentNanos = System.nanoTime();
             }
         }
     }
 
     /** Returns a stream's loop condition. It turns false at the next {@link #disconnectAll} or {@link #close}. */
-    BooleanSupplier admitted() {
+    BooleanSupplier whileAuthorized() {
         int before = disconnections.get();
         return () -> !closed && disconnections.get() == before;
     }
@@ -226,13 +226,13 @@ public final class EventStreams implements AutoCloseable {
     /** Keeps the most recent events, so that a client that has just connected can show them. */
     private static final class RecentEvents {
 
-        private static final int KEPT = 100;
+        private static final int MAX_EVENTS = 100;
 
         /**
          * The number of route events to keep. They have their own limit, because one reload can cause thousands and
          * would evict all other events.
          */
-        private static final int KEPT_ROUTES = 20;
+        private static final int MAX_ROUTE_EVENTS = 20;
 
         private final Deque<EventView> latest = new ArrayDeque<>();
         private final Deque<EventView> routes = new ArrayDeque<>();
@@ -243,7 +243,7 @@ public final class EventStreams implements AutoCloseable {
             Deque<EventView> sameKind = isRoute ? routes : others;
             latest.addFirst(event);
             sameKind.addFirst(event);
-            if (sameKind.size() > (isRoute ? KEPT_ROUTES : KEPT)) {
+            if (sameKind.size() > (isRoute ? MAX_ROUTE_EVENTS : MAX_EVENTS)) {
                 latest.removeLastOccurrence(sameKind.removeLast());
             }
         }
@@ -260,11 +260,11 @@ public final class EventStreams implements AutoCloseable {
     static final class RouteBacklog implements AutoCloseable {
 
         /** The maximum number of unsent route changes. Each change keeps an old configuration in memory. */
-        static final int MAX_BEHIND = 32_768;
+        static final int MAX_BACKLOG = 32_768;
 
         private final Subscription<List<RouteChange>> subscription;
-        private final Deque<Iterator<RouteChange>> steps = new ArrayDeque<>();
-        private int waiting;
+        private final Deque<Iterator<RouteChange>> batches = new ArrayDeque<>();
+        private int size;
         private boolean overflowed;
 
         /** @param subscription delivers a non-empty list of route changes for each operation, such as a reload */
@@ -277,35 +277,35 @@ public final class EventStreams implements AutoCloseable {
          * also calls this method, so that the limit applies to stalled clients too.
          */
         synchronized void collect() {
-            for (List<RouteChange> step : subscription.take(Integer.MAX_VALUE)) {
-                if (waiting > MAX_BEHIND) {
+            for (List<RouteChange> batch : subscription.take(Integer.MAX_VALUE)) {
+                if (size > MAX_BACKLOG) {
                     overflowed = true;
-                    steps.clear();
-                    waiting = 0;
+                    batches.clear();
+                    size = 0;
                 }
-                steps.add(step.iterator());
-                waiting += step.size();
+                batches.add(batch.iterator());
+                size += batch.size();
             }
         }
 
         synchronized List<RouteChange> take(int limit) {
             collect();
             List<RouteChange> taken = new ArrayList<>();
-            while (taken.size() < limit && !steps.isEmpty()) {
-                taken.add(steps.getFirst().next());
-                if (!steps.getFirst().hasNext()) {
-                    steps.removeFirst();
+            while (taken.size() < limit && !batches.isEmpty()) {
+                taken.add(batches.getFirst().next());
+                if (!batches.getFirst().hasNext()) {
+                    batches.removeFirst();
                 }
             }
-            waiting -= taken.size();
+            size -= taken.size();
             return taken;
         }
 
         synchronized boolean isEmpty() {
-            return waiting == 0;
+            return size == 0;
         }
 
-        synchronized boolean hasLost() {
+        synchronized boolean hasLostEvents() {
             return overflowed || subscription.lost() > 0;
         }
 

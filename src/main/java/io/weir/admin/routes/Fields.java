@@ -50,47 +50,47 @@ final class Fields {
         return false;
     }
 
-    Optional<String> text(String name, String allowed) {
+    Optional<String> text(String name, String hint) {
         Optional<Object> value = take(name);
         if (value.isPresent() && value.get() instanceof String text && !text.isBlank()) {
             return Optional.of(text);
         }
-        value.ifPresent(found -> errors.add(new Detail(name, allowed)));
+        value.ifPresent(found -> errors.add(new Detail(name, hint)));
         return Optional.empty();
     }
 
-    String requiredText(String name, String allowed) {
+    String requiredText(String name, String hint) {
         if (isMissing(name)) {
-            errors.add(new Detail(name, "is missing; " + allowed));
+            errors.add(new Detail(name, "is missing; " + hint));
         }
-        return text(name, allowed).orElse("");
+        return text(name, hint).orElse("");
     }
 
-    String oneOf(String name, List<String> words) {
-        String allowed = "write one of " + String.join(", ", words);
-        String word = requiredText(name, allowed);
-        if (!word.isEmpty() && !words.contains(word)) { // requiredText has already reported an empty word
-            errors.add(new Detail(name, allowed));
+    String oneOf(String name, List<String> choices) {
+        String hint = "write one of " + String.join(", ", choices);
+        String choice = requiredText(name, hint);
+        if (!choice.isEmpty() && !choices.contains(choice)) { // requiredText has already reported an empty word
+            errors.add(new Detail(name, hint));
         }
-        return words.contains(word) ? word : words.getFirst();
+        return choices.contains(choice) ? choice : choices.getFirst();
     }
 
     <E extends Enum<E>> E oneOf(String name, E[] constants) {
-        List<String> words = MappedList.of(List.of(constants), ViewJson::kebab);
-        return constants[words.indexOf(oneOf(name, words))];
+        List<String> choices = MappedList.of(List.of(constants), ViewJson::kebab);
+        return constants[choices.indexOf(oneOf(name, choices))];
     }
 
-    List<String> texts(String name, String allowed) {
+    List<String> texts(String name, String hint) {
         if (take(name).orElse("") instanceof List<?> list
                 && !list.isEmpty()
                 && list.stream().allMatch(item -> item instanceof String text && !text.isBlank())) {
             return list.stream().map(String::valueOf).toList();
         }
-        errors.add(new Detail(name, allowed));
+        errors.add(new Detail(name, hint));
         return List.of();
     }
 
-    Optional<Long> whole(String name, long min, long max) {
+    Optional<Long> integer(String name, long min, long max) {
         Optional<Object> value = take(name);
         Optional<Long> number = value.filter(found -> found instanceof Integer || found instanceof Long)
                 .map(found -> ((Number) found).longValue())
@@ -101,11 +101,11 @@ final class Fields {
         return number;
     }
 
-    int requiredWhole(String name, int min, int max) {
+    int requiredInt(String name, int min, int max) {
         if (isMissing(name)) {
             errors.add(new Detail(name, "is missing; write a whole number, " + min + " to " + max));
         }
-        return whole(name, min, max).map(Long::intValue).orElse(min);
+        return integer(name, min, max).map(Long::intValue).orElse(min);
     }
 
     void close() {

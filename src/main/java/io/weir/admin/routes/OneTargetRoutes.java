@@ -31,8 +31,8 @@ record OneTargetRoutes(ManagedNode node) {
 
     List<Route> routes() {
         return List.of(
-                editing(weighted(Route.post(PATH, "Add a target, as a revision")), this::add),
-                editing(weighted(Route.put(PATH, "Change a target's weight, as a revision")), this::setWeight),
+                editing(withWeight(Route.post(PATH, "Add a target, as a revision")), this::add),
+                editing(withWeight(Route.put(PATH, "Change a target's weight, as a revision")), this::setWeight),
                 editing(Route.delete(PATH, "Remove a target, as a revision"), this::remove));
     }
 
@@ -41,16 +41,16 @@ record OneTargetRoutes(ManagedNode node) {
                 .returns(RevisionResultView.class, request -> change(request, edit));
     }
 
-    private static Route weighted(Route route) {
-        String meaning = "0 to " + Target.MAX_WEIGHT + "; a new target defaults to the weight of the others";
-        return route.query("weight", meaning, int.class);
+    private static Route withWeight(Route route) {
+        String description = "0 to " + Target.MAX_WEIGHT + "; a new target defaults to the weight of the others";
+        return route.query("weight", description, int.class);
     }
 
     private RevisionResultView change(Request request, Edit edit) {
         String name = request.path("name");
-        return RevisionRoutes.answer(request, RevisionRoutes.of(node).change(before -> {
+        return RevisionRoutes.toView(request, RevisionRoutes.of(node).change(before -> {
             Proxy proxy = before.proxies().stream()
-                    .filter(one -> one.name().equals(name))
+                    .filter(other -> other.name().equals(name))
                     .findFirst()
                     .orElseThrow(() -> RefusedException.unknownProxy(name));
             List<Target> next = new ArrayList<>(proxy.defaultGroup().targets());
@@ -61,13 +61,13 @@ record OneTargetRoutes(ManagedNode node) {
             }
             Proxy changed = proxy.withDefaultGroup(proxy.defaultGroup().withTargets(List.copyOf(next)));
             List<Proxy> proxies = new ArrayList<>(before.proxies());
-            proxies.replaceAll(one -> one.name().equals(name) ? changed : one);
+            proxies.replaceAll(other -> other.name().equals(name) ? changed : other);
             return new Desired(proxies, before.settings());
         }));
     }
 
     private void add(Request request, Proxy proxy, List<Target> targets) {
-        Target target = parsed(request.path("target"), proxy);
+        Target target = parse(request.path("target"), proxy);
         node.requireKnownFiles(Stream.of(target));
         if (targets.stream().anyMatch(other -> other.destination().equals(target.destination()))) {
             String text = target.destination().text();
@@ -92,7 +92,7 @@ record OneTargetRoutes(ManagedNode node) {
     }
 
     private static Optional<Integer> weight(Request request) {
-        return request.wholeQuery("weight", 0, Target.MAX_WEIGHT);
+        return request.intQuery("weight", 0, Target.MAX_WEIGHT);
     }
 
     private Target find(Request request, Proxy proxy) {
@@ -124,7 +124,7 @@ record OneTargetRoutes(ManagedNode node) {
                 .map(source -> HttpError.invalid("", target + " comes from " + source.text() + ": " + advice));
     }
 
-    private Target parsed(String text, Proxy proxy) {
+    private Target parse(String text, Proxy proxy) {
         Object tree = TargetSource.parse(text)
                 .<Object>map(source -> Map.of(source.kind().key(), source.location()))
                 .orElse(text);
@@ -134,7 +134,7 @@ record OneTargetRoutes(ManagedNode node) {
     /** "10.0.0.1:any" and "10.0.0.1" name the same target. */
     private String canonical(String text, Proxy proxy) {
         try {
-            return parsed(text.replaceFirst(":any$", ""), proxy).destination().text();
+            return parse(text.replaceFirst(":any$", ""), proxy).destination().text();
         } catch (ConfigException notAnAddress) {
             return text;
         }

@@ -10,8 +10,8 @@ import java.util.Optional;
 
 /** HTTP routes for the session persistence table, which maps clients to servers. */
 public record PersistenceRoutes(ManagedNode node) {
-    private static final int LISTED = 1000;
-    private static final int MAX_LISTED = 100_000;
+    private static final int DEFAULT_LIMIT = 1000;
+    private static final int MAX_LIMIT = 100_000;
 
     /** @param expiresSec seconds until the entry expires; the client's connections extend this time */
     public record StoredClientView(String group, String client, String server, long expiresSec) {
@@ -32,7 +32,7 @@ public record PersistenceRoutes(ManagedNode node) {
         return List.of(
                 filtered(Route.get("persistence", "List stored clients and their servers"))
                         .needs(Route.Access.CLIENTS)
-                        .query("limit", "1 to " + MAX_LISTED + "; default " + LISTED, int.class)
+                        .query("limit", "1 to " + MAX_LIMIT + "; default " + DEFAULT_LIMIT, int.class)
                         .returns(StoredClientsView.class, this::list),
                 filtered(Route.delete("persistence", "Clear stored clients on all nodes; open connections continue"))
                         .query("all", "must be true if no filter is given", boolean.class)
@@ -46,7 +46,7 @@ public record PersistenceRoutes(ManagedNode node) {
     }
 
     private StoredClientsView list(Request request) {
-        int limit = request.wholeQuery("limit", 1, MAX_LISTED).orElse(LISTED);
+        int limit = request.intQuery("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
         Persistence.Filter filter = filter(request);
         request.reserve().forAllTargets();
         List<Persistence.Entry> entries = node.persistence().list(filter);

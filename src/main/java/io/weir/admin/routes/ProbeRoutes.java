@@ -54,7 +54,7 @@ public record ProbeRoutes(ManagedNode node) {
                         .returns(CheckView.class, this::check),
                 Route.get("dns", "List the host names of targets and their addresses")
                         .returnsList(NameView.class, _ -> MappedList.of(dns.list(), ProbeRoutes::view))
-                        .withRowMemory(),
+                        .reservingHeap(),
                 Route.post("dns/{hostname}/resolve", "Resolve a host name now")
                         .pathParameter("hostname", "a target's host name")
                         .returns(NameView.class, this::resolve),
@@ -106,11 +106,11 @@ public record ProbeRoutes(ManagedNode node) {
             throw HttpError.invalid("", "the body must be an object such as {\"target\": \"10.0.0.1:8080\"}");
         }
         Map<Object, Object> keys = new HashMap<>(map);
-        Endpoint target = TargetRoutes.target(text(keys, "target")
+        Endpoint target = TargetRoutes.target(takeText(keys, "target")
                 .orElseThrow(() -> HttpError.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
-        Optional<String> proxy = text(keys, "proxy");
+        Optional<String> proxy = takeText(keys, "proxy");
         Probe base =
-                proxy.map(name -> configured(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
+                proxy.map(name -> configuredProbe(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         HealthCheck check = ConfigParts.healthCheck(keys, base.check());
         if (check.type() == Type.COMMAND) {
             throw HttpError.invalid(
@@ -128,7 +128,7 @@ public record ProbeRoutes(ManagedNode node) {
                 .orElse(probe);
     }
 
-    private static Optional<String> text(Map<Object, Object> keys, String name) {
+    private static Optional<String> takeText(Map<Object, Object> keys, String name) {
         return switch (keys.remove(name)) {
             case null -> Optional.empty();
             case Optional<?> _ -> Optional.empty(); // a JSON null
@@ -138,7 +138,7 @@ public record ProbeRoutes(ManagedNode node) {
     }
 
     /** Returns the target's configured health check, even if health checks are disabled. */
-    private Probe configured(String proxy, Endpoint target) {
+    private Probe configuredProbe(String proxy, Endpoint target) {
         ProxyStatus status = node.proxy(proxy);
         return status.allTargets()
                 .filter(known -> known.endpoint().equals(Optional.of(target)))

@@ -99,7 +99,7 @@ public record ProxyRoutes(ManagedNode node) {
         if (source.isPresent() && hostname.isPresent()) {
             throw HttpError.invalid("?source", "write either source or sni-hostname");
         }
-        int weight = request.wholeQuery("weight", 0, Target.MAX_WEIGHT)
+        int weight = request.intQuery("weight", 0, Target.MAX_WEIGHT)
                 .orElseThrow(() -> HttpError.invalid("?weight", "is missing"));
         node.weights().set(name, source, hostname, request.path("target"), weight);
         return Views.of(status(request));

@@ -37,13 +37,13 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
 
     private Route.Stream rebalance(Request request) {
         String proxy = node.proxy(request.path("name")).proxy().name();
-        int rate = request.wholeQuery("rate", 1, Rebalances.MAX_RATE).orElse(Rebalances.DEFAULT_RATE);
-        int maxResets = request.wholeQuery("max-resets", 0, MAX_RESETS).orElse(MAX_RESETS);
+        int rate = request.intQuery("rate", 1, Rebalances.MAX_RATE).orElse(Rebalances.DEFAULT_RATE);
+        int maxResets = request.intQuery("max-resets", 0, MAX_RESETS).orElse(MAX_RESETS);
         return response -> {
             RunningRebalance rebalance = node.rebalances().start(proxy, rate, maxResets);
             try {
-                pump(rebalance, EventStreams.begin(response));
-            } catch (IOException gone) {
+                runSteps(rebalance, EventStreams.begin(response));
+            } catch (IOException disconnected) {
                 rebalance.stop("the caller has disconnected");
             } finally {
                 rebalance.stop("the request was aborted");
@@ -51,22 +51,22 @@ record RebalanceRoutes(ManagedNode node, EventStreams events) {
         };
     }
 
-    private void pump(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
-        BooleanSupplier isAuthorized = events.admitted();
+    private void runSteps(RunningRebalance rebalance, OutputStream out) throws IOException, InterruptedException {
+        BooleanSupplier isAuthorized = events.whileAuthorized();
         while (true) {
             // The rebalance must stop if the HTTP client disconnects. The first write after a disconnect still
             // succeeds, and only the second throws. So write twice per step: this keepalive, and the progress event.
             EventStreams.send(out, ": alive\n\n");
-            long began = System.nanoTime() / 1_000_000;
+            long startMs = System.nanoTime() / 1_000_000;
             RebalanceView view = isAuthorized.getAsBoolean()
-                    ? rebalance.step(began)
+                    ? rebalance.step(startMs)
                     : rebalance.stop("the admin API has new keys or was closed");
             EventStreams.send(out, EventStreams.event("rebalance", view));
             if (view.status() != RebalanceStatus.RUNNING) {
                 return;
             }
             // Each step scans the flow table. Pause at least as long as the step took, to use at most half of one CPU.
-            Thread.sleep(Math.max(PAUSE_MS, System.nanoTime() / 1_000_000 - began));
+            Thread.sleep(Math.max(PAUSE_MS, System.nanoTime() / 1_000_000 - startMs));
         }
     }
 }

@@ -24,16 +24,16 @@ import java.util.function.Function;
 public record Request(Context context, Route route, Access rights, RequestMemoryLimits.Reservation reserve) {
 
     /** Enough for ten thousand proxies with one route each. */
-    public static final int MAX_BODY = 4 << 20;
+    public static final int MAX_BODY_BYTES = 4 << 20;
 
     /**
      * The size limit for a body that holds a whole configuration. 24 MiB fits a 16 MiB configuration after JSON
      * escaping. A small heap lowers the limit, because parsing needs several times the body's size.
      */
-    static final int MAX_REVISION_BODY = Math.clamp(Heap.LIMIT / 16, MAX_BODY, 24 << 20);
+    static final int MAX_REVISION_BYTES = Math.clamp(Heap.LIMIT / 16, MAX_BODY_BYTES, 24 << 20);
 
     /** Request bodies up to this size skip the heap reservation, so they never wait behind large uploads. */
-    private static final int SMALL_BODY = 4 << 10;
+    private static final int SMALL_BODY_BYTES = 4 << 10;
 
     private static final String SUBJECT = "log-subject";
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -53,7 +53,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
         return view;
     }
 
-    boolean may(Access access) {
+    boolean allows(Access access) {
         return rights.compareTo(access) >= 0;
     }
 
@@ -64,7 +64,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     }
 
     String path(String name) {
-        return decoded(route.pathValue(name, context.path()).replace("+", "%2B")); // in a path, + is not a space
+        return decode(route.pathValue(name, context.path()).replace("+", "%2B")); // in a path, + is not a space
     }
 
     /** Parses the query string. Javalin's own parser would silently drop malformed parameters. */
@@ -73,14 +73,14 @@ public record Request(Context context, Route route, Access rights, RequestMemory
         for (String field : requireNonNullElse(context.queryString(), "").split("&")) {
             if (!field.isEmpty()) {
                 String[] pair = field.split("=", 2);
-                query.computeIfAbsent(decoded(pair[0]), _ -> new ArrayList<>())
-                        .add(pair.length == 2 ? decoded(pair[1]) : "");
+                query.computeIfAbsent(decode(pair[0]), _ -> new ArrayList<>())
+                        .add(pair.length == 2 ? decode(pair[1]) : "");
             }
         }
         return query;
     }
 
-    private static String decoded(String text) {
+    private static String decode(String text) {
         try {
             return URLDecoder.decode(text, StandardCharsets.UTF_8);
         } catch (IllegalArgumentException malformed) {
@@ -108,7 +108,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
         return value.equals("true");
     }
 
-    Optional<Integer> wholeQuery(String name, int min, int max) {
+    Optional<Integer> intQuery(String name, int min, int max) {
         return query(name).map(text -> {
             int number = text.matches("0|[1-9][0-9]{0,8}") ? Integer.parseInt(text) : min - 1;
             if (number < min || number > max) {
@@ -123,7 +123,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     }
 
     Object body() {
-        return body(MAX_BODY);
+        return body(MAX_BODY_BYTES);
     }
 
     Object body(int maxBytes) {
@@ -131,15 +131,15 @@ public record Request(Context context, Route route, Access rights, RequestMemory
         if (!type.split(";", 2)[0].strip().equalsIgnoreCase("application/json")) {
             throw new HttpError(415, "unsupported-media-type", "send the body as Content-Type: application/json");
         }
-        return ApiJson.plain(read(maxBytes));
+        return ApiJson.parse(read(maxBytes));
     }
 
     /** Rejects a request that has a body. An empty JSON object is allowed, because some clients always send one. */
-    public void refuseBody() {
+    public void requireNoBody() {
         if (context.contentLength() <= 0 && context.header("Transfer-Encoding") == null) {
             return;
         }
-        String text = new String(read(MAX_BODY), StandardCharsets.UTF_8).strip();
+        String text = new String(read(MAX_BODY_BYTES), StandardCharsets.UTF_8).strip();
         if (!text.isEmpty() && !text.matches("\\{\\s*}|null")) {
             throw HttpError.invalid("", "this path takes no body: leave it out, or use query parameters");
         }
@@ -149,16 +149,16 @@ public record Request(Context context, Route route, Access rights, RequestMemory
     private byte[] read(int maxBytes) {
         long start = System.nanoTime();
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        byte[] part = new byte[8192];
+        byte[] buffer = new byte[8192];
         try (InputStream in = context.bodyInputStream()) {
-            for (int read = in.read(part); read >= 0; read = in.read(part)) {
-                if (body.size() <= SMALL_BODY && body.size() + read > SMALL_BODY) {
+            for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
+                if (body.size() <= SMALL_BODY_BYTES && body.size() + read > SMALL_BODY_BYTES) {
                     long waitingSince = System.nanoTime();
                     long length = context.req().getContentLengthLong();
                     reserve.forBody(length < 0 ? maxBytes : Math.min(length, maxBytes));
                     start += System.nanoTime() - waitingSince;
                 }
-                body.write(part, 0, read);
+                body.write(buffer, 0, read);
                 if (body.size() > maxBytes) {
                     throw new HttpError(413, "body-too-large", "the body must have at most " + maxBytes + " bytes");
                 }
@@ -167,7 +167,7 @@ public record Request(Context context, Route route, Access rights, RequestMemory
                             408, "body-too-slow", "the body must arrive within " + TIMEOUT.toSeconds() + " seconds");
                 }
             }
-        } catch (IOException gone) {
+        } catch (IOException disconnected) {
             throw new HttpError(400, "body-cut-off", "the body is incomplete");
         }
         return body.toByteArray();

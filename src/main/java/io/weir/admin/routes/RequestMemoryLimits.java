@@ -57,14 +57,14 @@ public final class RequestMemoryLimits {
             take(listings, count * HEAP_BYTES_PER_ROW, "lists");
         }
 
-        private void takeForTargets(HeapShare share) {
-            take(share, StatusRoutes.countTargets(snapshots.get()) * HEAP_BYTES_PER_ROW, "lists of targets");
+        private void takeForTargets(HeapShare budget) {
+            take(budget, StatusRoutes.countTargets(snapshots.get()) * HEAP_BYTES_PER_ROW, "lists of targets");
         }
 
-        private void take(HeapShare share, long bytes, String others) {
-            String message = "other " + others + " have used up their memory for " + TIMEOUT.toSeconds()
+        private void take(HeapShare budget, long bytes, String kind) {
+            String message = "other " + kind + " have used up their memory for " + TIMEOUT.toSeconds()
                     + " s: retry with fewer concurrent requests";
-            leases.add(share.take(bytes, TIMEOUT).orElseThrow(() -> HttpError.unavailable("busy", message)));
+            leases.add(budget.take(bytes, TIMEOUT).orElseThrow(() -> HttpError.unavailable("busy", message)));
         }
 
         @Override

@@ -70,10 +70,10 @@ public record RevisionRoutes(ManagedNode node) {
                         .query("to", "the revision's number or id; default: the latest with a different text")
                         .returns(RevisionResultView.class, request -> {
                             request.reserve().forReload();
-                            return answer(request, of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
+                            return toView(request, of(node).rollback(request.query("to"), request.flag(DRY_RUN)));
                         }),
                 Route.post("revisions/confirm", "Cancel the automatic rollback, or clear the alarm after a split")
-                        .returns(RevisionResultView.class, request -> answer(request, of(node).confirm())),
+                        .returns(RevisionResultView.class, request -> toView(request, of(node).confirm())),
                 Route.get("cluster/diff", "Compare the running configuration with the peers and the file")
                         .returns(DifferencesView.class, this::differences),
                 Route.post("cluster/invite", "Let one new node fetch the keyring within ten minutes")
@@ -90,7 +90,7 @@ public record RevisionRoutes(ManagedNode node) {
         return node.configurations().revisions().orElseThrow(() -> new HttpError(409, "no-revisions", message));
     }
 
-    static RevisionResultView answer(Request request, Revisions.Result result) {
+    static RevisionResultView toView(Request request, Revisions.Result result) {
         request.setLogSubject(result.message());
         return new RevisionResultView(
                 true, result.message(), result.parent(), result.isNew(), result.changes(), result.effects());
@@ -122,7 +122,7 @@ public record RevisionRoutes(ManagedNode node) {
                 header.parent(),
                 origin.author(),
                 origin.node(),
-                origin.time(),
+                origin.timeMs(),
                 origin.note(),
                 state);
     }
@@ -135,15 +135,15 @@ public record RevisionRoutes(ManagedNode node) {
     }
 
     private RevisionResultView apply(Request request) {
-        Fields fields = new Fields(request.body(Request.MAX_REVISION_BODY));
+        Fields fields = new Fields(request.body(Request.MAX_REVISION_BYTES));
         Revisions.Draft draft = new Revisions.Draft(
                 fields.text("name", "write a name for errors and the history").orElse("the text"),
                 fields.requiredText("text", "write a configuration in EDN"),
                 fields.text("parent", "write the number or id of a revision"),
-                fields.whole("confirm-sec", 1, MAX_CONFIRM_SEC).orElse(0L).intValue());
+                fields.integer("confirm-sec", 1, MAX_CONFIRM_SEC).orElse(0L).intValue());
         fields.close();
         request.reserve().forReload();
-        return answer(request, of(node).apply(draft, request.flag(DRY_RUN)));
+        return toView(request, of(node).apply(draft, request.flag(DRY_RUN)));
     }
 
     private DifferencesView differences(Request request) {
@@ -151,10 +151,10 @@ public record RevisionRoutes(ManagedNode node) {
         Map<String, List<Change>> peers = new TreeMap<>();
         List<String> unknown = new ArrayList<>();
         ManagedNode.Configurations configurations = node.configurations();
-        configurations.toPeers().forEach((name, changes) -> {
+        configurations.diffToPeers().forEach((name, changes) -> {
             changes.ifPresentOrElse(known -> peers.put(name, known), () -> unknown.add(name));
         });
-        return new DifferencesView(peers, unknown, configurations.toFile().orElse(List.of()));
+        return new DifferencesView(peers, unknown, configurations.diffToFile().orElse(List.of()));
     }
 
     /**

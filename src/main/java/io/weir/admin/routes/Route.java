@@ -40,7 +40,7 @@ public record Route(
         WRITE
     }
 
-    public record Parameter(String name, boolean inPath, String meaning, Class<?> type) {}
+    public record Parameter(String name, boolean inPath, String description, Class<?> type) {}
 
     /** A response that the handler writes itself, piece by piece. */
     public interface Stream {
@@ -88,26 +88,26 @@ public record Route(
         return route;
     }
 
-    Route needs(Access other) {
-        return new Route(method, path, summary, other, parameters, request, status, response, handler);
+    Route needs(Access level) {
+        return new Route(method, path, summary, level, parameters, request, status, response, handler);
     }
 
-    Route pathParameter(String name, String meaning) {
-        return with(new Parameter(name, true, meaning, String.class));
+    Route pathParameter(String name, String description) {
+        return with(new Parameter(name, true, description, String.class));
     }
 
-    Route query(String name, String meaning) {
-        return query(name, meaning, String.class);
+    Route query(String name, String description) {
+        return query(name, description, String.class);
     }
 
-    Route query(String name, String meaning, Class<?> type) {
-        return with(new Parameter(name, false, meaning, type));
+    Route query(String name, String description, Class<?> type) {
+        return with(new Parameter(name, false, description, type));
     }
 
     private Route with(Parameter parameter) {
-        List<Parameter> more = new ArrayList<>(parameters);
-        more.add(parameter);
-        return new Route(method, path, summary, access, List.copyOf(more), request, status, response, handler);
+        List<Parameter> copy = new ArrayList<>(parameters);
+        copy.add(parameter);
+        return new Route(method, path, summary, access, List.copyOf(copy), request, status, response, handler);
     }
 
     Route takes(String schema) {
@@ -143,7 +143,7 @@ public record Route(
     }
 
     /** Returns a copy of this route that reserves heap for each request: enough to list all targets. */
-    Route withRowMemory() {
+    Route reservingHeap() {
         return returns(response, call -> {
             call.reserve().forAllTargets();
             return handler.apply(call);

@@ -36,13 +36,13 @@ public record RouteTable(List<Route> routes) {
     }
 
     public Optional<Route> find(String method, String path) {
-        String wanted = method.equals("HEAD") ? "GET" : method;
-        return at(path).filter(route -> route.method().name().equals(wanted)).findFirst();
+        String routeMethod = method.equals("HEAD") ? "GET" : method;
+        return matching(path).filter(route -> route.method().name().equals(routeMethod)).findFirst();
     }
 
     public Set<String> methods(String path) {
         Set<String> methods =
-                at(path).map(route -> route.method().name()).collect(Collectors.toCollection(TreeSet::new));
+                matching(path).map(route -> route.method().name()).collect(Collectors.toCollection(TreeSet::new));
         if (methods.contains("GET")) {
             methods.add("HEAD");
         }
@@ -52,7 +52,7 @@ public record RouteTable(List<Route> routes) {
         return methods;
     }
 
-    private Stream<Route> at(String path) {
+    private Stream<Route> matching(String path) {
         return routes.stream().filter(route -> route.matches(path));
     }
 }

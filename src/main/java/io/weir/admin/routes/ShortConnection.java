@@ -20,10 +20,10 @@ import java.util.Optional;
  * An abbreviated connection, which makes large listings faster to write and parse. It refers to an earlier connection
  * in the same page instead of repeating fields such as the VIP and the target.
  *
- * @param earlier the index of that earlier connection in the page
+ * @param baseIndex the index of that earlier connection in the page
  */
 @JsonSerialize(using = ShortConnection.Serializer.class)
-public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource> source) {
+public record ShortConnection(int baseIndex, Flow flow, Optional<TranslatedSource> source) {
 
     /** Describes the JSON array format of a {@link ShortConnection}. This text appears in the OpenAPI document. */
     public static final String FORMAT = "The index of an earlier connection of this page, followed by client, age-sec,"
@@ -59,17 +59,17 @@ public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource>
     }
 
     static List<Record> compact(Page page) {
-        Map<SharedFields, Integer> first = new HashMap<>();
+        Map<SharedFields, Integer> firstIndex = new HashMap<>();
         List<Record> rows = new ArrayList<>(page.connections().size());
         for (Entry entry : page.connections()) {
             Optional<TranslatedSource> source = page.source(rows.size());
             SharedFields shared = new SharedFields(entry);
-            Integer earlier = first.get(shared);
-            if (earlier == null) {
-                first.put(shared, rows.size());
+            Integer baseIndex = firstIndex.get(shared);
+            if (baseIndex == null) {
+                firstIndex.put(shared, rows.size());
                 rows.add(ConnectionRoutes.view(entry, source));
             } else {
-                rows.add(new ShortConnection(earlier, entry.flow(), source));
+                rows.add(new ShortConnection(baseIndex, entry.flow(), source));
             }
         }
         return rows;
@@ -80,7 +80,7 @@ public record ShortConnection(int earlier, Flow flow, Optional<TranslatedSource>
         public void serialize(ShortConnection row, JsonGenerator json, SerializerProvider provider) throws IOException {
             Flow flow = row.flow();
             json.writeStartArray();
-            json.writeNumber(row.earlier());
+            json.writeNumber(row.baseIndex());
             json.writeString(flow.client().toString());
             json.writeNumber(flow.age().toSeconds());
             json.writeNumber(flow.idle().toSeconds());

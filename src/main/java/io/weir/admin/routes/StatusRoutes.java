@@ -34,23 +34,23 @@ public final class StatusRoutes {
     private static final Duration MAX_COUNTERS_AGE = Duration.ofMillis(100);
 
     /** How long to cache the host's problems, such as a blocking firewall rule. Reading all rules is slow. */
-    private static final Duration MAX_OBSTACLES_AGE = Duration.ofSeconds(30);
+    private static final Duration MAX_PROBLEMS_AGE = Duration.ofSeconds(30);
 
     private final ManagedNode node;
     private final EventStreams events;
-    private final SharedRead<List<Verdict>> verdicts;
-    private final SharedRead<List<HelloView>> hellos;
-    private final SharedRead<List<String>> obstacles;
-    private final SharedRead<List<SourceUse>> sources;
-    private final long started = System.nanoTime();
+    private final CachedRead<List<Verdict>> verdicts;
+    private final CachedRead<List<HelloView>> hellos;
+    private final CachedRead<List<String>> obstacles;
+    private final CachedRead<List<SourceUse>> sources;
+    private final long startNanos = System.nanoTime();
 
     StatusRoutes(ManagedNode node, EventStreams events) {
         this.node = node;
         this.events = events;
-        this.verdicts = new SharedRead<>(node.stats()::verdicts, MAX_COUNTERS_AGE, System::nanoTime);
-        this.hellos = new SharedRead<>(() -> hellos(node.stats()), MAX_COUNTERS_AGE, System::nanoTime);
-        this.obstacles = new SharedRead<>(node.obstacles(), MAX_OBSTACLES_AGE, System::nanoTime);
-        this.sources = new SharedRead<>(node.sources(), MAX_COUNTERS_AGE, System::nanoTime);
+        this.verdicts = new CachedRead<>(node.stats()::verdicts, MAX_COUNTERS_AGE, System::nanoTime);
+        this.hellos = new CachedRead<>(() -> hellos(node.stats()), MAX_COUNTERS_AGE, System::nanoTime);
+        this.obstacles = new CachedRead<>(node.hostProblems(), MAX_PROBLEMS_AGE, System::nanoTime);
+        this.sources = new CachedRead<>(node.sources(), MAX_COUNTERS_AGE, System::nanoTime);
     }
 
     record AccessView(boolean change) {}
@@ -176,17 +176,17 @@ public final class StatusRoutes {
                 Route.get("status", "Get the node's status; verdicts are at most 100 ms old")
                         .returns(StatusView.class, _ -> status()),
                 Route.get("access", "Get the caller's rights")
-                        .returns(AccessView.class, request -> new AccessView(request.may(Access.WRITE))));
+                        .returns(AccessView.class, request -> new AccessView(request.allows(Access.WRITE))));
     }
 
     private ReadyView ready() {
-        notReady(node.operations().status()).ifPresent(reason -> {
+        notReadyReason(node.operations().status()).ifPresent(reason -> {
             throw HttpError.unavailable("not-ready", reason);
         });
         return new ReadyView(true, "");
     }
 
-    private Optional<String> notReady(Snapshot snapshot) {
+    private Optional<String> notReadyReason(Snapshot snapshot) {
         if (snapshot.settings().isEmpty()) {
             return Optional.of("no configuration is applied yet");
         }
@@ -196,8 +196,8 @@ public final class StatusRoutes {
         }
         return snapshot.unattached()
                 .or(node.cluster()::behind)
-                .or(node.firstChecks())
-                .or(() -> node.outages().get().stream()
+                .or(node.pendingChecks())
+                .or(() -> node.problems().get().stream()
                         .map(Ongoing::outage)
                         .filter(Outage::unready)
                         .map(Outage::text)
@@ -208,13 +208,13 @@ public final class StatusRoutes {
         Snapshot snapshot = node.operations().status();
         List<InterfaceView> interfaces =
                 snapshot.hooks().stream().map(Views::of).toList();
-        List<Ongoing> outages = node.outages().get();
+        List<Ongoing> outages = node.problems().get();
         BgpStatus bgp = node.bgp().get();
         return new StatusView(
                 true,
                 NodeNames.ofThisHost().orElse("this host"),
                 node.version(),
-                (System.nanoTime() - started) / 1_000_000,
+                (System.nanoTime() - startNanos) / 1_000_000,
                 snapshot.generation(),
                 snapshot.synchronised() && snapshot.unattached().isEmpty(),
                 interfaces.stream()
@@ -274,15 +274,15 @@ public final class StatusRoutes {
     }
 
     /** Caches an expensive read. The first caller after expiry reads again, and the others wait for that read. */
-    static final class SharedRead<T> {
+    static final class CachedRead<T> {
 
         private final Supplier<T> source;
         private final Duration maxAge;
         private final LongSupplier nanoClock;
         private @Nullable T value;
-        private long readAt;
+        private long readAtNanos;
 
-        SharedRead(Supplier<T> source, Duration maxAge, LongSupplier nanoClock) {
+        CachedRead(Supplier<T> source, Duration maxAge, LongSupplier nanoClock) {
             this.source = source;
             this.maxAge = maxAge;
             this.nanoClock = nanoClock;
@@ -290,9 +290,9 @@ public final class StatusRoutes {
 
         synchronized T get() {
             long now = nanoClock.getAsLong();
-            if (value == null || now - readAt >= maxAge.toNanos()) {
+            if (value == null || now - readAtNanos >= maxAge.toNanos()) {
                 value = source.get();
-                readAt = now;
+                readAtNanos = now;
             }
             return value;
         }

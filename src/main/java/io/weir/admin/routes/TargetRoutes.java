@@ -64,17 +64,17 @@ public record TargetRoutes(ManagedNode node) {
         return List.of(
                 Route.get("health", "Get the health and weights of all targets")
                         .returnsList(HealthView.class, _ -> health(proxies.list()))
-                        .withRowMemory(),
+                        .reservingHeap(),
                 Route.get("health/{proxy}", "Get the health and weights of a proxy's targets")
                         .returns(HealthView.class, request -> health(node.proxy(request.path("proxy"))))
-                        .withRowMemory(),
+                        .reservingHeap(),
                 Route.put("health/{proxy}/{target}", "Override a target's health checks")
                         .pathParameter("target", TARGET)
                         .takes(Shape.of(ForceView.class))
                         .returns(HealthView.class, this::force),
                 Route.get("drains", "List drains, including finished ones that are not undrained yet")
                         .returnsList(DrainView.class, _ -> views(drains.list()))
-                        .withRowMemory(),
+                        .reservingHeap(),
                 Route.post("drains", "Drain a target: it gets no new connections, and open ones continue")
                         .takes("DrainRequest")
                         .creates(Shape.listOf(DrainView.class), this::drain),
@@ -90,21 +90,21 @@ public record TargetRoutes(ManagedNode node) {
                         .performs(this::undrain),
                 Route.get("circuits", "List the circuits of all targets")
                         .returnsList(CircuitView.class, _ -> MappedList.of(circuits.list(), TargetViews::of))
-                        .withRowMemory(),
-                circuit(
+                        .reservingHeap(),
+                circuitRoute(
                         "open",
                         "Open a target's circuit until it is closed manually",
                         circuits::open,
                         "open until it is closed by hand"),
-                circuit("close", "Close a target's circuit", circuits::close, "closed"),
-                circuit(
+                circuitRoute("close", "Close a target's circuit", circuits::close, "closed"),
+                circuitRoute(
                         "reset",
                         "Close a target's circuit and reset its counters",
                         circuits::reset,
                         "closed, and its counters are reset"),
                 Route.get("pools", "Get a summary of all targets: weights, health and open connections")
                         .returns(PoolsView.class, _ -> pools())
-                        .withRowMemory());
+                        .reservingHeap());
     }
 
     private PoolsView pools() {
@@ -122,7 +122,7 @@ public record TargetRoutes(ManagedNode node) {
                 .toList();
     }
 
-    private static Route circuit(
+    private static Route circuitRoute(
             String action, String summary, BiConsumer<Optional<String>, Endpoint> change, String result) {
         return Route.post("circuits/{target}/" + action, summary)
                 .pathParameter("target", TARGET)
@@ -140,7 +140,7 @@ public record TargetRoutes(ManagedNode node) {
 
     private List<HealthView> health(List<ProxyStatus> proxies) {
         Map<ProxyTarget, TargetHealth> known = node.operations().health().list().stream()
-                .collect(Collectors.toMap(TargetHealth::target, health -> health, (one, _) -> one));
+                .collect(Collectors.toMap(TargetHealth::target, health -> health, (first, _) -> first));
         return MappedList.of(proxies, proxy -> TargetViews.health(proxy, known, node));
     }
 
@@ -197,7 +197,7 @@ public record TargetRoutes(ManagedNode node) {
     }
 
     static Optional<Duration> drainTimeout(Fields fields) {
-        return fields.whole("timeout-ms", SettingLimits.MIN_DRAIN_TIMEOUT_MS, ControlPlane.Drains.MAX_TIMEOUT_MS)
+        return fields.integer("timeout-ms", SettingLimits.MIN_DRAIN_TIMEOUT_MS, ControlPlane.Drains.MAX_TIMEOUT_MS)
                 .map(Duration::ofMillis);
     }
 

@@ -28,7 +28,7 @@ public final class TrafficRoutes {
 
     private final ManagedNode node;
     private final String runId = Long.toHexString(new Random().nextLong());
-    private final long started = System.nanoTime();
+    private final long startNanos = System.nanoTime();
 
     TrafficRoutes(ManagedNode node) {
         this.node = node;
@@ -76,7 +76,7 @@ public final class TrafficRoutes {
             List<FailureView> views = new ArrayList<>();
             for (FailureCount count : diagnosis.failureCounts()) {
                 Optional<String> target = count.target().map(Endpoint::toString);
-                String meaning = diagnosis.meaning(count.failure(), Optional.of(count.proxy()));
+                String meaning = diagnosis.describe(count.failure(), Optional.of(count.proxy()));
                 views.add(new FailureView(count.proxy(), target, count.failure().text(), count.connections(), meaning));
             }
             return views;
@@ -113,15 +113,15 @@ public final class TrafficRoutes {
         return List.of(
                 Route.get("traffic", "Get the connection, packet and byte counters of targets")
                         .returns(TrafficView.class, _ -> traffic())
-                        .withRowMemory(),
+                        .reservingHeap(),
                 Route.get("latencies", "Get handshake latencies and connection durations; needs statistics")
                         .returnsList(LatenciesView.class, _ -> latencies())
-                        .withRowMemory());
+                        .reservingHeap());
     }
 
     /** Synchronized, because reading all counters is too expensive to do for several requests at once. */
     private synchronized TrafficView traffic() {
-        long uptimeMs = (System.nanoTime() - started) / 1_000_000;
+        long uptimeMs = (System.nanoTime() - startNanos) / 1_000_000;
         Stats stats = node.stats();
         Map<ProxyTarget, Traffic> byProxy = stats.trafficByProxy();
         TargetTraffic traffic = stats.traffic();

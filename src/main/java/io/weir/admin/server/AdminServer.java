@@ -39,14 +39,14 @@ public final class AdminServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
     /** Requests run on separate threads. */
-    private static final int THREADS = 6;
+    private static final int IO_THREADS = 6;
 
-    private static final int CONNECTIONS = 256;
+    private static final int MAX_CONNECTIONS = 256;
 
     /** The send buffer is small, so that a client that stops reading is detected quickly. */
-    private static final int SEND_BUFFER = 64 << 10;
+    private static final int SEND_BUFFER_BYTES = 64 << 10;
 
-    private static final Duration IDLE = Duration.ofSeconds(30);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration IDLE_AT_CONNECTION_LIMIT = Duration.ofSeconds(1);
 
@@ -59,7 +59,7 @@ public final class AdminServer implements AutoCloseable {
 
     private AdminServer(AdminApi settings, ManagedNode node) {
         this.events = new EventStreams(node);
-        this.authenticator = new Authenticator(Authenticator.Terms.of(settings), node.isOwn(), node.refused());
+        this.authenticator = new Authenticator(Authenticator.Policy.of(settings), node.isLocalAddress(), node.refused());
         this.listener = new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
         this.tls = settings.tls().map(files -> {
             SslContextFactory.Server factory = new SslContextFactory.Server();
@@ -92,9 +92,9 @@ public final class AdminServer implements AutoCloseable {
         config.startup.showOldJavalinVersionWarning = false;
         config.startup.startupWatcherEnabled = false;
         config.http.compressionStrategy = CompressionStrategy.NONE;
-        config.http.maxRequestSize = Request.MAX_BODY;
-        QueuedThreadPool threads = HttpListener.threadPool("weir-admin", THREADS);
-        threads.setIdleTimeout((int) IDLE.toMillis());
+        config.http.maxRequestSize = Request.MAX_BODY_BYTES;
+        QueuedThreadPool threads = HttpListener.threadPool("weir-admin", IO_THREADS);
+        threads.setIdleTimeout((int) IDLE_TIMEOUT.toMillis());
         // Despite the setter's name, run requests on platform threads. Virtual threads would compete with thousands of
         // health checks for carrier threads.
         threads.setVirtualThreadsExecutor(Executors.newCachedThreadPool(
@@ -103,7 +103,7 @@ public final class AdminServer implements AutoCloseable {
         config.jetty.addConnector(this::connector);
         config.jetty.modifyServletContextHandler(
                 context -> context.getServletHandler().setDecodeAmbiguousURIs(true));
-        config.jetty.modifyServer(server -> HttpListener.configure(server, CONNECTIONS, AdminServer::error)
+        config.jetty.modifyServer(server -> HttpListener.configure(server, MAX_CONNECTIONS, AdminServer::onError)
                 .setEndPointIdleTimeout(IDLE_AT_CONNECTION_LIMIT.toMillis()));
     }
 
@@ -123,14 +123,14 @@ public final class AdminServer implements AutoCloseable {
                 UriCompliance.Violation.AMBIGUOUS_PATH_SEPARATOR,
                 UriCompliance.Violation.AMBIGUOUS_PATH_ENCODING,
                 UriCompliance.Violation.ILLEGAL_PATH_CHARACTERS));
-        ServerConnector connector = listener.connector(server, http, tls, IDLE);
-        connector.setAcceptedSendBufferSize(SEND_BUFFER);
+        ServerConnector connector = listener.connector(server, http, tls, IDLE_TIMEOUT);
+        connector.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
 
         return connector;
     }
 
     /** Handles the errors that Jetty detects before a request reaches the API. */
-    private static boolean error(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
+    private static boolean onError(org.eclipse.jetty.server.Request request, Response response, Callback callback) {
         int status = response.getStatus();
         HttpError refusal = new HttpError(
                 status, "http-" + status, "malformed HTTP request; in a path, write % as %25 and a space as %20");
@@ -152,8 +152,8 @@ public final class AdminServer implements AutoCloseable {
         requireCertificate(settings);
     }
 
-    public static List<String> refusedFiles(AdminApi settings) {
-        List<String> found = new ArrayList<>();
+    public static List<String> fileErrors(AdminApi settings) {
+        List<String> errors = new ArrayList<>();
         for (Runnable requirement : List.<Runnable>of(
                 () -> settings.apiKeyFile().ifPresent(ApiKeys::read),
                 () -> settings.readOnlyKeyFile().ifPresent(ApiKeys::read),
@@ -162,10 +162,10 @@ public final class AdminServer implements AutoCloseable {
             try {
                 requirement.run();
             } catch (IllegalStateException refused) {
-                found.add(String.valueOf(refused.getMessage()));
+                errors.add(String.valueOf(refused.getMessage()));
             }
         }
-        return found.stream().distinct().toList();
+        return errors.stream().distinct().toList();
     }
 
     public static void requireKeys(AdminApi settings) {
@@ -192,19 +192,19 @@ public final class AdminServer implements AutoCloseable {
      * @return an action that applies the new keys and certificate
      * @throws IllegalStateException if a file is invalid
      */
-    public Runnable prepare(AdminApi other) {
-        Authenticator.Terms terms = Authenticator.Terms.of(other);
-        Optional<SSLContext> certificate = other.tls().map(TlsFiles::context);
+    public Runnable prepareReload(AdminApi settings) {
+        Authenticator.Policy policy = Authenticator.Policy.of(settings);
+        Optional<SSLContext> certificate = settings.tls().map(TlsFiles::context);
         return () -> {
-            if (authenticator.use(terms)) {
+            if (authenticator.update(policy)) {
                 events.disconnectAll();
             }
-            certificate.ifPresent(this::use);
+            certificate.ifPresent(this::setCertificate);
         };
     }
 
     /** Switches to a new TLS certificate. Existing connections keep the old one. */
-    private void use(SSLContext context) {
+    private void setCertificate(SSLContext context) {
         tls.ifPresent(factory -> {
             try {
                 factory.reload(changed -> changed.setSslContext(context));
@@ -219,8 +219,8 @@ public final class AdminServer implements AutoCloseable {
         events.close();
         try {
             server.stop();
-        } catch (JavalinException late) { // safe to ignore, because the server has stopped despite the exception
-            LOG.debug("requests were aborted because the admin API stopped", late);
+        } catch (JavalinException timedOut) { // safe to ignore, because the server has stopped despite the exception
+            LOG.debug("requests were aborted because the admin API stopped", timedOut);
         }
     }
 }

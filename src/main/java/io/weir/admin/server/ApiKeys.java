@@ -18,7 +18,7 @@ import java.util.Optional;
 /** The valid API keys. To compare keys in constant time, this class compares their fixed-length digests. */
 final class ApiKeys {
 
-    private static final String ALLOWED = "a key is one line of at least 8 characters without blanks";
+    private static final String KEY_FORMAT = "a key is one line of at least 8 characters without blanks";
 
     /** The digest of the full-access API key; empty if that key is not configured. */
     private final byte[] full;
@@ -42,24 +42,24 @@ final class ApiKeys {
     }
 
     static String read(Path file) {
-        String what = "the key file " + KeyFile.name(file);
+        String subject = "the key file " + KeyFile.name(file);
         try {
             if (Files.getPosixFilePermissions(file).contains(PosixFilePermission.OTHERS_READ)) {
-                throw new IllegalStateException(what + " can be read by everyone: chmod o= " + file);
+                throw new IllegalStateException(subject + " can be read by everyone: chmod o= " + file);
             }
             String text = KeyFile.text(KeyFile.read(file));
             if (!text.matches("[\\x21-\\x7e]{" + AdminApi.MIN_KEY_LENGTH + "," + AdminApi.MAX_KEY_LENGTH + "}")) {
-                throw new UnusableFileException(what + " holds no key: " + ALLOWED);
+                throw new UnusableFileException(subject + " holds no key: " + KEY_FORMAT);
             }
             return text;
         } catch (NoSuchFileException missing) {
             // Omit the caught exception, because it quotes the file name. The user may have entered the secret API key
             // as the file name by mistake.
-            throw new IllegalStateException(what + " does not exist: create it, " + ALLOWED);
+            throw new IllegalStateException(subject + " does not exist: create it, " + KEY_FORMAT);
         } catch (AccessDeniedException e) {
-            throw new IllegalStateException(what + " " + KeyFile.NOT_READABLE, e);
+            throw new IllegalStateException(subject + " " + KeyFile.NOT_READABLE, e);
         } catch (IOException e) {
-            throw new IllegalStateException(what + " cannot be read: " + e.getMessage(), e);
+            throw new IllegalStateException(subject + " cannot be read: " + e.getMessage(), e);
         }
     }
 
@@ -72,7 +72,7 @@ final class ApiKeys {
     }
 
     /** Returns the access level of an API key. A wrong key gets the lowest level, {@code ANYONE}. */
-    Access grant(String key) {
+    Access accessOf(String key) {
         byte[] digest = Hashes.sha256(key);
         boolean isFull = MessageDigest.isEqual(digest, full);
         boolean isReadOnly = MessageDigest.isEqual(digest, readOnly);

@@ -22,35 +22,35 @@ final class Authenticator {
 
     private static final String ANY_ORIGIN = "*";
 
-    private final Predicate<IpAddress> isOwn;
+    private final Predicate<IpAddress> isLocalAddress;
     private final RefusedCalls refused;
-    private final KeyGuesses guesses = new KeyGuesses();
-    private volatile Terms terms;
+    private final KeyLockout lockout = new KeyLockout();
+    private volatile Policy policy;
 
-    record Terms(AdminApi settings, ApiKeys keys) {
+    record Policy(AdminApi settings, ApiKeys keys) {
 
-        static Terms of(AdminApi settings) {
-            return new Terms(settings, ApiKeys.of(settings));
+        static Policy of(AdminApi settings) {
+            return new Policy(settings, ApiKeys.of(settings));
         }
     }
 
-    Authenticator(Terms terms, Predicate<IpAddress> isOwn, RefusedCalls refused) {
-        this.terms = terms;
-        this.isOwn = isOwn;
+    Authenticator(Policy policy, Predicate<IpAddress> isLocalAddress, RefusedCalls refused) {
+        this.policy = policy;
+        this.isLocalAddress = isLocalAddress;
         this.refused = refused;
     }
 
     /** Returns whether the API keys have changed. */
-    boolean use(Terms other) {
-        boolean keysChanged = !other.keys().isSameAs(terms.keys());
-        terms = other;
+    boolean update(Policy next) {
+        boolean keysChanged = !next.keys().isSameAs(policy.keys());
+        policy = next;
         return keysChanged;
     }
 
-    Access admit(Access access, Caller caller) {
-        ApiKeys keys = terms.keys();
+    Access authorize(Access access, Caller caller) {
+        ApiKeys keys = policy.keys();
         if (keys.isEmpty()) {
-            return admitWithoutKey(access, caller);
+            return authorizeWithoutKey(access, caller);
         }
         if (access == Access.ANYONE) {
             return Access.ANYONE;
@@ -66,34 +66,34 @@ final class Authenticator {
         IpAddress address = caller.address();
         String advice = "send a key: X-API-Key: KEY, or Authorization: Bearer KEY";
         String key = caller.key().orElseThrow(() -> refused.refuse(Reason.NO_KEY, address, advice));
-        Optional<Access> unlessLockedOut = guesses.grant(address, key, keys, System.nanoTime());
+        Optional<Access> unlessLockedOut = lockout.check(address, key, keys, System.nanoTime());
         // Refuse a remote caller that has sent too many wrong keys. A local caller is only throttled, because it may be
         // the operator.
-        if (unlessLockedOut.isEmpty() && !isOwn.test(address)) {
+        if (unlessLockedOut.isEmpty() && !isLocalAddress.test(address)) {
             String message = "too many wrong keys came from " + address
                     + ": that address is locked out; try again in a few seconds, or from the node's host";
             throw refused.refuse(Reason.TOO_MANY_WRONG_KEYS, address, message);
         }
-        Access rights = unlessLockedOut.orElseGet(() -> guesses.grantThrottled(key, keys));
+        Access rights = unlessLockedOut.orElseGet(() -> lockout.checkThrottled(key, keys));
         if (rights == Access.ANYONE) {
             throw refused.refuse(Reason.WRONG_KEY, address, "the key is not valid");
         }
         return rights;
     }
 
-    private Access admitWithoutKey(Access access, Caller caller) {
-        if (!isOwn.test(caller.address())) {
+    private Access authorizeWithoutKey(Access access, Caller caller) {
+        if (!isLocalAddress.test(caller.address())) {
             String message = "without a key, only requests from this host are accepted, and " + caller.address()
                     + " is another host; set an :api-key-file under :admin-api";
             throw refused.refuse(Reason.FOREIGN_ADDRESS, caller.address(), message);
         }
-        if (!isLocal(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
+        if (!isLocalHost(caller.header("Host").map(Authenticator::hostOf).orElse(""))) {
             String message =
                     "without a key, the Host header must name this host; use a name such as localhost, or set an :api-key";
             throw refused.refuse(Reason.FOREIGN_HOST, caller.address(), message);
         }
         Optional<String> foreign =
-                caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isNamed(origin));
+                caller.header("Origin").filter(origin -> !isDashboard(origin, caller) && !isListed(origin));
         if (foreign.isEmpty()) {
             return Access.WRITE;
         }
@@ -108,38 +108,38 @@ final class Authenticator {
         throw refused.refuse(Reason.FOREIGN_ORIGIN, caller.address(), message);
     }
 
-    private boolean isLocal(String host) {
+    private boolean isLocalHost(String host) {
         if (host.equals("localhost") || host.endsWith(".localhost")) {
             return true;
         }
-        IpAddress bind = terms.settings().bind();
+        IpAddress bind = policy.settings().bind();
         return IpAddress.tryParse(host).stream().anyMatch(address -> address.isLoopback() || address.equals(bind));
     }
 
     /** Whether the CORS settings let a web page from this origin read responses. */
     boolean isAllowed(String origin) {
-        return isNamed(origin) || origins().contains(ANY_ORIGIN);
+        return isListed(origin) || origins().contains(ANY_ORIGIN);
     }
 
     /** Whether a web page from this origin may make changes. The page still needs the API key, if there is one. */
     boolean mayChange(String origin) {
-        return isNamed(origin)
-                || origins().contains(ANY_ORIGIN) && !terms.keys().isEmpty();
+        return isListed(origin)
+                || origins().contains(ANY_ORIGIN) && !policy.keys().isEmpty();
     }
 
-    private boolean isNamed(String origin) {
+    private boolean isListed(String origin) {
         return !origin.equals(ANY_ORIGIN)
                 && origins().stream()
-                        .map(named -> WebOrigin.canonical(named).orElse(named))
+                        .map(listed -> WebOrigin.canonical(listed).orElse(listed))
                         .anyMatch(origin::equalsIgnoreCase);
     }
 
     private List<String> origins() {
-        return terms.settings().allowedOrigins().orElse(List.of());
+        return policy.settings().allowedOrigins().orElse(List.of());
     }
 
     private boolean isDashboard(String origin, Caller caller) {
-        String scheme = terms.settings().tls().isPresent() ? "https" : "http";
+        String scheme = policy.settings().tls().isPresent() ? "https" : "http";
         return caller.header("Host").stream().anyMatch(host -> origin.equalsIgnoreCase(scheme + "://" + host));
     }
 

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A static file of the dashboard, which needs no API key. The page asks the operator for a key to call the API. */
-record DashboardFile(String type, byte[] bytes, String tag) {
+record DashboardFile(String type, byte[] bytes, String etag) {
 
     /** A file name cannot contain a slash, so a request cannot reach resources outside the dashboard's directory. */
     private static final Pattern PATH = Pattern.compile("/|/dashboard/[a-z-]+\\.(svg|css|js)");
@@ -42,23 +42,23 @@ record DashboardFile(String type, byte[] bytes, String tag) {
             }
             byte[] bytes = in.readAllBytes();
             String type = Objects.requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1)));
-            String tag = '"' + HexFormat.of().formatHex(Hashes.sha256().digest(bytes), 0, 12) + '"';
-            return new DashboardFile(type, bytes, tag);
+            String etag = '"' + HexFormat.of().formatHex(Hashes.sha256().digest(bytes), 0, 12) + '"';
+            return new DashboardFile(type, bytes, etag);
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
         }
     }
 
-    void answer(Context context) {
+    void serve(Context context) {
         context.header("Content-Security-Policy", CONTENT_POLICY);
         context.header("X-Content-Type-Options", "nosniff");
         context.header("Referrer-Policy", "no-referrer");
         context.header("Cross-Origin-Opener-Policy", "same-origin");
         context.header("Cross-Origin-Resource-Policy", "same-origin");
         context.header("Cache-Control", "no-cache"); // browsers must revalidate, as the files change with each version
-        context.header("ETag", tag);
+        context.header("ETag", etag);
         String cached = Objects.requireNonNullElse(context.header("If-None-Match"), "");
-        if (Arrays.stream(cached.split(",")).map(String::strip).anyMatch(List.of("*", tag, "W/" + tag)::contains)) {
+        if (Arrays.stream(cached.split(",")).map(String::strip).anyMatch(List.of("*", etag, "W/" + etag)::contains)) {
             context.status(304);
         } else {
             context.contentType(type).result(bytes);

@@ -25,7 +25,7 @@ final class Dispatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
 
-    private static final Set<String> READING = new TreeSet<>(Set.of("GET", "HEAD", "OPTIONS"));
+    private static final Set<String> READ_METHODS = new TreeSet<>(Set.of("GET", "HEAD", "OPTIONS"));
 
     private static final int REQUESTS_PER_SECOND = 5_000;
 
@@ -78,14 +78,14 @@ final class Dispatcher {
         }
         allowOrigin(context, caller);
         Optional<DashboardFile> file = DashboardFile.find(path);
-        Set<String> methods = file.isPresent() ? READING : table.methods(path);
+        Set<String> methods = file.isPresent() ? READ_METHODS : table.methods(path);
         if (method.equals("OPTIONS") && !methods.isEmpty()) {
-            admit(Access.ANYONE, caller);
-            answerOptions(context, caller, methods);
+            authorize(Access.ANYONE, caller);
+            serveOptions(context, caller, methods);
             return;
         }
         Optional<Route> route = table.find(method, path);
-        Access rights = admit(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller);
+        Access rights = authorize(route.map(Route::access).orElse(isApi ? Access.READ : Access.ANYONE), caller);
         if (methods.isEmpty()) {
             throw HttpError.notFound("unknown-path", "there is no such path; GET /api/v1/openapi.json lists them");
         }
@@ -94,13 +94,13 @@ final class Dispatcher {
             throw new HttpError(405, "method-not-allowed", method + " is not allowed for this path; use " + allowed)
                     .withHeader("Allow", allowed);
         }
-        file.ifPresent(found -> found.answer(context));
-        route.ifPresent(found -> answer(context, found, rights));
+        file.ifPresent(found -> found.serve(context));
+        route.ifPresent(found -> serve(context, found, rights));
     }
 
-    private Access admit(Access access, Caller caller) {
-        Access rights = authenticator.admit(access, caller);
-        if (!(rights == Access.ANYONE ? anonymousRate : rate).allows(System.nanoTime())) {
+    private Access authorize(Access access, Caller caller) {
+        Access rights = authenticator.authorize(access, caller);
+        if (!(rights == Access.ANYONE ? anonymousRate : rate).tryAcquire(System.nanoTime())) {
 
             String message = "more than " + REQUESTS_PER_SECOND + " requests a second; try again";
             throw node.refused().refuse(Reason.TOO_MANY_REQUESTS, caller.address(), message);
@@ -108,29 +108,29 @@ final class Dispatcher {
         return rights;
     }
 
-    private void answer(Context context, Route route, Access rights) {
+    private void serve(Context context, Route route, Access rights) {
         try (RequestMemoryLimits.Reservation memory = limits.new Reservation()) {
             Request request = new Request(context, route, rights, memory);
             route.requireKnownParameters(request.query());
             if (route.request().isEmpty()) {
-                request.refuseBody();
+                request.requireNoBody();
             }
             Object body = route.access() == Access.WRITE
-                    ? change(route, request)
+                    ? applyChange(route, request)
                     : route.handler().apply(request);
             if (!(body instanceof Route.Stream stream)) {
                 ResponseBody.send(context.status(route.status()), body);
             } else if (context.method() != HandlerType.HEAD) {
                 stream.write(context.res());
             }
-        } catch (IOException gone) {
+        } catch (IOException disconnected) {
             // The client of a stream disconnected, or read nothing until the idle timeout.
         } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private static Object change(Route route, Request request) {
+    private static Object applyChange(Route route, Request request) {
         Object body = Author.as(request.author(), () -> route.handler().apply(request));
         Context context = request.context();
         String subject = request.logSubject().map(text -> ": " + text).orElse("");
@@ -147,13 +147,13 @@ final class Dispatcher {
         context.header("Vary", "Origin, Accept-Encoding");
     }
 
-    private void answerOptions(Context context, Caller caller, Set<String> methods) {
+    private void serveOptions(Context context, Caller caller, Set<String> methods) {
         String allowed = String.join(", ", methods);
         context.header("Allow", allowed);
         Optional<String> origin = caller.header("Origin").filter(authenticator::isAllowed);
         if (origin.isPresent()) {
-            String reading = methods.stream().filter(READING::contains).collect(Collectors.joining(", "));
-            context.header("Access-Control-Allow-Methods", authenticator.mayChange(origin.get()) ? allowed : reading);
+            String readOnly = methods.stream().filter(READ_METHODS::contains).collect(Collectors.joining(", "));
+            context.header("Access-Control-Allow-Methods", authenticator.mayChange(origin.get()) ? allowed : readOnly);
             context.header("Access-Control-Allow-Headers", "Authorization, Content-Type, X-API-Key");
             context.header("Access-Control-Max-Age", String.valueOf(PREFLIGHT_MAX_AGE_SEC));
         }

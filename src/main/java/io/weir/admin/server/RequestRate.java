@@ -3,30 +3,30 @@ package io.weir.admin.server;
 /** A token bucket that limits the rate of requests. */
 final class RequestRate {
 
-    private final double perNano;
+    private final double tokensPerNano;
     private final int burst;
     private double tokens;
-    private long lastRefill;
+    private long lastRefillNanos;
 
     RequestRate(int perSecond, int burst, long nowNanos) {
-        this.perNano = perSecond / 1e9;
+        this.tokensPerNano = perSecond / 1e9;
         this.burst = burst;
         this.tokens = burst;
-        this.lastRefill = nowNanos;
+        this.lastRefillNanos = nowNanos;
     }
 
-    synchronized boolean allows(long nowNanos) {
-        if (!hasRoom(nowNanos)) {
+    synchronized boolean tryAcquire(long nowNanos) {
+        if (!hasToken(nowNanos)) {
             return false;
         }
         tokens--;
         return true;
     }
 
-    synchronized boolean hasRoom(long nowNanos) {
+    synchronized boolean hasToken(long nowNanos) {
 
-        tokens = Math.min(burst, tokens + Math.max(0, nowNanos - lastRefill) * perNano);
-        lastRefill = Math.max(lastRefill, nowNanos);
+        tokens = Math.min(burst, tokens + Math.max(0, nowNanos - lastRefillNanos) * tokensPerNano);
+        lastRefillNanos = Math.max(lastRefillNanos, nowNanos);
         return tokens >= 1;
     }
 }

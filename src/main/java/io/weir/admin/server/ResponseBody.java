@@ -26,7 +26,7 @@ final class ResponseBody extends OutputStream {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Context context;
-    private final ByteArrayOutputStream beginning = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream buffer = new ByteArrayOutputStream();
     private final long startNanos = System.nanoTime();
     private @Nullable OutputStream socket;
 
@@ -52,8 +52,8 @@ final class ResponseBody extends OutputStream {
     }
 
     @Override
-    public void write(int single) throws IOException {
-        write(new byte[] {(byte) single}, 0, 1);
+    public void write(int value) throws IOException {
+        write(new byte[] {(byte) value}, 0, 1);
     }
 
     @Override
@@ -61,11 +61,11 @@ final class ResponseBody extends OutputStream {
         if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
             throw new IOException("the client did not read the response within " + TIMEOUT.toSeconds() + " s");
         }
-        if (socket == null && beginning.size() + length >= LARGE_BODY_BYTES) {
+        if (socket == null && buffer.size() + length >= LARGE_BODY_BYTES) {
             socket = open();
-            beginning.writeTo(socket);
+            buffer.writeTo(socket);
         }
-        (socket == null ? beginning : socket).write(bytes, offset, length);
+        (socket == null ? buffer : socket).write(bytes, offset, length);
     }
 
     private OutputStream open() throws IOException {
@@ -78,7 +78,7 @@ final class ResponseBody extends OutputStream {
 
     private void finish() throws IOException {
         if (socket == null) {
-            context.result(beginning.toByteArray());
+            context.result(buffer.toByteArray());
         } else {
             socket.close();
         }

@@ -52,12 +52,12 @@ final class TlsFiles {
     }
 
     private static List<X509Certificate> chain(Path file) {
-        String what = "the TLS certificate " + file;
+        String subject = "the TLS certificate " + file;
         PemFile pem = read(file);
         try {
             List<X509Certificate> chain = pem.certificates();
             if (chain.isEmpty()) {
-                throw new UnusableFileException(what + " contains no certificate"
+                throw new UnusableFileException(subject + " contains no certificate"
                         + (pem.hasAnyKey()
                                 ? ", only a key: are :cert and :key swapped?"
                                 : ": use PEM format, with the certificate first and then its chain"));
@@ -65,12 +65,12 @@ final class TlsFiles {
             chain.getFirst().checkValidity();
             return chain;
         } catch (CertificateExpiredException e) {
-            throw new UnusableFileException(what + " has expired: renew it (" + e.getMessage() + ")", e);
+            throw new UnusableFileException(subject + " has expired: renew it (" + e.getMessage() + ")", e);
         } catch (CertificateNotYetValidException e) {
             throw new UnusableFileException(
-                    what + " is not valid yet: is the clock right? (" + e.getMessage() + ")", e);
+                    subject + " is not valid yet: is the clock right? (" + e.getMessage() + ")", e);
         } catch (GeneralSecurityException e) {
-            throw new UnusableFileException(what + " is invalid: " + e.getMessage(), e);
+            throw new UnusableFileException(subject + " is invalid: " + e.getMessage(), e);
         }
     }
 
@@ -103,8 +103,8 @@ final class TlsFiles {
     }
 
     private static boolean isPair(PublicKey publicKey, PrivateKey privateKey) {
-        if (publicKey instanceof RSAKey one && privateKey instanceof RSAKey other) {
-            return one.getModulus().equals(other.getModulus());
+        if (publicKey instanceof RSAKey rsaPublic && privateKey instanceof RSAKey rsaPrivate) {
+            return rsaPublic.getModulus().equals(rsaPrivate.getModulus());
         }
         try {
             Signature signature = Signature.getInstance(

@@ -56,28 +56,28 @@ public final class ApiJson {
         MAPPER.writeValue(out, view);
     }
 
-    public static Object plain(byte[] body) {
+    public static Object parse(byte[] body) {
         try (JsonParser parser = MAPPER.createParser(body)) {
-            return onlyValue(parser);
-        } catch (JsonProcessingException refused) {
+            return parseSingleValue(parser);
+        } catch (JsonProcessingException e) {
             throw new HttpError(
-                    400, "malformed-json", "the body is not valid JSON: " + reason(refused) + place(refused));
-        } catch (IOException refused) {
+                    400, "malformed-json", "the body is not valid JSON: " + reason(e) + location(e));
+        } catch (IOException e) {
             throw new HttpError(400, "malformed-json", "the body could not be read");
         }
     }
 
-    private static Object onlyValue(JsonParser parser) throws IOException {
+    private static Object parseSingleValue(JsonParser parser) throws IOException {
         try {
             if (parser.nextToken() == null) {
                 throw new HttpError(400, "malformed-json", "the body is empty; send JSON");
             }
-            Object read = plain(parser);
+            Object value = parse(parser);
             if (parser.nextToken() != null) {
                 throw new JsonParseException(
                         parser, "there is data after the value; send one value", parser.currentTokenLocation());
             }
-            return read;
+            return value;
         } catch (StreamConstraintsException exceeded) {
             if (parser.currentTokenCount() > Heap.MAX_VALUES) {
                 throw new HttpError(413, "body-too-large", "the body has " + Heap.TOO_MANY_VALUES);
@@ -90,8 +90,8 @@ public final class ApiJson {
      * Rewrites a Jackson error message to hide Jackson's internals and any quoted API key. Matches on the message text,
      * because different errors have the same exception type.
      */
-    private static String reason(JsonProcessingException refused) {
-        String message = String.valueOf(refused.getOriginalMessage());
+    private static String reason(JsonProcessingException e) {
+        String message = String.valueOf(e.getOriginalMessage());
         if (message.startsWith("Unrecognized token")) {
             return "strings need double quotes";
         }
@@ -105,25 +105,25 @@ public final class ApiJson {
         return INTERNALS.matcher(message).replaceAll("");
     }
 
-    private static String place(JsonProcessingException refused) {
-        JsonLocation location = refused.getLocation();
+    private static String location(JsonProcessingException e) {
+        JsonLocation location = e.getLocation();
         return location == null ? "" : " (line " + location.getLineNr() + ", column " + location.getColumnNr() + ")";
     }
 
-    private static Object plain(JsonParser parser) throws IOException {
+    private static Object parse(JsonParser parser) throws IOException {
         return switch (parser.currentToken()) {
             case START_OBJECT -> {
                 Map<String, Object> map = LinkedHashMap.newLinkedHashMap(2);
                 for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
                     parser.nextToken();
-                    map.put(name, plain(parser));
+                    map.put(name, parse(parser));
                 }
                 yield map;
             }
             case START_ARRAY -> {
                 List<Object> list = new ArrayList<>(1);
                 while (parser.nextToken() != JsonToken.END_ARRAY) {
-                    list.add(plain(parser));
+                    list.add(parse(parser));
                 }
                 yield list;
             }

@@ -56,7 +56,7 @@ public record EventView(
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights");
 
     /** Weight changes are too frequent to keep. */
-    public static final List<String> REMEMBERED = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
+    public static final List<String> HISTORY_KINDS = List.of("health", "circuit", "drain", "vip", "cluster", ROUTES);
 
     public static final List<String> KINDS =
             List.of("health", "circuit", "drain", "vip", "cluster", ROUTES, "weights", DNS, CONNECTIONS);
@@ -77,7 +77,7 @@ public record EventView(
             case Notice.HealthNotice(var target, var status, var error) ->
                 of("health", "target-", target, status, error);
             case Notice.ForcedNotice(var target, var healthy) -> {
-                String state = healthy.map(is -> is ? "healthy" : "unhealthy").orElse("auto");
+                String state = healthy.map(up -> up ? "healthy" : "unhealthy").orElse("auto");
                 yield of("health", "target-forced", target, state, "by the operator");
             }
             case Notice.CircuitNotice(var target, var from, var to) ->

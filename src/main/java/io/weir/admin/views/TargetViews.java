@@ -174,23 +174,23 @@ public final class TargetViews {
     private static TargetHealthView view(PoolStatus pool, TargetStatus status, Map<ProxyTarget, TargetHealth> health) {
         ManagedNode node = pool.node();
         GroupName name = pool.name();
-        Optional<TargetHealth> known =
+        Optional<TargetHealth> report =
                 status.endpoint().map(endpoint -> health.get(new ProxyTarget(name.proxy(), endpoint)));
-        Set<NodeId> checkers = known.map(TargetHealth::checkedBy).orElse(Set.of());
+        Set<NodeId> checkers = report.map(TargetHealth::checkedBy).orElse(Set.of());
         int limit = node.load().limit(status.index());
         int open = limit > 0 ? node.load().open(status.index()) : 0;
-        Downtime downtime = known.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
+        Downtime downtime = report.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
         return new TargetHealthView(
                 PoolStatus.id(status),
                 status.target().destination().text(),
                 pool.group().options(status.target()).name(),
                 name.route().map(Source::text),
                 name.serverName(),
-                known.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
-                known.flatMap(TargetHealth::forced),
-                known.map(TargetHealth::error).orElse(""),
-                known.flatMap(TargetHealth::since).map(TargetViews::millisSince),
-                known.flatMap(TargetHealth::checks).isPresent(),
+                report.map(TargetHealth::status).orElse(HealthTrack.Status.UNKNOWN),
+                report.flatMap(TargetHealth::forced),
+                report.map(TargetHealth::error).orElse(""),
+                report.flatMap(TargetHealth::since).map(TargetViews::millisSince),
+                report.flatMap(TargetHealth::checks).isPresent(),
                 names(checkers, NodeId::name),
                 names(checkers, node.cluster()::nameOf),
                 status.target().weight(),
@@ -202,7 +202,7 @@ public final class TargetViews {
                 limit > 0 ? Optional.of(open) : Optional.empty(),
                 limit > 0 ? Optional.of(limit) : Optional.empty(),
                 TargetSource.of(status.target().destination()).isPresent(),
-                known.flatMap(TargetHealth::checks).flatMap(Standing::last).flatMap(TargetViews::durationMs),
+                report.flatMap(TargetHealth::checks).flatMap(Standing::last).flatMap(TargetViews::durationMs),
                 downtime.isDown(),
                 downtime.totalMs(),
                 downtime.lastChangeMs());
@@ -218,7 +218,7 @@ public final class TargetViews {
 
     private static Optional<Cause> cause(Weights.Reason reason) {
         return switch (reason) {
-            case Weights.Reason.Excluded out -> Optional.of(out.exclusion().cause());
+            case Weights.Reason.Excluded excluded -> Optional.of(excluded.exclusion().cause());
             case Weights.Reason.AllFailed failed -> Optional.of(failed.own());
             default -> Optional.empty();
         };

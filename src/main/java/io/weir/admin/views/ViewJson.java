@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ViewJson {
 
-    private static final Map<Enum<?>, String> WORDS = new ConcurrentHashMap<>();
+    private static final Map<Enum<?>, String> KEBAB_NAMES = new ConcurrentHashMap<>();
 
     private ViewJson() {}
 
@@ -47,7 +47,7 @@ public final class ViewJson {
 
     /** {@code HALF_OPEN} becomes {@code half-open}. */
     public static String kebab(Enum<?> constant) {
-        return WORDS.computeIfAbsent(
+        return KEBAB_NAMES.computeIfAbsent(
                 constant, key -> key.name().toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the API key, if there is one
  * @param trust the certificates to trust; empty for Java's default trust store
  * @param pinPath the node's pin path, if a configuration file is known
- * @param whyDisabled an error message if the configuration file disables the admin API
+ * @param disabledReason an error message if the configuration file disables the admin API
  * @param isExplicit whether the user gave a URL; if so, commands do not fall back to reading the pinned BPF maps
  */
 public record NodeAddress(
@@ -49,31 +49,31 @@ public record NodeAddress(
         Optional<String> key,
         Optional<SSLContext> trust,
         Optional<Path> pinPath,
-        Optional<String> whyDisabled,
+        Optional<String> disabledReason,
         boolean isExplicit) {
 
-    /** @param note receives a warning if the configuration file has errors */
-    public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> note) {
+    /** @param warn receives a warning if the configuration file has errors */
+    public static NodeAddress of(NodeOptions options, CommandServices services, Consumer<String> warn) {
         Optional<Path> config = options.config(services);
-        Optional<URI> named = Optional.ofNullable(options.url)
-                .or(() -> services.nonBlank("WEIR_URL"))
+        Optional<URI> explicit = Optional.ofNullable(options.url)
+                .or(() -> services.nonBlankEnv("WEIR_URL"))
                 .map(NodeAddress::parse);
-        Optional<NodeLocation> file = config.flatMap(path -> locate(path, named.isPresent(), services, note));
+        Optional<NodeLocation> file = config.flatMap(path -> locate(path, explicit.isPresent(), services, warn));
         Optional<AdminApi> api = file.map(NodeLocation::adminApi);
-        URI url = named.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT)));
+        URI url = explicit.orElseGet(() -> url(api.orElse(AdminApi.DEFAULT)));
         // There is no command-line option for the key, because all local users can read command lines.
         Optional<String> key = services.pathOr(options.keyFile, "WEIR_KEY_FILE")
                 .map(NodeAddress::read)
-                .or(() -> services.nonBlank("WEIR_KEY")
+                .or(() -> services.nonBlankEnv("WEIR_KEY")
                         .map(text -> key(text.getBytes(StandardCharsets.UTF_8), "WEIR_KEY")))
                 .or(() -> api.flatMap(NodeAddress::key));
         Optional<SSLContext> trust = services.pathOr(options.caFile, "WEIR_CA_FILE")
                 .map(TrustedCertificates::signedBy)
                 .or(() -> api.flatMap(NodeAddress::trust));
-        Optional<String> whyDisabled = api.filter(settings -> named.isEmpty() && !settings.enabled())
+        Optional<String> disabledReason = api.filter(settings -> explicit.isEmpty() && !settings.enabled())
                 .map(_ -> config.orElseThrow() + " does not enable the admin API: set :admin-api {:enabled true} under"
                         + " :settings, or name a node with --url");
-        return new NodeAddress(url, key, trust, file.map(NodeLocation::pinPath), whyDisabled, named.isPresent());
+        return new NodeAddress(url, key, trust, file.map(NodeLocation::pinPath), disabledReason, explicit.isPresent());
     }
 
     public static NodeAddress of(AdminApi api) {
@@ -81,7 +81,7 @@ public record NodeAddress(
     }
 
     private static Optional<SSLContext> trust(AdminApi api) {
-        return api.tls().map(tls -> TrustedCertificates.only(tls.certificate()));
+        return api.tls().map(tls -> TrustedCertificates.pinnedTo(tls.certificate()));
     }
 
     /**
@@ -93,25 +93,25 @@ public record NodeAddress(
      *     so falling back to a default could select the wrong node
      */
     public static Optional<NodeLocation> locate(
-            Path file, boolean isExplicit, CommandServices services, Consumer<String> note) {
+            Path file, boolean isExplicit, CommandServices services, Consumer<String> warn) {
         try {
             return Optional.of(NodeLocation.of(services.load(file).desired().settings()));
-        } catch (CommandFailure wrong) {
+        } catch (CommandFailure invalid) {
             Optional<NodeLocation> found = services.locateDespiteErrors(file);
             if (found.isEmpty() && !isExplicit && Files.notExists(file)) {
-                throw wrong;
+                throw invalid;
             }
-            int more = wrong.problems().size() - 1;
-            note.accept("warning: "
-                    + ControlCharacters.replaceInLines(wrong.mainProblem())
+            int more = invalid.problems().size() - 1;
+            warn.accept("warning: "
+                    + ControlCharacters.replaceInLines(invalid.mainProblem())
                     + (more > 0 ? " (and " + more + " more: see 'weir check')" : ""));
             return found;
         }
     }
 
     public static void requirePinPath(
-            Path option, @Nullable Path file, CommandServices services, Consumer<String> note) {
-        Optional<NodeLocation> node = file == null ? Optional.empty() : locate(file, false, services, note);
+            Path option, @Nullable Path file, CommandServices services, Consumer<String> warn) {
+        Optional<NodeLocation> node = file == null ? Optional.empty() : locate(file, false, services, warn);
         if (node.isPresent() && !node.get().pinPath().equals(option.normalize())) {
             throw CommandFailure.usage("one data path at a time: --pin-path " + option
                     + ", or the pin path in the -c file, " + node.get().pinPath());
@@ -126,14 +126,14 @@ public record NodeAddress(
                 throw CommandFailure.usage(
                         "the address of an admin API has no user and no password: name the file of the key with --key-file");
             }
-            boolean isWeb = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
-            if (isWeb
+            boolean isHttp = "http".equals(url.getScheme()) || "https".equals(url.getScheme());
+            if (isHttp
                     && url.getHost() != null
                     && url.getPort() <= PortRange.MAX_PORT
                     && given.equals(url.getScheme() + "://" + url.getRawAuthority())) {
                 return url;
             }
-        } catch (URISyntaxException wrong) {
+        } catch (URISyntaxException invalid) {
             // Fall through to the usage error below.
         }
         throw CommandFailure.usage("'" + text.replaceFirst("//.*@", "//")
@@ -175,7 +175,7 @@ public record NodeAddress(
         return key;
     }
 
-    CommandFailure refusal(int status, ErrorView error) {
+    CommandFailure toFailure(int status, ErrorView error) {
         String message = error.error().isEmpty() ? "HTTP " + status : error.error();
         String node = "the node at " + url;
         String keyAdvice = (key.isPresent() ? "a different API key" : "an API key")
@@ -215,7 +215,7 @@ public record NodeAddress(
             when failed.getCause() instanceof CertificateException refused ->
                 "its certificate is not trusted ("
                         + ClassUtil.getRootCause(refused).getMessage() + "); "
-                        + (isForAnotherName(refused)
+                        + (isNameMismatch(refused)
                                 ? "it must have " + url.getHost() + " as a subjectAltName"
                                 : "pass its CA certificate with --ca-file");
             case SSLException _ ->
@@ -225,7 +225,7 @@ public record NodeAddress(
     }
 
     /** For a name mismatch, the JDK throws a plain CertificateException without a cause. */
-    private static boolean isForAnotherName(CertificateException refused) {
+    private static boolean isNameMismatch(CertificateException refused) {
         return refused.getClass() == CertificateException.class && refused.getCause() == null;
     }
 

@@ -54,16 +54,16 @@ public final class NodeClient {
     private static final int PREFIX_BYTES = 256;
 
     private final NodeAddress address;
-    private final FrozenNodeDetector frozenNodes;
+    private final FrozenNodeDetector detector;
     private final Optional<SSLSocketFactory> tls;
 
     public NodeClient(NodeAddress address) {
         this(address, FrozenNodeDetector.DEFAULT);
     }
 
-    NodeClient(NodeAddress address, FrozenNodeDetector frozenNodes) {
-        this.frozenNodes = frozenNodes;
-        address.whyDisabled().ifPresent(reason -> {
+    NodeClient(NodeAddress address, FrozenNodeDetector detector) {
+        this.detector = detector;
+        address.disabledReason().ifPresent(reason -> {
             throw CommandFailure.unreachable(reason);
         });
         this.address = address;
@@ -117,13 +117,13 @@ public final class NodeClient {
     }
 
     /** Sends a GET, and parses the response on another thread as it arrives. The supplier waits for the result. */
-    public <T> Supplier<T> getAsync(String path, CliJson.Parsing<T> parsing) {
+    public <T> Supplier<T> getAsync(String path, CliJson.Decoder<T> decoder) {
         CompletableFuture<T> result = start(false, () -> {
             HttpURLConnection http = open("GET", API + path, null);
             try {
-                return CliJson.read(body(http), parsing);
+                return CliJson.read(body(http), decoder);
             } catch (JsonProcessingException notJson) {
-                throw withoutJson(http.getResponseCode());
+                throw notJsonError(http.getResponseCode());
             }
         });
         return () -> join(result);
@@ -135,7 +135,7 @@ public final class NodeClient {
 
     private InputStream body(HttpURLConnection http) throws IOException {
         if (http.getResponseCode() >= 400) {
-            throw receive(http, _ -> {}).refusal();
+            throw receive(http, _ -> {}).toFailure();
         }
         return http.getInputStream();
     }
@@ -150,7 +150,7 @@ public final class NodeClient {
                 result.completeExceptionally(failed);
             }
         });
-        frozenNodes.watch(sender, this::probeTimesOut, () -> result.completeExceptionally(frozen(isChange)));
+        detector.watch(sender, this::probeTimesOut, () -> result.completeExceptionally(frozen(isChange)));
         return result;
     }
 
@@ -203,7 +203,7 @@ public final class NodeClient {
 
         public JsonNode json() {
             if (status >= 400) {
-                throw refusal();
+                throw toFailure();
             }
             return parsed();
         }
@@ -211,18 +211,18 @@ public final class NodeClient {
         /**
          * Returns the JSON body, or empty if the request failed with the given error code. Throws for any other error.
          */
-        public Optional<JsonNode> unless(String code) {
+        public Optional<JsonNode> jsonUnless(String code) {
             return status >= 400 && error().code().equals(code) ? Optional.empty() : Optional.of(json());
         }
 
         public List<ConnectionView> connections() {
             if (status >= 400) {
-                throw refusal();
+                throw toFailure();
             }
             try {
                 return ConnectionParser.page(body);
             } catch (IOException notJson) {
-                throw withoutJson(status);
+                throw notJsonError(status);
             }
         }
 
@@ -233,7 +233,7 @@ public final class NodeClient {
             try {
                 return CliJson.read(body);
             } catch (IOException notJson) {
-                throw withoutJson(status);
+                throw notJsonError(status);
             }
         }
 
@@ -241,8 +241,8 @@ public final class NodeClient {
             return ViewReader.read(parsed(), ErrorView.class);
         }
 
-        private CommandFailure refusal() {
-            return address.refusal(status, error());
+        private CommandFailure toFailure() {
+            return address.toFailure(status, error());
         }
     }
 
@@ -280,7 +280,7 @@ public final class NodeClient {
         if (response.status != 200) {
             ErrorView error = response.error();
             if (!error.code().equals("not-ready")) {
-                throw response.refusal();
+                throw response.toFailure();
             }
             return new ReadyView(false, error.error());
         }
@@ -332,11 +332,11 @@ public final class NodeClient {
     private Response receive(HttpURLConnection http, Consumer<byte[]> prefix) throws IOException {
         int status = http.getResponseCode();
         try (InputStream in = status < 400 ? http.getInputStream() : http.getErrorStream()) {
-            InputStream whole = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
-            whole.mark(PREFIX_BYTES);
-            prefix.accept(whole.readNBytes(PREFIX_BYTES));
-            whole.reset();
-            return new Response(status, whole.readAllBytes());
+            InputStream buffered = new BufferedInputStream(in == null ? InputStream.nullInputStream() : in);
+            buffered.mark(PREFIX_BYTES);
+            prefix.accept(buffered.readNBytes(PREFIX_BYTES));
+            buffered.reset();
+            return new Response(status, buffered.readAllBytes());
         }
     }
 
@@ -363,7 +363,7 @@ public final class NodeClient {
         return http;
     }
 
-    private CommandFailure withoutJson(int status) {
+    private CommandFailure notJsonError(int status) {
         return notWeir("HTTP " + status + " without JSON");
     }
 

@@ -52,40 +52,40 @@ public final class NodeOrPins extends NodeOptions {
      *
      * @param fromNode reads from the admin API
      * @param fromPins reads the maps under a pin path; used with {@code --pin-path}, or if no node responds
-     * @param note receives the reason for a fallback, and errors in the configuration file
+     * @param warn receives the reason for a fallback, and errors in the configuration file
      */
     public <T> T read(
             CommandServices services,
             Function<NodeClient, T> fromNode,
             Function<Path, T> fromPins,
-            Consumer<String> note) {
+            Consumer<String> warn) {
         if (pins != null) {
             if (apiOption().isPresent()) {
                 throw CommandFailure.usage(apiOption().get()
                         + " and --pin-path cannot be combined: --pin-path does not use the admin API");
             }
             if (!checksFile) {
-                NodeAddress.requirePinPath(pins, config, services, note);
+                NodeAddress.requirePinPath(pins, config, services, warn);
             }
             return fromPins.apply(pins);
         }
-        NodeAddress address = NodeAddress.of(this, services, note);
+        NodeAddress address = NodeAddress.of(this, services, warn);
         try {
             return fromNode.apply(new NodeClient(address));
         } catch (CommandFailure failed) {
             if (failed.exitCode() != ExitCode.UNREACHABLE || address.isExplicit()) {
                 throw failed;
             }
-            return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, fromPins, note);
+            return readPins(address.pinPath().orElse(Settings.DEFAULT.pinPath()), failed, fromPins, warn);
         }
     }
 
-    private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> fromPins, Consumer<String> note) {
+    private static <T> T readPins(Path path, CommandFailure failed, Function<Path, T> fromPins, Consumer<String> warn) {
         try {
-            T read = fromPins.apply(path);
-            note.accept(
+            T result = fromPins.apply(path);
+            warn.accept(
                     "no node responds; showing the data path under " + path + " instead (" + failed.getMessage() + ")");
-            return read;
+            return result;
         } catch (CommandFailure pinsFailure) {
             throw pinsFailure.exitCode() == ExitCode.UNREACHABLE
                     ? CommandFailure.unreachable(failed.getMessage() + "; and " + pinsFailure.getMessage())

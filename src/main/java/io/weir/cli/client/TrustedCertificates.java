@@ -34,17 +34,17 @@ final class TrustedCertificates {
             TrustManagerFactory managers = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
             managers.init(store);
             return context(managers.getTrustManagers());
-        } catch (GeneralSecurityException | IOException refused) {
-            throw unusable(file, refused);
+        } catch (GeneralSecurityException | IOException cause) {
+            throw unusable(file, cause);
         }
     }
 
     /** Trusts exactly one certificate, whatever the host name. Used with the local node's own certificate file. */
-    static SSLContext only(Path file) {
+    static SSLContext pinnedTo(Path file) {
         try {
             return context(new Pinned(read(file).getFirst()));
-        } catch (GeneralSecurityException | IOException refused) {
-            throw unusable(file, refused);
+        } catch (GeneralSecurityException | IOException cause) {
+            throw unusable(file, cause);
         }
     }
 
@@ -63,56 +63,56 @@ final class TrustedCertificates {
         return certificates;
     }
 
-    private static CommandFailure unusable(Path file, Exception refused) {
+    private static CommandFailure unusable(Path file, Exception cause) {
         return CommandFailure.usage(
-                "the certificates in " + file + " cannot be used: " + KeyFile.reason(refused) + "; name a PEM file",
-                refused);
+                "the certificates in " + file + " cannot be used: " + KeyFile.reason(cause) + "; name a PEM file",
+                cause);
     }
 
     /** Accepts exactly one certificate. The TLS handshake proves that the server has its private key. */
     private static final class Pinned extends X509ExtendedTrustManager {
 
-        private final X509Certificate wanted;
+        private final X509Certificate expected;
 
-        Pinned(X509Certificate wanted) {
-            this.wanted = wanted;
+        Pinned(X509Certificate expected) {
+            this.expected = expected;
         }
 
         @Override
-        public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-            if (!chain[0].equals(wanted)) {
+        public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+            if (!chain[0].equals(expected)) {
                 throw new CertificateException(
                         new CertPathValidatorException("it differs from the certificate in the node's configuration"));
             }
         }
 
         @Override
-        public void checkServerTrusted(X509Certificate[] chain, String kind, Socket socket)
+        public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
                 throws CertificateException {
-            checkServerTrusted(chain, kind);
+            checkServerTrusted(chain, authType);
         }
 
         @Override
-        public void checkServerTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+        public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
                 throws CertificateException {
-            checkServerTrusted(chain, kind);
+            checkServerTrusted(chain, authType);
         }
 
         @Override
-        public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
+        public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
             throw new CertificateException("this is not a server");
         }
 
         @Override
-        public void checkClientTrusted(X509Certificate[] chain, String kind, Socket socket)
+        public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
                 throws CertificateException {
-            checkClientTrusted(chain, kind);
+            checkClientTrusted(chain, authType);
         }
 
         @Override
-        public void checkClientTrusted(X509Certificate[] chain, String kind, SSLEngine engine)
+        public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
                 throws CertificateException {
-            checkClientTrusted(chain, kind);
+            checkClientTrusted(chain, authType);
         }
 
         @Override

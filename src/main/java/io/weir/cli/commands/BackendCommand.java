@@ -56,9 +56,9 @@ final class BackendCommand extends PrintingCommand {
     @Override
     void run() {
         Path config = RunOptions.config(given, services());
-        Desired desired = services().served(services().load(config).desired(), config);
+        Desired desired = services().effectiveConfig(services().load(config).desired(), config);
         Proxy proxy = desired.proxies().stream()
-                .filter(one -> one.name().equals(name))
+                .filter(candidate -> candidate.name().equals(name))
                 .findFirst()
                 .orElseThrow(() ->
                         CommandFailure.usage(config + " has no proxy '" + name + "'; weir check lists its proxies"));
@@ -80,10 +80,10 @@ final class BackendCommand extends PrintingCommand {
         out().flush();
     }
 
-    private TunnelPath path(TunnelPath found) {
+    private TunnelPath path(TunnelPath detected) {
         CommandFailure.requireRange("--mtu", mtu, MIN_MTU, MAX_MTU);
-        List<Cidr> named = CommandFailure.parsing(
+        List<Cidr> networks = CommandFailure.parseOption(
                 "--from", () -> senders.stream().map(Cidr::parse).toList());
-        return new TunnelPath(named.isEmpty() ? found.senders() : named, mtu == null ? found.mtu() : mtu);
+        return new TunnelPath(networks.isEmpty() ? detected.senders() : networks, mtu == null ? detected.mtu() : mtu);
     }
 }

@@ -23,7 +23,7 @@ final class BgpOptions {
     /** A private AS number (RFC 6996). */
     private static final long DEFAULT_AS = 65_001;
 
-    private static final long LAST_AS = 0xffff_fffeL;
+    private static final long MAX_AS = 0xffff_fffeL;
 
     @Option(names = "--bgp", paramLabel = "ROUTER", description = """
             Announce the VIPs to this router, which spreads traffic over all nodes; repeatable, one for each address \
@@ -44,7 +44,7 @@ final class BgpOptions {
 
     /** @param morePeers the values of all --peer options except the first */
     Optional<SetupRequest.Peering> peering(List<String> morePeers, List<String> sources) {
-        List<Cidr> networks = CommandFailure.parsing("--source-address", () -> networks(sources));
+        List<Cidr> networks = CommandFailure.parseOption("--source-address", () -> networks(sources));
         refuseIf(
                 routers.isEmpty() && !networks.isEmpty(),
                 "--source-address with a prefix length is for BGP: write the address alone, or add --bgp ROUTER");
@@ -55,44 +55,44 @@ final class BgpOptions {
                 ? Optional.empty()
                 : Optional.of(new SetupRequest.Peering(
                         SetupQuestions.addresses("--bgp", routers),
-                        number("--as", as).orElse(DEFAULT_AS),
-                        number("--router-as", routerAs),
+                        checkAs("--as", as).orElse(DEFAULT_AS),
+                        checkAs("--router-as", routerAs),
                         SetupQuestions.addresses("--peer", morePeers),
                         networks));
     }
 
     static List<String> addresses(List<String> sources) {
-        return sources.stream().map(word -> word.replaceFirst("/.*", "")).toList();
+        return sources.stream().map(source -> source.replaceFirst("/.*", "")).toList();
     }
 
     /**
      * Converts a joining node's source NAT addresses to the format of --source-address, such as 10.9.0.2/28. The prefix
      * length is copied from the inviting node's {@code :source-networks}, because all nodes must agree on it.
      *
-     * @param ofPeer the configuration text of the inviting node
+     * @param peerConfig the configuration text of the inviting node
      */
-    static List<String> joiningSources(String ofPeer, List<IpAddress> own) {
-        Settings peer = ofPeer.contains(":source-networks")
-                ? ConfigFile.parse(ofPeer, "the inviting node's file").settings()
+    static List<String> joiningSources(String peerConfig, List<IpAddress> localAddresses) {
+        Settings peer = peerConfig.contains(":source-networks")
+                ? ConfigFile.parse(peerConfig, "the inviting node's file").settings()
                 : Settings.DEFAULT;
         try {
-            return RoutedSources.ofJoiningNode(peer, own);
-        } catch (SetupException refused) {
-            throw CommandFailure.usage(String.valueOf(refused.getMessage()));
+            return RoutedSources.ofJoiningNode(peer, localAddresses);
+        } catch (SetupException e) {
+            throw CommandFailure.usage(String.valueOf(e.getMessage()));
         }
     }
 
     private static List<Cidr> networks(List<String> sources) {
         List<Cidr> networks = sources.stream()
-                .filter(word -> word.contains("/"))
+                .filter(source -> source.contains("/"))
                 .map(Cidr::parse)
                 .distinct()
                 .toList();
         return Settings.DEFAULT.withSourceNetworks(networks).sourceNetworks();
     }
 
-    private static Optional<Long> number(String option, @Nullable Long number) {
-        CommandFailure.requireRange(option, number, 1, LAST_AS);
+    private static Optional<Long> checkAs(String option, @Nullable Long number) {
+        CommandFailure.requireRange(option, number, 1, MAX_AS);
         return Optional.ofNullable(number);
     }
 }

@@ -55,17 +55,17 @@ final class CheckCommand extends PrintingCommand {
             out().println(desired.settings().revisions() || !desired.proxies().isEmpty());
             return;
         }
-        List<String> startErrors = services().stopsService(config, desired);
+        List<String> startErrors = services().startupErrors(config, desired);
         if (!isJson()) {
-            boolean isJoined =
+            boolean usesRevisions =
                     desired.settings().revisions() && desired.proxies().isEmpty();
-            String summary = isJoined
+            String summary = usesRevisions
                     ? "this node's own settings; its proxies come from the revisions"
                     : ConfigurationSummary.describe(desired);
             out().println(config + " is valid: " + summary);
-            print("'weir run' would refuse it: ", configuration.refusals());
+            print("'weir run' would refuse it: ", configuration.errors());
             print("warning: ", configuration.warnings());
-            print("warning: 'weir reload' would refuse it: ", services().refusedByReload(config, diff));
+            print("warning: 'weir reload' would refuse it: ", services().reloadErrors(config, diff));
             List<String> missing = new ArrayList<>(services().missingOnHost(desired));
             missing.removeAll(startErrors);
             print("warning: on this host: ", missing);
@@ -76,7 +76,7 @@ final class CheckCommand extends PrintingCommand {
             showChanges(source.read(
                     services(),
                     node -> ReloadCommand.difference(node, desired),
-                    pinPath -> services().pinned(pinPath).difference(desired),
+                    pinPath -> services().pinned(pinPath).diff(desired),
                     this::note));
         }
         CommandFailure.refuseIfAny(startErrors.stream()

@@ -71,16 +71,16 @@ final class CheckOverrideOptions {
     @Spec
     private CommandSpec self;
 
-    Map<String, Object> given() {
-        Map<String, Object> given = new LinkedHashMap<>();
+    Map<String, Object> overrides() {
+        Map<String, Object> values = new LinkedHashMap<>();
         for (OptionSpec option : self.options()) {
             Optional.ofNullable(option.getValue())
-                    .ifPresent(value -> given.put(option.longestName().substring(2), value));
+                    .ifPresent(value -> values.put(option.longestName().substring(2), value));
         }
         if (expectedCodes != null) { // the API expects a single status code as a number, and a range as a string
             Function<String, Object> toJson = code -> code.matches("[0-9]{1,9}") ? Integer.valueOf(code) : code;
-            given.put("expected-codes", expectedCodes.stream().map(toJson).toList());
+            values.put("expected-codes", expectedCodes.stream().map(toJson).toList());
         }
-        return given;
+        return values;
     }
 }

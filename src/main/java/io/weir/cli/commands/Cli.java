@@ -6,7 +6,7 @@ import io.weir.cli.ControlCharacters;
 import io.weir.cli.ExitCode;
 import io.weir.cli.LogLines;
 import io.weir.cli.LogSetup;
-import io.weir.cli.commands.UsageProblem.WrongValue;
+import io.weir.cli.commands.UsageProblem.InvalidValue;
 import io.weir.cli.demo.DemoClient;
 import io.weir.cli.demo.DemoServer;
 import io.weir.cli.render.ManualPages;
@@ -32,54 +32,54 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     /** @param section the heading under which {@code weir --help} lists the command */
-    private record Listed(String section, String name, Supplier<Object> command) {}
+    private record HelpEntry(String section, String name, Supplier<Object> command) {}
 
-    private static final List<Listed> COMMANDS = List.of(
-            new Listed("Set up", "setup", SetupCommand::new),
-            new Listed("Set up", "import", ImportCommand::new),
-            new Listed("Set up", "backend", BackendCommand::new),
-            new Listed("Set up", "demo", DemoCommand::new),
-            new Listed("Run", "check", CheckCommand::new),
-            new Listed("Run", "run", RunCommand::new),
-            new Listed("Run", "reload", ReloadCommand::new),
-            new Listed("Run", "detach", DetachCommand::new),
-            new Listed("Monitor", "status", StatusCommand::new),
-            new Listed("Monitor", "ready", ReadyCommand::new),
-            new Listed("Monitor", "top", TopCommand::new),
-            new Listed("Monitor", "connections", ConnectionsCommand::new),
-            new Listed("Troubleshoot", "doctor", DoctorCommand::new),
-            new Listed("Troubleshoot", "explain", ExplainCommand::new),
-            new Listed("Troubleshoot", "trace", TraceCommand::new),
-            new Listed("Manage targets", "health", HealthCommand::new),
-            new Listed("Manage targets", "drain", DrainCommand::new),
-            new Listed("Manage targets", "undrain", UndrainCommand::new),
-            new Listed("Manage targets", "rebalance", RebalanceCommand::new),
-            new Listed("Manage targets", "persistence", PersistenceCommand::new),
-            new Listed("Change the configuration of all nodes", "edit", RevisionCommands.Edit::new),
-            new Listed("Change the configuration of all nodes", "apply", RevisionCommands.Apply::new),
-            new Listed("Change the configuration of all nodes", "target", TargetCommand::new),
-            new Listed("Change the configuration of all nodes", "confirm", RevisionCommands.Confirm::new),
-            new Listed("Change the configuration of all nodes", "history", RevisionCommands.History::new),
-            new Listed("Change the configuration of all nodes", "rollback", RevisionCommands.Rollback::new),
-            new Listed("Manage the cluster", "cluster", ClusterCommand::new),
-            new Listed("Manage the cluster", "standby", StandbyCommand::new));
+    private static final List<HelpEntry> COMMANDS = List.of(
+            new HelpEntry("Set up", "setup", SetupCommand::new),
+            new HelpEntry("Set up", "import", ImportCommand::new),
+            new HelpEntry("Set up", "backend", BackendCommand::new),
+            new HelpEntry("Set up", "demo", DemoCommand::new),
+            new HelpEntry("Run", "check", CheckCommand::new),
+            new HelpEntry("Run", "run", RunCommand::new),
+            new HelpEntry("Run", "reload", ReloadCommand::new),
+            new HelpEntry("Run", "detach", DetachCommand::new),
+            new HelpEntry("Monitor", "status", StatusCommand::new),
+            new HelpEntry("Monitor", "ready", ReadyCommand::new),
+            new HelpEntry("Monitor", "top", TopCommand::new),
+            new HelpEntry("Monitor", "connections", ConnectionsCommand::new),
+            new HelpEntry("Troubleshoot", "doctor", DoctorCommand::new),
+            new HelpEntry("Troubleshoot", "explain", ExplainCommand::new),
+            new HelpEntry("Troubleshoot", "trace", TraceCommand::new),
+            new HelpEntry("Manage targets", "health", HealthCommand::new),
+            new HelpEntry("Manage targets", "drain", DrainCommand::new),
+            new HelpEntry("Manage targets", "undrain", UndrainCommand::new),
+            new HelpEntry("Manage targets", "rebalance", RebalanceCommand::new),
+            new HelpEntry("Manage targets", "persistence", PersistenceCommand::new),
+            new HelpEntry("Change the configuration of all nodes", "edit", RevisionCommands.Edit::new),
+            new HelpEntry("Change the configuration of all nodes", "apply", RevisionCommands.Apply::new),
+            new HelpEntry("Change the configuration of all nodes", "target", TargetCommand::new),
+            new HelpEntry("Change the configuration of all nodes", "confirm", RevisionCommands.Confirm::new),
+            new HelpEntry("Change the configuration of all nodes", "history", RevisionCommands.History::new),
+            new HelpEntry("Change the configuration of all nodes", "rollback", RevisionCommands.Rollback::new),
+            new HelpEntry("Manage the cluster", "cluster", ClusterCommand::new),
+            new HelpEntry("Manage the cluster", "standby", StandbyCommand::new));
 
     public int run(String... arguments) {
-        List<String> words = List.of(arguments);
-        boolean verbose = words.contains("-v") || words.contains("--verbose");
+        List<String> args = List.of(arguments);
+        boolean verbose = args.contains("-v") || args.contains("--verbose");
         if (verbose) {
-            LogSetup.beVerbose();
+            LogSetup.enableVerbose();
         }
         Map<String, Supplier<Object>> commands = commands();
-        String[] arranged =
-                CommandFirst.arrange(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
-        if (arranged.length > 0 && commands.containsKey(arranged[0])) {
-            commands.keySet().retainAll(Set.of(arranged[0])); // build only the requested command, to start faster
-            if (arranged[0].equals("run")) {
-                services.expectStart();
+        String[] reordered =
+                ArgumentOrder.reorder(arguments, commands.keySet(), () -> new CommandLine(new WeirCommand(services)));
+        if (reordered.length > 0 && commands.containsKey(reordered[0])) {
+            commands.keySet().retainAll(Set.of(reordered[0])); // build only the requested command, to start faster
+            if (reordered[0].equals("run")) {
+                services.preload();
             }
         }
-        return commandLine(verbose, commands).execute(arranged);
+        return commandLine(verbose, commands).execute(reordered);
     }
 
     public Map<String, String> manualPages() {
@@ -93,7 +93,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     private static Map<String, Supplier<Object>> commands() {
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        COMMANDS.forEach(listed -> commands.put(listed.name(), listed.command()));
+        COMMANDS.forEach(entry -> commands.put(entry.name(), entry.command()));
         commands.put("demo-server", DemoServer::new);
         commands.put("demo-client", DemoClient.Arguments::new);
         return commands;
@@ -102,57 +102,57 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
     private static String commandList(Help help) {
         StringBuilder list = new StringBuilder();
         String section = "";
-        for (Listed listed : COMMANDS) {
-            if (!listed.section().equals(section)) {
-                section = listed.section();
+        for (HelpEntry entry : COMMANDS) {
+            if (!entry.section().equals(section)) {
+                section = entry.section();
                 list.append('\n').append(section).append(":\n");
             }
-            Help command = Objects.requireNonNull(help.subcommands().get(listed.name()));
-            list.append("  %-13s%s\n".formatted(listed.name(), ManualPages.summary(command.commandSpec())));
+            Help command = Objects.requireNonNull(help.subcommands().get(entry.name()));
+            list.append("  %-13s%s\n".formatted(entry.name(), ManualPages.summary(command.commandSpec())));
         }
         return list.toString();
     }
 
     private CommandLine commandLine(boolean verbose, Map<String, Supplier<Object>> commands) {
-        CommandLine line = new CommandLine(new WeirCommand(services));
-        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
-        line.registerConverter(Path.class, Cli::parsePath);
-        line.registerConverter(Integer.class, Cli::parseInteger);
-        line.registerConverter(int.class, Cli::parseInteger);
-        line.registerConverter(double.class, Cli::parseDecimal);
-        line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::commandList);
-        line.setUsageHelpWidth(Table.WIDTH);
-        line.setOut(out);
-        line.setErr(err);
-        line.setExecutionStrategy(Cli::execute);
-        line.setParameterExceptionHandler((exception, arguments) -> {
+        CommandLine parser = new CommandLine(new WeirCommand(services));
+        commands.forEach((name, command) -> parser.addSubcommand(name, command.get()));
+        parser.registerConverter(Path.class, Cli::parsePath);
+        parser.registerConverter(Integer.class, Cli::parseInteger);
+        parser.registerConverter(int.class, Cli::parseInteger);
+        parser.registerConverter(double.class, Cli::parseDecimal);
+        parser.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Cli::commandList);
+        parser.setUsageHelpWidth(Table.WIDTH);
+        parser.setOut(out);
+        parser.setErr(err);
+        parser.setExecutionStrategy(Cli::execute);
+        parser.setParameterExceptionHandler((exception, arguments) -> {
             printProblem(UsageProblem.of(exception, errors(commandLine(false, commands), arguments)));
             return ExitCode.USAGE;
         });
-        line.setExecutionExceptionHandler((exception, _, _) -> reportFailure(exception, verbose));
-        return line;
+        parser.setExecutionExceptionHandler((exception, _, _) -> reportFailure(exception, verbose));
+        return parser;
     }
 
     private static int execute(ParseResult parsed) {
         List<String> unknown = parsed.unmatched().stream()
-                .filter(word -> !CommandFirst.isBuiltIn(word))
+                .filter(arg -> !ArgumentOrder.isBuiltIn(arg))
                 .toList();
         if (!unknown.isEmpty()) {
             throw new UnmatchedArgumentException(parsed.commandSpec().commandLine(), unknown);
         }
         // Escape control characters in the output. Help text is exempt: it is trusted and needs its colour codes.
-        if (parsed.hasSubcommand() && !asksForHelp(parsed)) {
-            CommandLine line = parsed.commandSpec().commandLine();
-            line.setOut(ControlCharacters.escaping(line.getOut()));
-            line.setErr(ControlCharacters.escaping(line.getErr()));
+        if (parsed.hasSubcommand() && !isHelpRequested(parsed)) {
+            CommandLine parser = parsed.commandSpec().commandLine();
+            parser.setOut(ControlCharacters.escaping(parser.getOut()));
+            parser.setErr(ControlCharacters.escaping(parser.getErr()));
         }
         return new CommandLine.RunLast().execute(parsed);
     }
 
-    private static boolean asksForHelp(ParseResult parsed) {
+    private static boolean isHelpRequested(ParseResult parsed) {
         return parsed.asCommandLineList().stream()
-                .anyMatch(line ->
-                        line.isUsageHelpRequested() || line.getCommandSpec().helpCommand());
+                .anyMatch(parser ->
+                        parser.isUsageHelpRequested() || parser.getCommandSpec().helpCommand());
     }
 
     /** picocli throws only the first error, so this method parses the command line again to find all errors. */
@@ -162,9 +162,9 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
                 .flatMap(result -> result.errors().stream());
     }
 
-    private static void collectErrors(CommandLine line) {
-        line.getCommandSpec().parser().collectErrors(true);
-        line.getSubcommands().values().forEach(Cli::collectErrors);
+    private static void collectErrors(CommandLine parser) {
+        parser.getCommandSpec().parser().collectErrors(true);
+        parser.getSubcommands().values().forEach(Cli::collectErrors);
     }
 
     private int reportFailure(Exception exception, boolean verbose) {
@@ -193,12 +193,12 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
 
     private static Path parsePath(String text) {
         if (text.isBlank()) {
-            throw new WrongValue("the file name is empty");
+            throw new InvalidValue("the file name is empty");
         }
         try {
             return Path.of(text);
-        } catch (InvalidPathException invalid) {
-            throw new WrongValue("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
+        } catch (InvalidPathException e) {
+            throw new InvalidValue("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
         }
     }
 
@@ -207,7 +207,7 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         if (text.matches("-?(0|[1-9][0-9]{0,8})")) {
             return Integer.parseInt(text);
         }
-        throw new WrongValue("'" + text + "' is not a whole number: write digits only, as in 30");
+        throw new InvalidValue("'" + text + "' is not a whole number: write digits only, as in 30");
     }
 
     /** Rejects forms such as 1e3, 1f and NaN, which Java's own parser accepts. */
@@ -215,6 +215,6 @@ public record Cli(CommandServices services, PrintWriter out, PrintWriter err) {
         if (text.matches("-?[0-9]{1,9}(\\.[0-9]{1,9})?")) {
             return Double.parseDouble(text);
         }
-        throw new WrongValue("'" + text + "' is not a number: write it as in 0.5");
+        throw new InvalidValue("'" + text + "' is not a number: write it as in 0.5");
     }
 }

@@ -38,8 +38,8 @@ abstract class CliCommand implements Callable<Integer> {
 
     abstract void run() throws InterruptedException;
 
-    final void markFailedIf(boolean isNegative) {
-        if (isNegative) {
+    final void markFailedIf(boolean hasFailed) {
+        if (hasFailed) {
             exitCode = ExitCode.FAILED;
         }
     }
@@ -60,19 +60,19 @@ abstract class CliCommand implements Callable<Integer> {
         err().println("weir: " + line);
     }
 
-    static <E extends Enum<E>> E choice(String option, String text, E[] choices) {
-        List<String> words = Stream.of(choices).map(TextFormat::word).toList();
-        String allowed = String.join(", ", words.subList(0, words.size() - 1)) + " or " + words.getLast();
-        CommandFailure.refuseIf(!words.contains(text), option + " must be " + allowed + ", not '" + text + "'");
-        return choices[words.indexOf(text)];
+    static <E extends Enum<E>> E parseEnum(String option, String text, E[] choices) {
+        List<String> names = Stream.of(choices).map(TextFormat::label).toList();
+        String allowed = String.join(", ", names.subList(0, names.size() - 1)) + " or " + names.getLast();
+        CommandFailure.refuseIf(!names.contains(text), option + " must be " + allowed + ", not '" + text + "'");
+        return choices[names.indexOf(text)];
     }
 
-    final boolean isConfirmed(String question, String withoutTerminal) {
+    final boolean isConfirmed(String question, String noTerminalError) {
         while (true) {
             out().flush();
             String answer = services()
-                    .ask(question + " [y/N] ")
-                    .orElseThrow(() -> CommandFailure.usage(withoutTerminal))
+                    .prompt(question + " [y/N] ")
+                    .orElseThrow(() -> CommandFailure.usage(noTerminalError))
                     .strip();
             if (answer.matches("(?i)y|yes|n|no|")) {
                 return answer.matches("(?i)y|yes");

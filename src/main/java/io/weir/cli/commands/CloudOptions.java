@@ -24,11 +24,11 @@ final class CloudOptions {
     private @Nullable String hook;
 
     Cloud cloud() {
-        return new Cloud(Optional.ofNullable(hook).map(CloudOptions::path), vmTimers);
+        return new Cloud(Optional.ofNullable(hook).map(CloudOptions::hookPath), vmTimers);
     }
 
     /** Rejects special characters, because the path is copied unescaped into weir.edn and into a shell command. */
-    private static String path(String program) {
+    private static String hookPath(String program) {
         refuseIf(
                 !program.matches("aws|hetzner|/[A-Za-z0-9._/-]+"),
                 "--address-hook: '" + program

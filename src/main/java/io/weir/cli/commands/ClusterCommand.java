@@ -57,16 +57,16 @@ final class ClusterCommand extends NodeCommand {
                 "'weir cluster " + action + "' takes no argument, but got '" + peer + "'");
 
         switch (action) {
-            case "nodes" -> nodes();
+            case "nodes" -> showNodes();
             case "sync" -> showMessage(node().post("cluster/sync"));
-            case "diff" -> diff();
+            case "diff" -> showDiff();
             case "invite" -> invite();
             case "forget" -> showMessage(node().delete(NodeClient.path("cluster", "nodes", peer)));
-            default -> status();
+            default -> showStatus();
         }
     }
 
-    private void status() {
+    private void showStatus() {
         show(node().get("cluster/status"), ClusterView.class, cluster -> {
             print(cluster);
             node().find("cluster/diff").ifPresent(this::printSummary);
@@ -79,26 +79,26 @@ final class ClusterCommand extends NodeCommand {
             return;
         }
         // Fall back to the node's id, because older versions of Weir do not send node names.
-        UnaryOperator<String> name = id -> cluster.nodeNames().getOrDefault(id, id);
+        UnaryOperator<String> nameOf = id -> cluster.nodeNames().getOrDefault(id, id);
         String states = cluster.nodes().entrySet().stream()
                 .filter(state -> state.getValue() > 0)
                 .map(state -> state.getValue() + " " + state.getKey())
                 .collect(Collectors.joining(", "));
-        out().println(name.apply(cluster.nodeId().orElse("")) + " at "
+        out().println(nameOf.apply(cluster.nodeId().orElse("")) + " at "
                 + cluster.address().orElse("") + ", " + states + " in the cluster");
-        String role = cluster.status().equals("stood-back") ? "not taking part: " : "alone: ";
-        cluster.trouble().ifPresent(trouble -> out().println(role + trouble));
-        cluster.behind().ifPresent(behind -> out().println("not ready: " + behind));
+        String prefix = cluster.status().equals("stood-back") ? "not taking part: " : "alone: ";
+        cluster.trouble().ifPresent(problem -> out().println(prefix + problem));
+        cluster.behind().ifPresent(reason -> out().println("not ready: " + reason));
         if (cluster.insecure()) {
             out().println("insecure: anyone who can reach the cluster port can join; set :keyring-file");
         }
         List<String> oldPeers =
-                cluster.withoutForwardSecrecy().stream().map(name).toList();
+                cluster.withoutForwardSecrecy().stream().map(nameOf).toList();
         if (!oldPeers.isEmpty()) {
             out().println("links without forward secrecy: to " + String.join(", ", oldPeers)
                     + "; upgrade them, then set :require-forward-secrecy true");
         }
-        connections(cluster.sync(), name).printSection(out());
+        connectionTable(cluster.sync(), nameOf).printSection(out());
         Table refused = new Table("REFUSED FROM PEERS", "COUNT");
         cluster.refused().entrySet().stream()
                 .filter(reason -> reason.getValue() > 0)
@@ -106,18 +106,18 @@ final class ClusterCommand extends NodeCommand {
         refused.printSection(out());
     }
 
-    private static Table connections(FlowsView sync, UnaryOperator<String> name) {
+    private static Table connectionTable(FlowsView sync, UnaryOperator<String> nameOf) {
         Table table = new Table("CONNECTIONS", "COUNT");
         table.row("own, sent to peers", sync.own());
         table.row("own, unprotected", sync.unprotected());
-        sync.shadowsByOwner().forEach((owner, count) -> table.row("of " + name.apply(owner) + ", replicated", count));
+        sync.shadowsByOwner().forEach((owner, count) -> table.row("of " + nameOf.apply(owner) + ", replicated", count));
         table.row("taken over", sync.promoted());
         table.row("lag p50, ms", String.format(Locale.ROOT, "%.1f", sync.lagP50Ms()));
         table.row("lag p99, ms", String.format(Locale.ROOT, "%.1f", sync.lagP99Ms()));
         return table;
     }
 
-    private void nodes() {
+    private void showNodes() {
         JsonNode nodes = node().get("cluster/nodes");
         Table table = new Table("NODE", "STATE", "SINCE", "ADDRESS", "SHADOWS", "IN SYNC");
         nodes.forEachEntry((id, json) -> {
@@ -125,14 +125,14 @@ final class ClusterCommand extends NodeCommand {
             String inSync = member.inSync() ? "yes" : "no";
             String name = member.name().isEmpty() ? id : member.name();
             String since = TextFormat.duration(member.sinceMs());
-            Object shadows = member.self() ? "-" : member.shadows();
+            Object replicas = member.self() ? "-" : member.shadows();
             String sync = member.self() ? "this node" : inSync;
-            table.row(name, TextFormat.word(member.state()), since, member.address(), shadows, sync);
+            table.row(name, TextFormat.label(member.state()), since, member.address(), replicas, sync);
         });
         show(nodes, () -> table.print(out()));
     }
 
-    private void diff() {
+    private void showDiff() {
         JsonNode response = node().get("cluster/diff");
         DifferencesView view = ViewReader.read(response, DifferencesView.class);
         show(response, () -> print(view));
@@ -141,18 +141,18 @@ final class ClusterCommand extends NodeCommand {
 
     private void printSummary(JsonNode diff) {
         DifferencesView view = ViewReader.read(diff, DifferencesView.class);
-        for (String other : differences(view).keySet()) {
-            out().println(other + " differs from what this node serves: 'weir cluster diff' shows where");
+        for (String source : differences(view).keySet()) {
+            out().println(source + " differs from what this node serves: 'weir cluster diff' shows where");
         }
     }
 
     private void print(DifferencesView view) {
-        differences(view).forEach((other, changes) -> {
-            out().println("this node -> " + other + ":");
+        differences(view).forEach((source, changes) -> {
+            out().println("this node -> " + source + ":");
             changes.forEach(change -> out().println("  " + ControlCharacters.replaceInLines(change.detailedLine())));
         });
-        for (String unknown : view.unknown()) {
-            out().println(unknown + " did not report its configuration: it is busy, or runs an earlier version");
+        for (String peerName : view.unknown()) {
+            out().println(peerName + " did not report its configuration: it is busy, or runs an earlier version");
         }
         if (differences(view).isEmpty()) {
             int peers = view.peers().size();
@@ -164,10 +164,10 @@ final class ClusterCommand extends NodeCommand {
     }
 
     private static Map<String, List<Change>> differences(DifferencesView view) {
-        Map<String, List<Change>> all = new LinkedHashMap<>(view.peers());
-        all.put("its own file", view.unsaved());
-        all.values().removeIf(List::isEmpty);
-        return all;
+        Map<String, List<Change>> diffs = new LinkedHashMap<>(view.peers());
+        diffs.put("its own file", view.unsaved());
+        diffs.values().removeIf(List::isEmpty);
+        return diffs;
     }
 
     private void invite() {

@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 /** Describes where a configuration listens, and warns of listeners that may capture unintended traffic. */
 final class ConfigurationSummary {
 
-    private static final List<String> FORWARDING =
+    private static final List<String> FORWARD_SYSCTLS =
             List.of("/proc/sys/net/ipv4/ip_forward", "/proc/sys/net/ipv6/conf/all/forwarding");
 
     private ConfigurationSummary() {}
@@ -41,10 +41,10 @@ final class ConfigurationSummary {
 
     static List<String> warnings(Desired desired) {
         // On a kernel without IPv6, the IPv6 sysctl is missing and reads as "". Treat that like "0".
-        boolean forwards = FORWARDING.stream().map(KernelFile::text).anyMatch(value -> !value.matches("0?"));
+        boolean isForwarding = FORWARD_SYSCTLS.stream().map(KernelFile::text).anyMatch(value -> !value.matches("0?"));
         return desired.proxies().stream()
-                .filter(proxy -> forwards && isWildcard(proxy.listen()))
-                .map(ConfigurationSummary::warning)
+                .filter(proxy -> isForwarding && isWildcard(proxy.listen()))
+                .map(ConfigurationSummary::wildcardWarning)
                 .toList();
     }
 
@@ -52,7 +52,7 @@ final class ConfigurationSummary {
         return listen.address().isEmpty() && !listen.isLocal();
     }
 
-    private static String warning(Proxy proxy) {
+    private static String wildcardWarning(Proxy proxy) {
         return "proxy '" + proxy.name()
                 + "' listens without :address on a host with IP forwarding: it also captures port "
                 + proxy.listen().portsText()

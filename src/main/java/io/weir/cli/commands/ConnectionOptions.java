@@ -60,7 +60,7 @@ final class ConnectionOptions {
             @Nullable Protocol protocol,
             Flow.@Nullable State state) {
         boolean matches(Flow flow) {
-            return (target == null || isAt(flow.target(), target))
+            return (target == null || matchesEndpoint(flow.target(), target))
                     && (client == null || client.contains(flow.client().address()))
                     && (protocol == null || protocol == flow.protocol())
                     && (state == null || state == flow.state());
@@ -68,19 +68,19 @@ final class ConnectionOptions {
     }
 
     /** Ignores the IPv6 zone, because the flow table does not store it. */
-    private static boolean isAt(Flow.Peer peer, Endpoint endpoint) {
+    private static boolean matchesEndpoint(Flow.Peer peer, Endpoint endpoint) {
         return peer.address().equals(endpoint.address()) && (!endpoint.hasPort() || peer.port() == endpoint.port());
     }
 
     private Filter parse() {
         return new Filter(
-                parsed("--target", target, TargetName::address),
-                parsed("--client", client, Cidr::parse),
-                protocol == null ? null : CliCommand.choice("--protocol", protocol, Protocol.values()),
-                state == null ? null : CliCommand.choice("--state", state, Flow.State.values()));
+                parseOption("--target", target, TargetName::address),
+                parseOption("--client", client, Cidr::parse),
+                protocol == null ? null : CliCommand.parseEnum("--protocol", protocol, Protocol.values()),
+                state == null ? null : CliCommand.parseEnum("--state", state, Flow.State.values()));
     }
 
-    private static <T> @Nullable T parsed(String option, @Nullable String text, Function<String, T> parser) {
-        return text == null ? null : CommandFailure.parsing(option, () -> parser.apply(text));
+    private static <T> @Nullable T parseOption(String option, @Nullable String text, Function<String, T> parser) {
+        return text == null ? null : CommandFailure.parseOption(option, () -> parser.apply(text));
     }
 }

@@ -31,13 +31,13 @@ import java.util.function.Predicate;
 /** Lists current and failed connections. Current ones are read in pages, from a node or the pinned flow table. */
 final class ConnectionRows {
 
-    private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
+    private static final DateTimeFormatter TIME_FORMAT = DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
-    private static final int PAGE_SIZE = ConnectionRoutes.LARGEST_PAGE;
+    private static final int PAGE_SIZE = ConnectionRoutes.MAX_PAGE_SIZE;
 
     private record Listing(String path, int pageSize) {
         static final Listing FULL = new Listing("connections", PAGE_SIZE);
-        static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.LARGEST_COMPACT_PAGE);
+        static final Listing COMPACT = new Listing("connections/compact", ConnectionRoutes.MAX_COMPACT_PAGE_SIZE);
 
         NodeClient.Pending request(NodeClient node, QueryString query, long left) {
             QueryString page = query.with("limit", Math.min(pageSize, left));
@@ -63,10 +63,10 @@ final class ConnectionRows {
         }
         while (page != null) {
             // Compute how many rows are still needed after this page. Every page except the last has pageSize rows.
-            long left = limit - printer.printed() - listing.pageSize;
-            String after = page.peek("next").orElse(null);
+            long left = limit - printer.rowCount() - listing.pageSize;
+            String cursor = page.peek("next").orElse(null);
             NodeClient.Pending next =
-                    after != null && left > 0 ? listing.request(node, filter.with("after", after), left) : null;
+                    cursor != null && left > 0 ? listing.request(node, filter.with("after", cursor), left) : null;
             page = print(page.await(), printer) ? next : null;
         }
     }
@@ -87,24 +87,24 @@ final class ConnectionRows {
         return isOpen;
     }
 
-    /** @param table passes each flow to a visitor, until the visitor returns false */
+    /** @param scanner passes each flow to a visitor, until the visitor returns false */
     static void print(
-            Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> table,
-            Predicate<Flow> wanted,
+            Consumer<BiPredicate<Flow, Optional<TranslatedSource>>> scanner,
+            Predicate<Flow> filter,
             int limit,
             ConnectionPrinter printer) {
         List<ConnectionView> page = new ArrayList<>();
-        table.accept((flow, source) -> {
-            if (wanted.test(flow)) {
+        scanner.accept((flow, source) -> {
+            if (filter.test(flow)) {
                 page.add(ConnectionView.of(
                         flow, Optional.empty(), Optional.of(flow.target().toString()), source));
             }
-            boolean more = printer.printed() + page.size() < limit;
+            boolean wantsMore = printer.rowCount() + page.size() < limit;
             if (page.size() == PAGE_SIZE) {
-                more &= printer.print(page);
+                wantsMore &= printer.print(page);
                 page.clear();
             }
-            return more;
+            return wantsMore;
         });
         printer.print(page);
     }
@@ -135,8 +135,8 @@ final class ConnectionRows {
                 .map(text -> " (" + text + ")")
                 .orElse("");
         return List.of(
-                CLOCK.format(Instant.parse(row.time()).atZone(ZoneId.systemDefault())),
-                TextFormat.word(row.protocol()),
+                TIME_FORMAT.format(Instant.parse(row.time()).atZone(ZoneId.systemDefault())),
+                TextFormat.label(row.protocol()),
                 row.client(),
                 row.vip(),
                 row.proxy().orElse("-"),

@@ -40,7 +40,7 @@ final class ConnectionsCommand extends PrintingCommand {
     private static final int DEFAULT_LIMIT = 1000;
 
     /** How many connections are previewed before a deletion, so that the user can notice a wrong filter. */
-    private static final int PREVIEW = 10;
+    private static final int PREVIEW_ROWS = 10;
 
     @Mixin
     private final ConnectionOptions filters = new ConnectionOptions();
@@ -111,23 +111,23 @@ final class ConnectionsCommand extends PrintingCommand {
         }
         String path = "connections" + (all ? "?all=true" : query.text());
         EndedView result = count == 0 && !yes ? new EndedView(0) : ViewReader.read(node.delete(path), EndedView.class);
-        String ended = "ended " + Plural.of(result.ended(), "connection");
-        showLine(result, result.ended() > 0 ? ended : "no connection matches the options");
+        String message = "ended " + Plural.of(result.ended(), "connection");
+        showLine(result, result.ended() > 0 ? message : "no connection matches the options");
         return true;
     }
 
     private boolean confirmDeletion(NodeClient node, QueryString query, long count) {
         ConnectionPrinter preview = new ConnectionPrinter(out(), false);
-        ConnectionRows.print(node, query, PREVIEW, preview);
-        if (count > preview.printed()) {
-            out().println("and " + (count - preview.printed()) + " more");
+        ConnectionRows.print(node, query, PREVIEW_ROWS, preview);
+        if (count > preview.rowCount()) {
+            out().println("and " + (count - preview.rowCount()) + " more");
         }
         out().flush();
         String connections = Plural.of(count, "connection");
-        String withoutTerminal = "nothing was ended: " + connections
+        String noTerminalError = "nothing was ended: " + connections
                 + " would end, but there is no terminal to confirm on; --yes ends them without confirmation";
-        Optional<String> answer = services().ask("End " + connections + "? [y/N] ");
-        return answer.orElseThrow(() -> CommandFailure.usage(withoutTerminal))
+        Optional<String> answer = services().prompt("End " + connections + "? [y/N] ");
+        return answer.orElseThrow(() -> CommandFailure.usage(noTerminalError))
                 .strip()
                 .matches("(?i)y|yes");
     }
@@ -141,9 +141,9 @@ final class ConnectionsCommand extends PrintingCommand {
 
     private void listFailed() {
         QueryString query = filters.query().with("limit", limit == null ? null : Math.min(limit, DEFAULT_LIMIT));
-        JsonNode answer = callNode(
+        JsonNode response = callNode(
                 "list failed connections", node -> noteIfBackup(node).get("connections/failed" + query.text()));
-        show(answer, FailuresView.class, failures -> ConnectionRows.printFailures(failures, out()));
+        show(response, FailuresView.class, failures -> ConnectionRows.printFailures(failures, out()));
     }
 
     private NodeClient noteIfBackup(NodeClient node) {
@@ -174,15 +174,15 @@ final class ConnectionsCommand extends PrintingCommand {
     private static long print(ConnectionPrinter printer, Runnable list) {
         try {
             list.run();
-        } catch (CommandFailure broken) {
-            if (printer.printed() == 0) {
-                throw broken;
+        } catch (CommandFailure e) {
+            if (printer.rowCount() == 0) {
+                throw e;
             }
-            String printed = Plural.of(printer.printed(), "connection");
+            String printed = Plural.of(printer.rowCount(), "connection");
             throw CommandFailure.failed(
-                    "the list was interrupted after " + printed + ": " + broken.getMessage(), broken);
+                    "the list was interrupted after " + printed + ": " + e.getMessage(), e);
         }
         printer.finish();
-        return printer.printed();
+        return printer.rowCount();
     }
 }

@@ -38,7 +38,7 @@ final class DetachCommand extends CliCommand {
 
     @Override
     void run() {
-        Path path = path();
+        Path path = resolvePinPath();
         List<String> removed = services().pinned(path).detach(force);
         if (removed.isEmpty()) {
             out().println("nothing is attached under " + path);
@@ -46,27 +46,27 @@ final class DetachCommand extends CliCommand {
         removed.forEach(out()::println);
     }
 
-    private Path path() {
+    private Path resolvePinPath() {
         if (pins != null) {
             NodeAddress.requirePinPath(pins, config, services(), this::note);
             return pins;
         }
-        return services().pathOr(config, "WEIR_CONFIG").map(this::pinPath).orElse(Settings.DEFAULT.pinPath());
+        return services().pathOr(config, "WEIR_CONFIG").map(this::readPinPath).orElse(Settings.DEFAULT.pinPath());
     }
 
     /**
      * Reads the pin path from a configuration file. If the file has errors, this method throws rather than fall back to
      * the default path. Otherwise a misspelled {@code :pin-path} key could detach another node on this host.
      */
-    private Path pinPath(Path file) {
+    private Path readPinPath(Path file) {
         List<String> errors = new ArrayList<>();
-        Path found = NodeAddress.locate(file, false, services(), errors::add)
+        Path path = NodeAddress.locate(file, false, services(), errors::add)
                 .map(NodeLocation::pinPath)
                 .orElse(Settings.DEFAULT.pinPath());
         errors.forEach(this::note);
         refuseIf(
-                !errors.isEmpty() && found.equals(Settings.DEFAULT.pinPath()),
-                file + " has errors, so its pin path is unknown: specify it, for example --pin-path " + found);
-        return found;
+                !errors.isEmpty() && path.equals(Settings.DEFAULT.pinPath()),
+                file + " has errors, so its pin path is unknown: specify it, for example --pin-path " + path);
+        return path;
     }
 }

@@ -32,7 +32,7 @@ final class DoctorCommand extends PrintingCommand {
     @Override
     void run() {
         Path path = RunOptions.config(file.or(config), services());
-        List<Finding> findings = services().examine(path);
+        List<Finding> findings = services().diagnose(path);
         show(findings, () -> print(findings));
         markFailedIf(findings.stream().anyMatch(finding -> finding.level() == Level.PROBLEM));
     }

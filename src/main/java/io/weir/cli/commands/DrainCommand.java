@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         Example: weir drain 10.0.0.1:8080 --wait --timeout 300 && ssh 10.0.0.1 reboot""")
 final class DrainCommand extends NodeCommand {
 
-    static final String TARGET =
+    static final String TARGET_HELP =
             "An address and port, as in 10.0.0.1:8080 or [2001:db8::1]:8080; an address or host name for all of its "
                     + "ports; or a target's name";
 
@@ -45,7 +45,7 @@ final class DrainCommand extends NodeCommand {
     /** How long --wait keeps polling an unreachable node. The node may be restarting, and drains survive a restart. */
     private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(60);
 
-    @Parameters(paramLabel = "TARGET", description = TARGET)
+    @Parameters(paramLabel = "TARGET", description = TARGET_HELP)
     private String target = "";
 
     @Option(names = "--proxy", paramLabel = "NAME", description = "Drain only in this proxy (default: in all proxies)")
@@ -65,7 +65,7 @@ final class DrainCommand extends NodeCommand {
 
     @Override
     void run() {
-        requireTargets(target);
+        validateTargetName(target);
         refuseIf(
                 timeout != null && (timeout < 1 || timeout > MAX_TIMEOUT_SECONDS),
                 "--timeout must be from 1 to " + MAX_TIMEOUT_SECONDS + " seconds, not " + timeout);
@@ -79,7 +79,7 @@ final class DrainCommand extends NodeCommand {
         }
         NodeClient.Response response = node().send("POST", "drains", request);
         JsonNode started = wait || ifNeeded
-                ? response.unless("not-now").map(this::filterByProxy).orElseGet(this::drains)
+                ? response.jsonUnless("not-now").map(this::filterByProxy).orElseGet(this::fetchDrains)
                 : filterByProxy(response.json());
         if (!wait) {
             print(started);
@@ -89,7 +89,7 @@ final class DrainCommand extends NodeCommand {
             out().println(target + " gets no new connections; "
                     + DrainRows.remaining(ViewReader.list(started, DrainView.class)));
         }
-        JsonNode ended = await(started);
+        JsonNode ended = awaitEnd(started);
         print(ended);
         markFailedIf(states(ended).anyMatch(state -> state != DrainStatus.State.COMPLETED));
     }
@@ -107,27 +107,27 @@ final class DrainCommand extends NodeCommand {
         return ViewReader.filter(drains, DrainView.class, drain -> proxy == null || proxy.equals(drain.proxyName()));
     }
 
-    private JsonNode await(JsonNode started) {
-        JsonNode now = started;
+    private JsonNode awaitEnd(JsonNode started) {
+        JsonNode current = started;
         long lastResponseNanos = System.nanoTime();
-        while (states(now).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
+        while (states(current).anyMatch(state -> state == DrainStatus.State.DRAINING)) {
             if (!Interrupts.await(() -> Thread.sleep(POLL_INTERVAL))) {
                 throw CommandFailure.failed("interrupted; the drain continues");
             }
             try {
-                now = drains();
+                current = fetchDrains();
                 lastResponseNanos = System.nanoTime();
-            } catch (CommandFailure failed) {
-                if (failed.exitCode() != ExitCode.UNREACHABLE
+            } catch (CommandFailure e) {
+                if (e.exitCode() != ExitCode.UNREACHABLE
                         || System.nanoTime() - lastResponseNanos > RESTART_TIMEOUT.toNanos()) {
-                    throw failed;
+                    throw e;
                 }
             }
         }
-        return now;
+        return current;
     }
 
-    private JsonNode drains() {
+    private JsonNode fetchDrains() {
         return node().find(NodeClient.path("drains", target))
                 .map(this::filterByProxy)
                 .filter(drains -> !drains.isEmpty())

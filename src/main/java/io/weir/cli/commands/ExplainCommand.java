@@ -42,10 +42,10 @@ final class ExplainCommand extends NodeCommand {
                 .with("sni", sni);
         show(node().get("explain" + query.text()), Explanation.class, explanation -> {
             Table table = new Table("STEP", "");
-            String last = "";
+            String previousStep = "";
             for (Explanation.Step step : explanation.steps()) {
-                table.row(step.name().equals(last) ? "" : step.name(), step.text());
-                last = step.name();
+                table.row(step.name().equals(previousStep) ? "" : step.name(), step.text());
+                previousStep = step.name();
             }
             table.printWrapped(out());
         });

@@ -64,13 +64,13 @@ final class HealthCommand extends NodeCommand {
                 proxy != null && target == null && isTarget(proxy),
                 "the proxy comes first: 'weir health PROXY " + proxy + "'");
         if (target != null) {
-            target(target);
+            parseTarget(target);
         } else if (force != null || check) {
             throw CommandFailure.usage(
                     (check ? "--check" : "--force") + " needs a single target: give its proxy and its address");
         }
-        if (!check && !trial.given().isEmpty()) {
-            throw CommandFailure.usage("--" + trial.given().keySet().iterator().next() + " requires --check");
+        if (!check && !trial.overrides().isEmpty()) {
+            throw CommandFailure.usage("--" + trial.overrides().keySet().iterator().next() + " requires --check");
         }
         refuseIf(force != null && check, "--force and --check cannot be combined: a forced target ignores its checks");
     }
@@ -86,34 +86,34 @@ final class HealthCommand extends NodeCommand {
                     : JsonNodeFactory.instance.arrayNode().add(node().get(NodeClient.path("health", proxy)));
             show(health, () -> print(ViewReader.list(TargetRow.json(health), TargetRow.class)));
         } else if (check) {
-            check(proxy, target(target).toString());
+            check(proxy, parseTarget(target).toString());
         } else {
-            oneTarget(proxy, target(target).toString());
+            showOrForce(proxy, parseTarget(target).toString());
         }
     }
 
-    private void oneTarget(String proxy, String target) {
+    private void showOrForce(String proxy, String target) {
         String path = NodeClient.path("health", proxy, target);
         JsonNode response = force == null
                 ? node().get(NodeClient.path("health", proxy))
                 : node().send("PUT", path, Map.of("status", force)).json();
-        JsonNode all = TargetRow.json(List.of(response));
+        JsonNode allRows = TargetRow.json(List.of(response));
         JsonNode rows = ViewReader.filter(
-                all, TargetHealthView.class, row -> row.targetId().equals(target));
+                allRows, TargetHealthView.class, row -> row.targetId().equals(target));
         if (rows.isEmpty()) {
-            List<String> known = ViewReader.list(all, TargetHealthView.class).stream()
+            List<String> knownIds = ViewReader.list(allRows, TargetHealthView.class).stream()
                     .map(TargetHealthView::targetId)
                     .toList();
-            String hint = known.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target, known);
+            String hint = knownIds.isEmpty() ? "" : "; the nearest known one is " + Spelling.nearest(target, knownIds);
             throw CommandFailure.failed("proxy '" + proxy + "' has no target " + target + hint);
         }
         show(rows, () -> print(ViewReader.list(rows, TargetRow.class)));
     }
 
     private void check(String proxy, String target) {
-        Map<String, Object> request = new HashMap<>(trial.given());
+        Map<String, Object> request = new HashMap<>(trial.overrides());
         request.putAll(Map.of("proxy", proxy, "target", target));
-        JsonNode response = trial.given().isEmpty()
+        JsonNode response = trial.overrides().isEmpty()
                 ? node().post(NodeClient.path("health", proxy, target, "check"))
                 : node().post("checks", request);
         CheckView result = ViewReader.read(response, CheckView.class);
@@ -136,7 +136,7 @@ final class HealthCommand extends NodeCommand {
 
     private static List<String> cells(TargetHealthView health, boolean isShared) {
         List<String> cells = new ArrayList<>(List.of(
-                TextFormat.word(health.status()),
+                TextFormat.label(health.status()),
                 TextFormat.duration(health.sinceMs()),
                 health.forced().map(up -> up ? "up" : "down").orElse("-")));
         if (isShared) {

@@ -44,7 +44,7 @@ final class ImportCommand extends CliCommand {
     @Override
     void run() {
         Optional<Dialect> dialect = Optional.ofNullable(from)
-                .map(name -> choice("--from", name.toLowerCase(Locale.ROOT), Dialect.values()));
+                .map(name -> parseEnum("--from", name.toLowerCase(Locale.ROOT), Dialect.values()));
         Import imported = Switchover.read(services(), file, dialect);
         Optional<String> keepalived = imported.keepalived();
         if (vrrp && keepalived.isEmpty()) {
@@ -58,6 +58,6 @@ final class ImportCommand extends CliCommand {
             err().print(ControlCharacters.replaceInLines(keepalived.get()));
         }
         err().flush();
-        markFailedIf(imported.breaks());
+        markFailedIf(imported.hasBreakingRemarks());
     }
 }

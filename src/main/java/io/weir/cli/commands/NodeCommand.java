@@ -28,7 +28,7 @@ abstract class NodeCommand extends PrintingCommand {
         return node;
     }
 
-    final void report(JsonNode response) {
+    final void showResult(JsonNode response) {
         show(response, RevisionResultView.class, result -> {
             result.changes().forEach(change -> out().println(change.detailedLine()));
             result.effects().forEach(out()::println);
@@ -36,18 +36,18 @@ abstract class NodeCommand extends PrintingCommand {
         });
     }
 
-    static Endpoint target(String text) {
+    static Endpoint parseTarget(String text) {
         try {
             return Endpoint.parseTarget(text);
-        } catch (IllegalArgumentException invalid) {
-            throw CommandFailure.usage(invalid.getMessage() + "; 'weir status' lists the targets", invalid);
+        } catch (IllegalArgumentException e) {
+            throw CommandFailure.usage(e.getMessage() + "; 'weir status' lists the targets", e);
         }
     }
 
     /** Accepts an ADDRESS:PORT, a host, or a target's name. */
-    static void requireTargets(String text) {
+    static void validateTargetName(String text) {
         if (TargetName.of(text).isEmpty()) {
-            target(text);
+            parseTarget(text);
         }
     }
 
@@ -55,7 +55,7 @@ abstract class NodeCommand extends PrintingCommand {
         try {
             Endpoint.parseTarget(text);
             return true;
-        } catch (IllegalArgumentException invalid) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }

@@ -46,7 +46,7 @@ final class PersistenceCommand extends NodeCommand {
         String path = "persistence" + (clear && all ? "?all=true" : query.text());
         if (clear) {
             JsonNode response = node().delete(path);
-            show(response, ClearedView.class, done -> out().println("cleared " + Plural.of(done.cleared(), "client")));
+            show(response, ClearedView.class, view -> out().println("cleared " + Plural.of(view.cleared(), "client")));
         } else {
             show(node().get(path), StoredClientsView.class, this::print);
         }
@@ -59,8 +59,8 @@ final class PersistenceCommand extends NodeCommand {
                     .forEach(row -> table.row(row.group(), row.client(), row.server(), row.expiresSec() + " s"));
             table.print(out());
         }
-        int listed = stored.clients().size();
-        out().println((listed < stored.count() ? "the first " + listed + " of " : "")
+        int listedCount = stored.clients().size();
+        out().println((listedCount < stored.count() ? "the first " + listedCount + " of " : "")
                 + Plural.of(stored.count(), "stored client"));
     }
 }

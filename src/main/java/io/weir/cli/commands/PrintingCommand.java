@@ -20,16 +20,16 @@ abstract class PrintingCommand extends CliCommand {
         return json;
     }
 
-    final void show(Object value, Runnable text) {
+    final void show(Object value, Runnable printText) {
         if (json) {
             out().println(CliJson.write(value));
         } else {
-            text.run();
+            printText.run();
         }
     }
 
-    final <T extends Record> void show(JsonNode response, Class<T> view, Consumer<T> text) {
-        show(response, () -> text.accept(ViewReader.read(response, view)));
+    final <T extends Record> void show(JsonNode response, Class<T> view, Consumer<T> printText) {
+        show(response, () -> printText.accept(ViewReader.read(response, view)));
     }
 
     final void showLine(Object value, String line) {
@@ -37,9 +37,9 @@ abstract class PrintingCommand extends CliCommand {
     }
 
     final void showMessage(JsonNode response) {
-        Done done = ViewReader.read(response, Done.class);
-        showLine(response, done.message());
-        markFailedIf(!done.success());
+        Done result = ViewReader.read(response, Done.class);
+        showLine(response, result.message());
+        markFailedIf(!result.success());
     }
 
     final void showChanges(List<Change> changes) {

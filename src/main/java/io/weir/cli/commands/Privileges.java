@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 
 final class Privileges {
 
-    private static final Path STATUS = Path.of("/proc/self/status");
+    private static final Path PROC_STATUS = Path.of("/proc/self/status");
 
     /** Capabilities with their bits in capabilities(7). */
     enum Capability {
@@ -27,38 +27,38 @@ final class Privileges {
             this.bit = bit;
         }
 
-        private boolean in(long set) {
+        private boolean isIn(long set) {
             return (set >>> bit & 1) == 1;
         }
     }
 
     private Privileges() {}
 
-    static void require(String command, Capability... more) {
+    static void require(String command, Capability... extra) {
         try {
-            missing(Files.readAllLines(STATUS), more).ifPresent(problem -> {
+            missing(Files.readAllLines(PROC_STATUS), extra).ifPresent(problem -> {
                 throw new CommandFailure(ExitCode.UNSUPPORTED, command + ": " + problem);
             });
         } catch (IOException e) {
-            throw new CommandFailure(ExitCode.UNSUPPORTED, "cannot read " + STATUS + ": mount /proc", e);
+            throw new CommandFailure(ExitCode.UNSUPPORTED, "cannot read " + PROC_STATUS + ": mount /proc", e);
         }
     }
 
     /** @param status the lines of /proc/PID/status (proc(5)) */
-    static Optional<String> missing(List<String> status, Capability... more) {
+    static Optional<String> missing(List<String> status, Capability... extra) {
         long effective = capabilitySet(status, "CapEff:");
         List<Capability> missing = new ArrayList<>(List.of(Capability.CAP_NET_ADMIN));
-        if (!Capability.CAP_SYS_ADMIN.in(effective)) { // CAP_SYS_ADMIN implies CAP_BPF and CAP_PERFMON
+        if (!Capability.CAP_SYS_ADMIN.isIn(effective)) { // CAP_SYS_ADMIN implies CAP_BPF and CAP_PERFMON
             missing.addAll(List.of(Capability.CAP_BPF, Capability.CAP_PERFMON));
         }
-        missing.addAll(List.of(more));
-        missing.removeIf(capability -> capability.in(effective));
+        missing.addAll(List.of(extra));
+        missing.removeIf(capability -> capability.isIn(effective));
         if (missing.isEmpty()) {
             return Optional.empty();
         }
         long bounding = capabilitySet(status, "CapBnd:");
         String names = missing.stream().map(Enum::name).collect(Collectors.joining(" and "));
-        if (missing.stream().anyMatch(one -> !one.in(bounding))) {
+        if (missing.stream().anyMatch(capability -> !capability.isIn(bounding))) {
             return Optional.of(names + " missing, even for root: allow it in the container or the systemd unit"
                     + " (--cap-add, CapabilityBoundingSet=)");
         }

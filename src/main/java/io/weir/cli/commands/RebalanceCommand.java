@@ -53,21 +53,21 @@ final class RebalanceCommand extends NodeCommand {
         CommandFailure.requireRange("--rate", rate, 1, Rebalances.MAX_RATE);
 
         String path = NodeClient.path("proxies", proxy, "rebalance");
-        JsonNode answer = node().get(path);
-        RebalanceView plan = ViewReader.read(answer, RebalanceView.class);
+        JsonNode response = node().get(path);
+        RebalanceView plan = ViewReader.read(response, RebalanceView.class);
         if (dryRun || plan.planned() == 0) {
-            show(answer, () -> printPlan(plan, out()));
+            show(response, () -> printPlan(plan, out()));
             return;
         }
         // With --json, print the plan to stderr, so that stdout contains only JSON.
         printPlan(plan, isJson() ? err() : out());
         String connections = Plural.of(plan.planned(), "connection");
-        String withoutTerminal = "nothing was reset: there is no terminal to confirm on; --yes resets up to "
+        String noTerminalError = "nothing was reset: there is no terminal to confirm on; --yes resets up to "
                 + connections + " without confirmation";
-        if (!yes && !isConfirmed("Reset up to " + connections + ", " + rate + " per second?", withoutTerminal)) {
+        if (!yes && !isConfirmed("Reset up to " + connections + ", " + rate + " per second?", noTerminalError)) {
             throw CommandFailure.failed("no connection was reset");
         }
-        if (!follow(path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
+        if (!streamProgress(path + "?rate=" + rate + "&max-resets=" + plan.planned())) {
             throw CommandFailure.failed(
                     "the connection to the node was lost, which ends the resets; if its process has died, start it"
                             + " to end the steering too; --dry-run shows what is left");
@@ -75,18 +75,18 @@ final class RebalanceCommand extends NodeCommand {
     }
 
     /** Prints the progress. After Ctrl-C, the node may reset a few more connections than were printed. */
-    private boolean follow(String request) {
-        Thread interrupted = Thread.ofPlatform().unstarted(() -> {
+    private boolean streamProgress(String request) {
+        Thread shutdownHook = Thread.ofPlatform().unstarted(() -> {
             err().println("interrupted after at least " + Plural.of(resets, "reset")
                     + "; the node's log has the final number");
             err().flush();
         });
-        Runtime.getRuntime().addShutdownHook(interrupted);
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         try {
             return node().stream(request, this::printEvent);
         } finally {
             try {
-                Runtime.getRuntime().removeShutdownHook(interrupted);
+                Runtime.getRuntime().removeShutdownHook(shutdownHook);
             } catch (IllegalStateException exiting) {
                 // The JVM is shutting down, so the shutdown hook is already running and cannot be removed.
             }
@@ -117,22 +117,22 @@ final class RebalanceCommand extends NodeCommand {
         return true;
     }
 
-    private void printPlan(RebalanceView plan, PrintWriter to) {
-        printTargets(plan, "TO RESET", to);
-        plan.notes().forEach(note -> to.println("note: " + note));
+    private void printPlan(RebalanceView plan, PrintWriter writer) {
+        printTargets(plan, "TO RESET", writer);
+        plan.notes().forEach(note -> writer.println("note: " + note));
         if (dryRun || plan.planned() == 0) {
-            to.println(plan.message());
+            writer.println(plan.message());
         }
-        to.flush();
+        writer.flush();
     }
 
-    private static void printTargets(RebalanceView view, String lastColumn, PrintWriter to) {
+    private static void printTargets(RebalanceView view, String lastColumn, PrintWriter writer) {
         boolean isPlan = view.status() == RebalanceStatus.PLANNED;
         Table table = new Table("GROUP", "TARGET", "OPEN", "SHARE", lastColumn);
         for (var row : view.targets()) {
             table.row(
                     row.group(), row.targetId(), row.connections(), row.share(), isPlan ? row.planned() : row.reset());
         }
-        table.print(to);
+        table.print(writer);
     }
 }

@@ -47,21 +47,21 @@ final class ReloadCommand extends PrintingCommand {
     private List<Change> reload() {
         try {
             // Discard warnings about the configuration file, because the reload itself reports the file's errors.
-            return node.read(services(), this::reloadByApi, this::signal, _ -> {});
-        } catch (CommandFailure failed) {
+            return node.read(services(), this::reloadByApi, this::reloadBySignal, _ -> {});
+        } catch (CommandFailure failure) {
             boolean hasExplicitNode = node.firstGiven().isPresent()
-                    || services().nonBlank("WEIR_URL").isPresent();
+                    || services().nonBlankEnv("WEIR_URL").isPresent();
             if (reloadSent || hasExplicitNode) {
-                throw failed;
+                throw failure;
             }
             NodeLocation location = node.config(services())
                     .filter(Files::isRegularFile)
                     .flatMap(file -> NodeAddress.locate(file, false, services(), _ -> {}))
-                    .orElseThrow(() -> failed);
+                    .orElseThrow(() -> failure);
             try {
-                return signal(location.pinPath());
+                return reloadBySignal(location.pinPath());
             } catch (CommandFailure signalFailure) {
-                throw isUnreachableOrDenied(signalFailure) ? failed : signalFailure;
+                throw isUnreachableOrDenied(signalFailure) ? failure : signalFailure;
             }
         }
     }
@@ -70,31 +70,31 @@ final class ReloadCommand extends PrintingCommand {
         List<Change> changes;
         try {
             changes = ViewReader.read(client.post("reload"), ReloadView.class).changes();
-        } catch (CommandFailure failed) {
-            reloadSent = !isUnreachableOrDenied(failed);
-            throw failed;
+        } catch (CommandFailure failure) {
+            reloadSent = !isUnreachableOrDenied(failure);
+            throw failure;
         }
         try {
             node.config(services()).ifPresent(file -> noteIfOtherFile(file, client));
-        } catch (CommandFailure unknown) {
+        } catch (CommandFailure e) {
             note("cannot check whether the node runs this file: "
-                    + unknown.problems().getFirst());
+                    + e.problems().getFirst());
         }
         return changes;
     }
 
-    private List<Change> signal(Path pinPath) {
+    private List<Change> reloadBySignal(Path pinPath) {
         reloadSent = true;
         return services().pinned(pinPath).reload();
     }
 
-    static List<Change> difference(NodeClient client, Desired wanted) {
+    static List<Change> difference(NodeClient client, Desired desired) {
         Map<?, ?> running = CliJson.map(client.get("config"));
-        return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(wanted));
+        return Failures.ofConfig(() -> RunningConfig.fromAdminApi(running).changesTo(desired));
     }
 
-    private static boolean isUnreachableOrDenied(CommandFailure failed) {
-        return failed.exitCode() == ExitCode.UNREACHABLE || failed.exitCode() == ExitCode.UNSUPPORTED;
+    private static boolean isUnreachableOrDenied(CommandFailure failure) {
+        return failure.exitCode() == ExitCode.UNREACHABLE || failure.exitCode() == ExitCode.UNSUPPORTED;
     }
 
     /**
@@ -105,10 +105,10 @@ final class ReloadCommand extends PrintingCommand {
         if (Files.exists(file) && !Files.isRegularFile(file)) {
             return; // the file may be a pipe, which cannot be read a second time
         }
-        Desired read = services().load(file).desired();
+        Desired loaded = services().load(file).desired();
         // Ignore a difference in stats-enabled, because the node's option --stats overrides that setting.
-        boolean differs = !read.settings().revisions()
-                && difference(client, read).stream()
+        boolean differs = !loaded.settings().revisions()
+                && difference(client, loaded).stream()
                         .anyMatch(change -> !change.path().equals("settings.stats-enabled"));
         if (differs) {
             note("this node does not run " + file + ": it reloaded the file that it was started with");

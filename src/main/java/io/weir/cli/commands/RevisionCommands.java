@@ -26,11 +26,11 @@ final class RevisionCommands {
 
             Opens the current revision in the editor named by VISUAL or EDITOR, and applies the result on all \
             nodes or on none.""")
-    static final class Edit extends TextCommand {
+    static final class Edit extends ReplaceConfigCommand {
 
         @Override
         void run() {
-            String text = marked(node().get("revisions/current", RevisionTextView.class), "");
+            String text = withMarker(node().get("revisions/current", RevisionTextView.class), "");
             try {
                 Path file = Files.createTempFile("weir-", ".edn");
                 Files.writeString(file, text);
@@ -45,19 +45,19 @@ final class RevisionCommands {
                         note("your text is kept in " + file + "; you can pass it to 'weir apply'");
                     }
                 }
-            } catch (IOException failed) {
-                throw CommandFailure.failed("cannot edit in a temporary file: " + failed.getMessage(), failed);
+            } catch (IOException e) {
+                throw CommandFailure.failed("cannot edit in a temporary file: " + e.getMessage(), e);
             }
         }
 
         /** Runs the editor through a shell, because $VISUAL or $EDITOR may contain options. */
         private void edit(Path file) throws IOException {
-            String fallback = services().nonBlank("EDITOR").orElse("editor");
-            String editor = services().nonBlank("VISUAL").orElse(fallback);
+            String fallback = services().nonBlankEnv("EDITOR").orElse("editor");
+            String editor = services().nonBlankEnv("VISUAL").orElse(fallback);
             ProcessBuilder shell = new ProcessBuilder("sh", "-c", editor + " \"$1\"", "sh", file.toString());
-            int code = shell.inheritIO().start().onExit().join().exitValue();
-            if (code != 0) {
-                throw CommandFailure.failed("nothing has changed, because '" + editor + "' exited with " + code
+            int exitStatus = shell.inheritIO().start().onExit().join().exitValue();
+            if (exitStatus != 0) {
+                throw CommandFailure.failed("nothing has changed, because '" + editor + "' exited with " + exitStatus
                         + "; set EDITOR to use another editor");
             }
         }
@@ -69,7 +69,7 @@ final class RevisionCommands {
             The file's proxies and shared settings become a new revision, on all nodes or on none.
 
             Example: weir apply new.edn --confirm 60""")
-    static final class Apply extends TextCommand {
+    static final class Apply extends ReplaceConfigCommand {
 
         @Parameters(paramLabel = "FILE", description = "The new configuration; -c names the node's own file")
         private Path file = Path.of("");
@@ -93,7 +93,7 @@ final class RevisionCommands {
 
         @Override
         void run() {
-            report(node().post("revisions/confirm"));
+            showResult(node().post("revisions/confirm"));
         }
     }
 
@@ -116,7 +116,7 @@ final class RevisionCommands {
         }
 
         private void print(RevisionTextView text) {
-            TextCommand.markedWithLists(text).lines().forEach(out()::println);
+            ReplaceConfigCommand.backupText(text).lines().forEach(out()::println);
         }
 
         private void list(HistoryView history) {
@@ -151,7 +151,7 @@ final class RevisionCommands {
         @Override
         void run() {
             QueryString query = QueryString.of("to", revision).with("dry-run", dryRun);
-            report(node().post("revisions/rollback" + query.text()));
+            showResult(node().post("revisions/rollback" + query.text()));
         }
     }
 }

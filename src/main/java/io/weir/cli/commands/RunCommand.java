@@ -55,19 +55,19 @@ final class RunCommand extends CliCommand {
         try {
             node = services.start(request);
             started.complete(node);
-        } catch (RuntimeException failed) {
-            started.completeExceptionally(failed);
-            throw failed;
+        } catch (RuntimeException e) {
+            started.completeExceptionally(e);
+            throw e;
         }
         node.awaitReady();
         if (stopping.get()) {
             return; // the shutdown hook ends the process
         }
         node.attachments().forEach(log::info);
-        Desired served = node.configuration().orElse(desired);
+        Desired active = node.configuration().orElse(desired);
 
-        String proxies = Plural.of(served.proxies().size(), "proxy", "proxies");
-        log.info("ready: {}: {}", proxies, ConfigurationSummary.describe(served)); // scripts wait for "ready: "
+        String proxies = Plural.of(active.proxies().size(), "proxy", "proxies");
+        log.info("ready: {}: {}", proxies, ConfigurationSummary.describe(active)); // scripts wait for "ready: "
         request.warnings().forEach(log::warn);
         ConfigurationSummary.warnings(desired).forEach(log::warn);
         stopped.await();
@@ -84,8 +84,8 @@ final class RunCommand extends CliCommand {
                     onStop == Settings.OnStop.DETACH
                             ? "stopped, and the data path is detached"
                             : "stopped; the data path continues forwarding until 'weir detach'");
-        } catch (ExecutionException failed) {
-            log.debug("stopped without having started", failed);
+        } catch (ExecutionException e) {
+            log.debug("stopped without having started", e);
         } catch (TimeoutException | InterruptedException e) {
             log.warn("stopped during startup, so the data path may be incomplete; start again, or run 'weir detach'");
         }

@@ -77,15 +77,15 @@ final class RunOptions {
         Path file = config == null ? DEFAULT_CONFIG : config;
         refuseIf(port != null || target != null, "-p and -t need an interface: add -i IFACE");
         Configuration configuration = services.loadForStart(file);
-        CommandFailure.refuseIfAny(configuration.refusals());
+        CommandFailure.refuseIfAny(configuration.errors());
         configuration.requireUsableFiles();
         return request(configuration.desired(), Optional.of(file), configuration.warnings());
     }
 
     private RunRequest request(Desired desired, Optional<Path> file, List<String> warnings) {
-        Desired wanted =
+        Desired merged =
                 stats ? new Desired(desired.proxies(), desired.settings().withStatsEnabled(true)) : desired;
-        return new RunRequest(wanted, file, stats, watch, warnings);
+        return new RunRequest(merged, file, stats, watch, warnings);
     }
 
     private Desired fromFlags(CommandServices services) {
@@ -95,7 +95,7 @@ final class RunOptions {
                 interfaces, port == null ? DEFAULT_PORT : port, target == null ? DEFAULT_TARGET : target);
     }
 
-    static Path config(@Nullable Path given, CommandServices services) {
-        return services.pathOr(given, "WEIR_CONFIG").orElse(DEFAULT_CONFIG);
+    static Path config(@Nullable Path option, CommandServices services) {
+        return services.pathOr(option, "WEIR_CONFIG").orElse(DEFAULT_CONFIG);
     }
 }

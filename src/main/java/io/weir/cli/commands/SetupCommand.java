@@ -154,7 +154,7 @@ final class SetupCommand extends CliCommand {
     }
 
     private void setUpFromScratch() {
-        Setup setup = setup();
+        Setup setup = build();
         SetupFiles files = new SetupFiles(etc, setup);
         files.requireValid(services());
         setup.sourceWarnings().forEach(out()::println);
@@ -162,21 +162,21 @@ final class SetupCommand extends CliCommand {
         write(files, nextSteps(setup, true));
     }
 
-    private Setup setup() {
+    private Setup build() {
         var fixed = new SetupQuestions.FixedOptions(
-                name(),
+                validName(),
                 unicast,
-                choice("--mode", mode.replaceFirst("^:", ""), Mode.values()),
+                parseEnum("--mode", mode.replaceFirst("^:", ""), Mode.values()),
                 BgpOptions.addresses(sources),
                 bgp.peering(peers.stream().skip(1).toList(), sources),
                 cloud.cloud());
         Setup setup = new SetupQuestions(services(), out(), fixed, options())
                 .setup(draft -> new SetupFiles(etc, draft).requireValid(services()));
-        return shared ? setup.shared() : setup;
+        return shared ? setup.withRevisions() : setup;
     }
 
     private void write(SetupFiles files, List<String> nextSteps) {
-        (diff || dryRun ? files.difference() : files.summary()).forEach(out()::println);
+        (diff || dryRun ? files.diff() : files.summary()).forEach(out()::println);
         files.warnings().forEach(out()::println);
         if (!diff && !dryRun && !yes && files.isChanged()) {
             out().println("--diff shows every line that changes.");
@@ -213,14 +213,14 @@ final class SetupCommand extends CliCommand {
         refuseIf(
                 hasOptionsOtherThan("undo"),
                 "--undo takes only --etc, --dry-run and --yes: leave the other options out");
-        SetupUndo steps = new SetupUndo(etc, services());
-        steps.plan().forEach(out()::println);
+        SetupUndo setupUndo = new SetupUndo(etc, services());
+        setupUndo.plan().forEach(out()::println);
         if (dryRun) {
             return;
         }
         String noTerminal = "nothing was changed, because there is no terminal to confirm on: add --yes";
         if (yes || isConfirmed("Undo the setup?", noTerminal)) {
-            steps.run(isForThisHost(), out());
+            setupUndo.run(isForThisHost(), out());
         } else {
             out().println("nothing was changed");
         }
@@ -228,7 +228,7 @@ final class SetupCommand extends CliCommand {
 
     private void switchOver(Path file) {
         refuseIf(peers.stream().anyMatch(String::isBlank), "--peer is empty: give the other node's address, or none");
-        Optional<IpAddress> peer = CommandFailure.parsing(
+        Optional<IpAddress> peer = CommandFailure.parseOption(
                 "--peer", () -> peers.stream().findFirst().flatMap(SetupQuestions::peer));
         refuseIf(shared && peer.isEmpty(), "--from with --shared needs the other node: add --peer ADDRESS");
         refuseIf(
@@ -238,7 +238,7 @@ final class SetupCommand extends CliCommand {
         var imported = Switchover.read(services(), file, Optional.empty());
         imported.remarks().forEach(out()::println);
         out().flush();
-        if (imported.breaks()) {
+        if (imported.hasBreakingRemarks()) {
             throw CommandFailure.failed(
                     "nothing was written, because something would break: remove those lines from a copy of " + file
                             + ", or edit the output of 'weir import' by hand");
@@ -266,25 +266,25 @@ final class SetupCommand extends CliCommand {
         Optional<Switchover> switchover = Optional.ofNullable(from)
                 .map(file -> new Switchover(services(), Switchover.read(services(), file, Optional.empty()), etc));
         List<IpAddress> ownSources = SetupQuestions.addresses("--source-address", BgpOptions.addresses(sources));
-        String[] welcome = services().join(join, token.read()).split("\0", 2);
-        String keys = welcome[0];
-        String peerFile = welcome[1];
+        String[] reply = services().join(join, token.read()).split("\0", 2);
+        String keyring = reply[0];
+        String peerConfig = reply[1];
         if (switchover.isPresent()) {
-            SetupFiles files = switchover.get().filesForJoining(peerFile, keys);
+            SetupFiles files = switchover.get().filesForJoining(peerConfig, keyring);
             files.requireValid(services());
             write(files, switchover.get().stepsAfterJoining());
             return;
         }
-        List<String> routed = BgpOptions.joiningSources(peerFile, ownSources);
-        Optional<Setup> setup = Setup.optionsIn(peerFile).flatMap(options -> setupFromOptions(options, routed));
-        String text = Setup.withSources(peerFile, setup.map(Setup::ownSources).orElse(ownSources));
-        SetupFiles files = new SetupFiles(etc, text, Optional.of(keys));
+        List<String> routed = BgpOptions.joiningSources(peerConfig, ownSources);
+        Optional<Setup> setup = Setup.optionsIn(peerConfig).flatMap(options -> setupFromOptions(options, routed));
+        String text = Setup.withSources(peerConfig, setup.map(Setup::ownSources).orElse(ownSources));
+        SetupFiles files = new SetupFiles(etc, text, Optional.of(keyring));
         setup.ifPresent(files::add);
         files.requireValid(services());
-        String byHand = "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf,"
+        String advice = "and set keepalived or BIRD up as on the other nodes. In a copy of their keepalived.conf,"
                 + " change priority, state and the unicast addresses.";
-        List<String> manualSteps = List.of("", "Then, on this host:", "  systemctl restart weir", byHand);
-        write(files, setup.map(own -> nextSteps(own, false)).orElse(manualSteps));
+        List<String> manualSteps = List.of("", "Then, on this host:", "  systemctl restart weir", advice);
+        write(files, setup.map(plan -> nextSteps(plan, false)).orElse(manualSteps));
     }
 
     /**
@@ -292,15 +292,15 @@ final class SetupCommand extends CliCommand {
      * VRRP for only two nodes, so this returns empty for a larger VRRP cluster.
      */
     private Optional<Setup> setupFromOptions(List<String> options, List<String> routedSources) {
-        SetupCommand first = new SetupCommand();
-        new picocli.CommandLine(first).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
-        first.spec = spec;
-        first.clients = clients;
-        first.sources.addAll(routedSources);
-        for (Network.Held own : services().network().addresses()) {
-            first.peers.remove(own.address().toString());
+        SetupCommand command = new SetupCommand();
+        new picocli.CommandLine(command).setExpandAtFiles(false).parseArgs(options.toArray(String[]::new));
+        command.spec = spec;
+        command.clients = clients;
+        command.sources.addAll(routedSources);
+        for (Network.IfAddress local : services().network().addresses()) {
+            command.peers.remove(local.address().toString());
         }
-        return first.peers.size() == 1 || options.contains("--bgp") ? Optional.of(first.setup()) : Optional.empty();
+        return command.peers.size() == 1 || options.contains("--bgp") ? Optional.of(command.build()) : Optional.empty();
     }
 
     private Map<Part, List<String>> options() {
@@ -314,7 +314,7 @@ final class SetupCommand extends CliCommand {
                 Map.entry(Part.INTERFACE, Stream.ofNullable(clients).toList()));
     }
 
-    private String name() {
+    private String validName() {
         refuseIf(
                 !name.matches("[A-Za-z0-9._-]{1,60}"),
                 "--name: '" + name + "' is not a valid name; write 1 to 60 of A-Z a-z 0-9 . _ -");
@@ -326,11 +326,11 @@ final class SetupCommand extends CliCommand {
         setup.missingAddresses()
                 .forEach(address -> steps.add("  ip address add " + address
                         + "    # unless it is routed to this host; also needed after a reboot"));
-        String restart = setup.bird().isPresent()
+        String restart = setup.birdConfig().isPresent()
                 ? "  usermod -aG bird weir && systemctl restart weir bird"
                 : "  systemctl restart weir" + (setup.request().peer().isPresent() ? " keepalived" : "");
         steps.add(restart);
-        Optional<String> peerOptions = setup.optionsOfPeer().filter(_ -> isFirst);
+        Optional<String> peerOptions = setup.peerOptions().filter(_ -> isFirst);
         if (peerOptions.isPresent() && shared) {
             steps.add("  weir cluster invite");
             steps.add("and run the command that it prints on the other host, unless you already have.");

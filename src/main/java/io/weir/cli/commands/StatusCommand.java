@@ -57,7 +57,7 @@ final class StatusCommand extends PrintingCommand {
     }
 
     private void printPinned(StatusView status, PrintWriter out) {
-        status.obstacles().forEach(obstacle -> out.println("warning: " + obstacle));
+        status.obstacles().forEach(problem -> out.println("warning: " + problem));
         if (status.interfaces().isEmpty()) {
             out.println("the data path "
                     + status.elsewhere().orElse("is attached to no interface: start it with 'weir run'"));

@@ -49,26 +49,26 @@ final class TargetCommand extends NodeCommand {
                 !action.matches(weight == null ? "add|remove" : "add|weight"),
                 "write 'add PROXY TARGET [WEIGHT]', 'remove PROXY TARGET' or 'weight PROXY TARGET WEIGHT'");
         if (ifNeeded && action.equals("remove")) {
-            requireTargets(target.replaceFirst(":any$", "")); // reject a malformed target even with --if-needed
+            validateTargetName(target.replaceFirst(":any$", "")); // reject a malformed target even with --if-needed
         }
 
         String path =
                 NodeClient.path("proxies", proxy, "targets", target) + (weight == null ? "" : "?weight=" + weight);
         switch (action) {
-            case "add" -> report(ifNeeded ? addIfNeeded(path) : node().post(path));
-            case "weight" -> report(node().put(path));
-            default -> report(ifNeeded ? removeIfNeeded(path) : node().delete(path));
+            case "add" -> showResult(ifNeeded ? addIfNeeded(path) : node().post(path));
+            case "weight" -> showResult(node().put(path));
+            default -> showResult(ifNeeded ? removeIfNeeded(path) : node().delete(path));
         }
     }
 
     private JsonNode addIfNeeded(String path) {
         return node().send("POST", path)
-                .unless("duplicate-name")
+                .jsonUnless("duplicate-name")
                 .orElseGet(() -> weight == null ? unchanged(proxy + " already has " + target) : node().put(path));
     }
 
     private JsonNode removeIfNeeded(String path) {
-        return node().send("DELETE", path).unless("unknown-target").orElseGet(() -> {
+        return node().send("DELETE", path).jsonUnless("unknown-target").orElseGet(() -> {
             requirePort();
             return unchanged("the :default-target of " + proxy + " has no " + target);
         });
@@ -78,8 +78,8 @@ final class TargetCommand extends NodeCommand {
     private void requirePort() {
         String host = TargetName.of(target).map(TargetName::text).orElse(target);
         Views.ProxyView view = node().get(NodeClient.path("proxies", proxy), Views.ProxyView.class);
-        for (Views.TargetView present : view.targets()) {
-            String id = present.targetId();
+        for (Views.TargetView existing : view.targets()) {
+            String id = existing.targetId();
             if (id.replaceAll("^\\[|]?:[^:]*$", "").equalsIgnoreCase(host)) {
                 throw CommandFailure.failed(
                         "nothing has changed: " + proxy + " has " + id + "; write the target with its port");

@@ -51,10 +51,10 @@ final class TokenOptions {
             try (InputStream in = Files.newInputStream(file)) {
                 return firstToken(in);
             }
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             throw CommandFailure.usage(
                     "--token-file: cannot read " + file + "; give a readable file, or - for standard input",
-                    unreadable);
+                    e);
         }
     }
 

@@ -29,8 +29,8 @@ import picocli.CommandLine.Option;
         Without a terminal, it prints one page, or the number given with -n.""")
 final class TopCommand extends NodeCommand {
 
-    private static final double SHORTEST_SECONDS = 0.1;
-    private static final double LONGEST_SECONDS = 3600;
+    private static final double MIN_INTERVAL_SECONDS = 0.1;
+    private static final double MAX_INTERVAL_SECONDS = 3600;
     private static final int UNLIMITED = Integer.MAX_VALUE;
 
     @Option(names = "--interval", paramLabel = "SECONDS", description = "The time between two pages (default: 1)")
@@ -47,17 +47,17 @@ final class TopCommand extends NodeCommand {
 
     private TopRow.Order order = TopRow.Order.NEW;
     private boolean reversed;
-    private Optional<String> backup = Optional.empty();
+    private Optional<String> backupNote = Optional.empty();
 
     private TrafficCounters lastCounters = TrafficCounters.NONE;
 
     @Override
     void run() {
         refuseIf(
-                !(interval >= SHORTEST_SECONDS && interval <= LONGEST_SECONDS),
+                !(interval >= MIN_INTERVAL_SECONDS && interval <= MAX_INTERVAL_SECONDS),
                 "--interval must be from 0.1 to 3600 seconds, not " + interval);
         refuseIf(pages != null && pages < 1, "-n must be at least 1, not " + pages);
-        order = choice("--sort", sort, TopRow.Order.values());
+        order = parseEnum("--sort", sort, TopRow.Order.values());
 
         lastCounters = readCountersAndRole();
         try (Terminal terminal = isJson() ? null : Terminal.open().orElse(null)) {
@@ -68,15 +68,15 @@ final class TopCommand extends NodeCommand {
 
     private TrafficCounters readCountersAndRole() {
         Supplier<TrafficCounters> traffic = node().getAsync("traffic", TrafficCounters::parse);
-        backup = NodeStatus.backupNote(node());
+        backupNote = NodeStatus.backupNote(node());
         return traffic.get();
     }
 
     private TopFrame nextFrame() {
         Supplier<List<TargetRow>> targets = node().getAsync("health", TargetRow::parse);
-        TrafficCounters now = readCountersAndRole();
-        TopFrame frame = TopFrame.between(targets.get(), lastCounters, now);
-        lastCounters = now;
+        TrafficCounters counters = readCountersAndRole();
+        TopFrame frame = TopFrame.between(targets.get(), lastCounters, counters);
+        lastCounters = counters;
         return frame;
     }
 
@@ -91,14 +91,14 @@ final class TopCommand extends NodeCommand {
             if (isJson()) {
                 out().println(CliJson.line(frame.sorted(order, reversed)));
             } else {
-                out().println(String.join("\n", frame.lines(head(), order, reversed, UNLIMITED, UNLIMITED)) + "\n");
+                out().println(String.join("\n", frame.lines(header(), order, reversed, UNLIMITED, UNLIMITED)) + "\n");
             }
         }
     }
 
-    private String head() {
-        return backup.orElse(
-                "weir at " + node().address() + ", by " + TextFormat.word(order) + (reversed ? ", reversed" : ""));
+    private String header() {
+        return backupNote.orElse(
+                "weir at " + node().address() + ", by " + TextFormat.label(order) + (reversed ? ", reversed" : ""));
     }
 
     private void draw(Terminal terminal) throws InterruptedException {
@@ -110,8 +110,8 @@ final class TopCommand extends NodeCommand {
                 try {
                     frame = nextFrame();
                     error = "";
-                } catch (CommandFailure failed) { // not fatal, because the node may be restarting
-                    error = String.valueOf(failed.getMessage());
+                } catch (CommandFailure e) { // not fatal, because the node may be restarting
+                    error = String.valueOf(e.getMessage());
                 }
             }
             if (!showUntilNext(frame, error, terminal)) {
@@ -122,13 +122,13 @@ final class TopCommand extends NodeCommand {
 
     /** Returns false if the user quits. */
     private boolean showUntilNext(TopFrame frame, String error, Terminal terminal) throws InterruptedException {
-        long next = System.nanoTime() + interval().toNanos();
+        long deadlineNanos = System.nanoTime() + interval().toNanos();
         while (true) {
             Terminal.Size size = terminal.size();
-            String head = error.isEmpty() ? head() + "; n a b p t sort, r reverses, q quits" : error;
-            terminal.draw(frame.lines(head, order, reversed, size.columns(), size.rows()));
-            long left = next - System.nanoTime();
-            Integer key = left <= 0 ? null : terminal.key(Duration.ofNanos(left));
+            String header = error.isEmpty() ? header() + "; n a b p t sort, r reverses, q quits" : error;
+            terminal.draw(frame.lines(header, order, reversed, size.columns(), size.rows()));
+            long remainingNanos = deadlineNanos - System.nanoTime();
+            Integer key = remainingNanos <= 0 ? null : terminal.pollKey(Duration.ofNanos(remainingNanos));
             if (key == null) {
                 return true;
             }
@@ -141,9 +141,9 @@ final class TopCommand extends NodeCommand {
 
     private void handleKey(int key) {
         reversed ^= key == 'r';
-        for (TopRow.Order chosen : TopRow.Order.values()) {
-            if (chosen.key() == key) {
-                order = chosen;
+        for (TopRow.Order candidate : TopRow.Order.values()) {
+            if (candidate.key() == key) {
+                order = candidate;
                 reversed = false;
             }
         }

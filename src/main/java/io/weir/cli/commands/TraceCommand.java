@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
           weir trace --client 198.51.100.7 --pcap client.pcapng""")
 final class TraceCommand extends NodeCommand {
 
-    private static final DateTimeFormatter CLOCK = DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSS", Locale.ROOT);
+    private static final DateTimeFormatter TIME_FORMAT = DateTimeFormatter.ofPattern("HH:mm:ss.SSSSSS", Locale.ROOT);
 
     @Option(names = "--client", paramLabel = "PREFIX", description = "Only packets of this client address or prefix")
     private @Nullable String client;
@@ -61,7 +61,7 @@ final class TraceCommand extends NodeCommand {
     @Option(names = "-n", paramLabel = "N", description = "Exit after this many packets")
     private int maxPackets = Integer.MAX_VALUE;
 
-    private int seen;
+    private int packetCount;
     private long omitted = -1;
     private Optional<PcapFile> file = Optional.empty();
 
@@ -73,7 +73,7 @@ final class TraceCommand extends NodeCommand {
         QueryString query =
                 QueryString.of("client", client).with("proxy", proxy).with("target", target);
         try {
-            if (!node().stream("trace" + query.text(), this::handle)) {
+            if (!node().stream("trace" + query.text(), this::handleEvent)) {
                 throw CommandFailure.unreachable(
                         "the node has ended the trace: it is stopping, its keys have changed, the proxy was removed, or this reader has stalled; start it again");
             }
@@ -83,7 +83,7 @@ final class TraceCommand extends NodeCommand {
     }
 
     /** Returns whether the trace should continue. */
-    private boolean handle(JsonNode event) {
+    private boolean handleEvent(JsonNode event) {
         try {
             // The node allows one trace at a time. Open the file only after the node has accepted this trace, or we
             // could truncate the file of a running trace.
@@ -91,12 +91,12 @@ final class TraceCommand extends NodeCommand {
                 file = Optional.of(new PcapFile(isPiped() ? Path.of("/dev/stdout") : pcap));
             }
             return show(event);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             if (isPiped() && file.isPresent()) {
                 return false;
             }
             throw CommandFailure.failed(
-                    "--pcap: cannot write " + pcap + "; choose a writable directory with free space", failed);
+                    "--pcap: cannot write " + pcap + "; choose a writable directory with free space", e);
         }
     }
 
@@ -105,14 +105,14 @@ final class TraceCommand extends NodeCommand {
     }
 
     private boolean show(JsonNode event) throws IOException {
-        Optional<Long> skipped = ViewReader.read(event, OmittedView.class).omitted();
-        if (skipped.isPresent()) {
-            long now = skipped.get();
-            if (now > omitted) {
-                String packets = Plural.of(now - omitted, "packet was", "packets were");
+        Optional<Long> reportedOmitted = ViewReader.read(event, OmittedView.class).omitted();
+        if (reportedOmitted.isPresent()) {
+            long total = reportedOmitted.get();
+            if (total > omitted) {
+                String packets = Plural.of(total - omitted, "packet was", "packets were");
                 note(omitted < 0 ? "tracing; Ctrl-C ends it" : packets + " left out; narrow the filter");
             }
-            omitted = now;
+            omitted = total;
             return true;
         }
         PacketView packet = ViewReader.read(event, PacketView.class);
@@ -125,12 +125,12 @@ final class TraceCommand extends NodeCommand {
             }
         }
         if (!isPiped()) {
-            out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(line(packet, verdict)));
+            out().println(isJson() ? CliJson.line(event) : ControlCharacters.replaceAll(format(packet, verdict)));
         }
-        return ++seen < maxPackets && !out().checkError();
+        return ++packetCount < maxPackets && !out().checkError();
     }
 
-    private static String line(PacketView packet, String verdict) {
+    private static String format(PacketView packet, String verdict) {
         String in = packet.in().text();
         String out = packet.out().map(FrameView::text).orElse("");
         // Direct server return leaves a packet's addresses unchanged, so they do not show its target. Name the target.
@@ -142,7 +142,7 @@ final class TraceCommand extends NodeCommand {
                 && !packet.in().icmp()) {
             out = "to " + packet.target().orElse("-");
         }
-        String time = CLOCK.format(Instant.parse(packet.time()).atZone(ZoneId.systemDefault()));
+        String time = TIME_FORMAT.format(Instant.parse(packet.time()).atZone(ZoneId.systemDefault()));
         String proxy = packet.proxy().orElse("-");
         String change = out.isEmpty() || out.equals(in) ? in : in + " => " + out;
         return String.join(" ", time, packet.interfaceName(), packet.hook(), proxy, change, verdict);

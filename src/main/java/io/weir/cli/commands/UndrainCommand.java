@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "undrain", description = "Send new connections to a drained target again")
 final class UndrainCommand extends NodeCommand {
 
-    @Parameters(paramLabel = "TARGET", description = DrainCommand.TARGET)
+    @Parameters(paramLabel = "TARGET", description = DrainCommand.TARGET_HELP)
     private String target = "";
 
     @Option(
@@ -25,13 +25,13 @@ final class UndrainCommand extends NodeCommand {
 
     @Override
     void run() {
-        requireTargets(target);
+        validateTargetName(target);
 
         QueryString query = QueryString.of("proxy", proxy);
         NodeClient.Response response = node().send("DELETE", NodeClient.path("drains", target) + query.text());
-        JsonNode done = ifNeeded
-                ? response.unless("not-now").orElseGet(() -> unchanged(target + " is not drained"))
+        JsonNode result = ifNeeded
+                ? response.jsonUnless("not-now").orElseGet(() -> unchanged(target + " is not drained"))
                 : response.json();
-        showMessage(done);
+        showMessage(result);
     }
 }

@@ -16,11 +16,11 @@ final class UsageProblem {
     private UsageProblem() {}
 
     /** The message gives the reason and a valid example. */
-    static final class WrongValue extends TypeConversionException {
+    static final class InvalidValue extends TypeConversionException {
 
         private static final long serialVersionUID = 1L;
 
-        WrongValue(String message) {
+        InvalidValue(String message) {
             super(message);
         }
     }
@@ -29,19 +29,19 @@ final class UsageProblem {
     static String of(ParameterException exception, Stream<Exception> otherErrors) {
         if (exception instanceof UnmatchedArgumentException unmatched
                 && !unmatched.getUnmatched().isEmpty()) {
-            return unknown(unmatched);
+            return describeUnmatched(unmatched);
         }
         if (exception instanceof MissingParameterException) {
             for (Exception other : otherErrors.toList()) {
                 if (other instanceof UnmatchedArgumentException unmatched
                         && unmatched.getUnmatched().getFirst().startsWith("-")) {
-                    return unknown(unmatched);
+                    return describeUnmatched(unmatched);
                 }
             }
         }
-        if (exception.getCause() instanceof WrongValue refused) {
+        if (exception.getCause() instanceof InvalidValue cause) {
             String prefix = exception.getArgSpec() instanceof OptionSpec option ? option.longestName() + ": " : "";
-            return prefix + refused.getMessage();
+            return prefix + cause.getMessage();
         }
         return Cli.firstLine(exception) + ": "
                 + seeHelp(exception.getCommandLine().getCommandSpec());
@@ -51,50 +51,50 @@ final class UsageProblem {
         return "see '" + command.qualifiedName() + " --help'";
     }
 
-    private static String unknown(UnmatchedArgumentException exception) {
+    private static String describeUnmatched(UnmatchedArgumentException exception) {
         CommandSpec command = exception.getCommandLine().getCommandSpec();
-        String word = exception.getUnmatched().getFirst();
+        String arg = exception.getUnmatched().getFirst();
         List<String> suggestions = exception.getSuggestions();
-        if (!word.startsWith("-")) {
-            return command.parent() == null ? unknownCommand(word, suggestions) : surplusArgument(word, command);
+        if (!arg.startsWith("-")) {
+            return command.parent() == null ? unknownCommand(arg, suggestions) : surplusArgument(arg, command);
         }
-        String option = word.replaceFirst("=.*", ""); // the option's value could be a secret
+        String option = arg.replaceFirst("=.*", ""); // the option's value could be a secret
         String hint = suggestions.isEmpty() ? "" : "did you mean '" + suggestions.getFirst() + "'? ";
         return "unknown option '" + option + "': " + hint + seeHelp(command);
     }
 
-    private static String unknownCommand(String word, List<String> suggestions) {
-        if (isFile(word)) {
-            return "unknown command '" + word + "': a configuration is run with 'weir run " + word
-                    + "', and checked with 'weir check " + word + "'";
+    private static String unknownCommand(String arg, List<String> suggestions) {
+        if (isFile(arg)) {
+            return "unknown command '" + arg + "': a configuration is run with 'weir run " + arg
+                    + "', and checked with 'weir check " + arg + "'";
         }
-        return "unknown command '" + word + "': "
+        return "unknown command '" + arg + "': "
                 + (suggestions.isEmpty() ? "see 'weir --help'" : "did you mean '" + suggestions.getFirst() + "'?");
     }
 
-    private static String surplusArgument(String word, CommandSpec command) {
+    private static String surplusArgument(String arg, CommandSpec command) {
         String name = command.qualifiedName();
         List<PositionalParamSpec> parameters = command.positionalParameters();
         String first =
                 parameters.isEmpty() ? "" : String.valueOf(parameters.getFirst().<Object>getValue());
         if (!parameters.isEmpty() && parameters.getFirst().paramLabel().equals("FILE")) {
-            return "one configuration at a time: '" + name + " " + first + "', then '" + name + " " + word + "'";
+            return "one configuration at a time: '" + name + " " + first + "', then '" + name + " " + arg + "'";
         }
         if (!parameters.isEmpty()
                 && command.findOption("--proxy") != null
-                && NodeCommand.isTarget(first) != NodeCommand.isTarget(word)) {
-            String arguments = NodeCommand.isTarget(first) ? first + " --proxy " + word : word + " --proxy " + first;
+                && NodeCommand.isTarget(first) != NodeCommand.isTarget(arg)) {
+            String arguments = NodeCommand.isTarget(first) ? first + " --proxy " + arg : arg + " --proxy " + first;
             return "give the proxy with --proxy: '" + name + " " + arguments + "'";
         }
-        if (command.name().equals("reload") && isFile(word)) {
-            return "'weir reload' takes no '" + word + "': it reloads the file that weir was started with";
+        if (command.name().equals("reload") && isFile(arg)) {
+            return "'weir reload' takes no '" + arg + "': it reloads the file that weir was started with";
         }
         boolean takesFile = command.findOption("-c") != null;
-        return "'" + name + "' takes no '" + word + "': "
-                + (takesFile && isFile(word) ? "name a configuration with -c " + word : seeHelp(command));
+        return "'" + name + "' takes no '" + arg + "': "
+                + (takesFile && isFile(arg) ? "name a configuration with -c " + arg : seeHelp(command));
     }
 
-    private static boolean isFile(String word) {
-        return word.matches(".*[./].*") && !NodeCommand.isTarget(word);
+    private static boolean isFile(String arg) {
+        return arg.matches(".*[./].*") && !NodeCommand.isTarget(arg);
     }
 }

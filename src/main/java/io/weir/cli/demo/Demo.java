@@ -33,7 +33,7 @@ public final class Demo implements AutoCloseable {
 
     private static final Path PINS = Path.of("/sys/fs/bpf/weir-demo");
     private static final LockFile LOCK =
-            new LockFile(OwnFiles.RUN.resolve("demos.lock"), OwnFiles.RUN.resolve("demo.lock"));
+            new LockFile(OwnFiles.RUN_DIR.resolve("demos.lock"), OwnFiles.RUN_DIR.resolve("demo.lock"));
     private static final Map<String, Integer> WEIGHTS = Map.of("web-1", 50, "web-2", 30, "web-3", 20);
 
     private static final String INTRODUCTION = """
@@ -46,8 +46,8 @@ public final class Demo implements AutoCloseable {
             """;
 
     private final PrintWriter out;
-    private final CountDownLatch removed = new CountDownLatch(1);
-    private final long start = System.nanoTime();
+    private final CountDownLatch cleanedUp = new CountDownLatch(1);
+    private final long startNanos = System.nanoTime();
     private final Path config;
 
     private Demo(PrintWriter out) throws IOException {
@@ -57,36 +57,36 @@ public final class Demo implements AutoCloseable {
 
     /** Fails if another demo is running. */
     public static void run(PrintWriter out) {
-        try (LockFile.Held _ = acquire(LOCK);
+        try (LockFile.HeldLock _ = acquire(LOCK);
                 Demo demo = new Demo(out)) {
-            demo.play();
+            demo.runSteps();
         } catch (IOException e) {
             throw CommandFailure.failed("cannot write or remove a temporary file: " + e.getMessage(), e);
         }
     }
 
     /** Allows only one demo at a time, because all demos use the same namespaces and BPF pin paths. */
-    static LockFile.Held acquire(LockFile file) {
+    static LockFile.HeldLock acquire(LockFile file) {
         try {
             return file.tryLock(0).orElseThrow(OverlappingFileLockException::new);
-        } catch (OverlappingFileLockException held) {
+        } catch (OverlappingFileLockException e) {
             throw CommandFailure.failed("another demo is running: wait until it ends");
         } catch (IOException e) {
             throw CommandFailure.failed("cannot lock out other demos: " + e.getMessage(), e);
         }
     }
 
-    private void play() throws IOException {
+    private void runSteps() throws IOException {
         Thread mainThread = Thread.currentThread();
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> interrupt(mainThread)));
         out.println(INTRODUCTION);
         setUp();
         DemoProcess weir = startWeir();
         printPassed("weir forwards, in its own process (" + weir.pid() + "); the packets stay in the kernel");
-        distribute();
+        checkDistribution();
         stopWeir(restartWeir(weir));
         out.println();
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start);
+        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos);
         out.println("All checks passed in " + seconds + " s; everything is removed.");
     }
 
@@ -99,7 +99,7 @@ public final class Demo implements AutoCloseable {
                     DemoNetwork.server(number),
                     List.of("demo-server", "--name=web-" + number, "--port=" + SERVER_PORT)));
         }
-        servers.forEach(server -> server.await(DemoServer.READY::equals));
+        servers.forEach(server -> server.awaitLine(DemoServer.READY::equals));
         printPassed("three servers that answer HTTP and UDP, and know nothing of a load balancer");
         String web = proxy("web", DemoNetwork.VIP_V4, DemoNetwork::serverV4);
         String web6 = proxy("web6", DemoNetwork.VIP_V6, DemoNetwork::serverV6);
@@ -124,21 +124,21 @@ public final class Demo implements AutoCloseable {
         return weir;
     }
 
-    private void distribute() {
+    private void checkDistribution() {
         out.println();
-        show(CONNECTIONS + " new connections each, %", ServerShares.headings(WEIGHTS));
-        show("the weights", new ServerShares(WEIGHTS, WEIGHTS).shares());
+        printRow(CONNECTIONS + " new connections each, %", ServerShares.headings(WEIGHTS));
+        printRow("the weights", new ServerShares(WEIGHTS, WEIGHTS).shares());
         for (String protocol : List.of("http", "udp")) {
             for (String vip : List.of(DemoNetwork.VIP_V4, DemoNetwork.VIP_V6)) {
-                ServerShares distribution = answers(client(protocol, vip, "--count=" + CONNECTIONS), CONNECTIONS);
+                ServerShares distribution = tally(client(protocol, vip, "--count=" + CONNECTIONS), CONNECTIONS);
                 String family = vip.equals(DemoNetwork.VIP_V4) ? "IPv4" : "IPv6";
-                show((protocol.equals("http") ? "TCP" : "UDP") + " over " + family, distribution.shares());
+                printRow((protocol.equals("http") ? "TCP" : "UDP") + " over " + family, distribution.shares());
                 expect(distribution.followsWeights(), "the distribution does not follow the weights");
             }
         }
         out.println();
         printPassed("every connection was answered, in the proportion of the weights");
-        expect(!DemoNetwork.forwards(), "the load balancer forwards packets that are not addressed to it");
+        expect(!DemoNetwork.isForwarding(), "the load balancer forwards packets that are not addressed to it");
         printPassed(
                 "every server saw the VIP as the source (:mode :full-nat): no route was needed, and forwarding is off");
     }
@@ -146,21 +146,21 @@ public final class Demo implements AutoCloseable {
     private DemoProcess restartWeir(DemoProcess weir) {
         out.println();
         DemoProcess first = startDownload(DemoNetwork.VIP_V4);
-        String percent = first.await(line -> percent(line) >= 25);
+        String percent = first.awaitLine(line -> percent(line) >= 25);
         weir.kill();
         out.println("  kill -9 " + weir.pid() + ", at " + percent + " % of a download");
-        checkAnswers("new connections are answered while weir is down");
+        checkReplies("new connections are answered while weir is down");
         first.finish();
         printPassed("the download is complete and its checksum is correct");
 
         DemoProcess second = startDownload(DemoNetwork.VIP_V6);
-        percent = second.await(line -> percent(line) >= 5);
-        long began = System.nanoTime();
+        percent = second.awaitLine(line -> percent(line) >= 5);
+        long restartNanos = System.nanoTime();
         DemoProcess restarted = startWeir();
-        String seconds = String.format(Locale.ROOT, "%.1f", (System.nanoTime() - began) / 1e9);
+        String seconds = String.format(Locale.ROOT, "%.1f", (System.nanoTime() - restartNanos) / 1e9);
         out.println("  weir started again, at " + percent + " % of another download; after " + seconds
                 + " s it has taken over the data path");
-        checkAnswers("new connections are answered");
+        checkReplies("new connections are answered");
         second.finish();
         printPassed("that download is complete and its checksum is correct too");
         return restarted;
@@ -169,22 +169,22 @@ public final class Demo implements AutoCloseable {
     private void stopWeir(DemoProcess weir) {
         out.println();
         weir.stop();
-        checkAnswers("stopped by SIGTERM, the data path keeps forwarding");
+        checkReplies("stopped by SIGTERM, the data path keeps forwarding");
         detach();
         expect(!Files.exists(PINS), "weir detach left " + PINS);
-        List<String> answers = client("http", DemoNetwork.VIP_V4, "--count=10").finish();
+        List<String> output = client("http", DemoNetwork.VIP_V4, "--count=10").finish();
         expect(
-                answers.equals(List.of(DemoClient.REFUSED + " 10")),
-                "the VIP still responds after weir detach: " + answers);
+                output.equals(List.of(DemoClient.REFUSED + " 10")),
+                "the VIP still responds after weir detach: " + output);
         printPassed("weir detach removes the data path: connections are refused, no pin is left");
     }
 
-    private void checkAnswers(String sentence) {
-        answers(client("all", DemoNetwork.VIP_V4 + "," + DemoNetwork.VIP_V6, "--count=50"), 4 * 50);
-        printPassed(sentence);
+    private void checkReplies(String message) {
+        tally(client("all", DemoNetwork.VIP_V4 + "," + DemoNetwork.VIP_V6, "--count=50"), 4 * 50);
+        printPassed(message);
     }
 
-    private static ServerShares answers(DemoProcess client, int count) {
+    private static ServerShares tally(DemoProcess client, int count) {
         ServerShares distribution = ServerShares.parse(client.finish(), WEIGHTS);
         expect(distribution.total() == count, "only " + distribution.total() + " of " + count + " were answered");
         return distribution;
@@ -210,21 +210,21 @@ public final class Demo implements AutoCloseable {
         }
     }
 
-    private void show(String what, String shares) {
-        out.println(String.format("  %-30s%s", what, shares));
+    private void printRow(String label, String shares) {
+        out.println(String.format("  %-30s%s", label, shares));
     }
 
-    private void printPassed(String sentence) {
-        out.println("✓ " + sentence);
+    private void printPassed(String message) {
+        out.println("✓ " + message);
     }
 
     /**
      * On Ctrl-C, interrupts the main thread and waits for it to clean up. Cleaning up here would race with that thread.
      */
     private void interrupt(Thread mainThread) {
-        if (removed.getCount() > 0) {
+        if (cleanedUp.getCount() > 0) {
             mainThread.interrupt();
-            Interrupts.await(() -> removed.await(10, TimeUnit.SECONDS));
+            Interrupts.await(() -> cleanedUp.await(10, TimeUnit.SECONDS));
         }
     }
 
@@ -235,13 +235,13 @@ public final class Demo implements AutoCloseable {
             removeNetwork();
             Files.deleteIfExists(config);
         } finally {
-            removed.countDown();
+            cleanedUp.countDown();
         }
     }
 
     private static void removeNetwork() {
-        DemoNetwork.endProcesses();
-        if (DemoNetwork.existing().contains(DemoNetwork.BALANCER) && Files.exists(PINS)) {
+        DemoNetwork.killProcesses();
+        if (DemoNetwork.existingNamespaces().contains(DemoNetwork.BALANCER) && Files.exists(PINS)) {
             detach();
         }
         DemoNetwork.remove();
@@ -258,7 +258,7 @@ public final class Demo implements AutoCloseable {
             return;
         }
         try {
-            OwnFiles.require(PINS);
+            OwnFiles.requireSafe(PINS);
             try (var paths = Files.walk(PINS)) {
                 for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
                     Files.delete(path);

@@ -34,7 +34,7 @@ public final class DemoClient {
 
     private static final int TIMEOUT_MS = 5000;
     private static final int UDP_TIMEOUT_MS = 1000;
-    private static final int UDP_TRIES = 4;
+    private static final int UDP_ATTEMPTS = 4;
 
     /** Printed instead of a server's name when a connection is refused, as after {@code weir detach}. */
     static final String REFUSED = "refused";
@@ -69,7 +69,7 @@ public final class DemoClient {
                     client.http(count);
                 }
                 if (mode.matches("udp|all")) {
-                    countAnswers(count, client::datagram);
+                    countReplies(count, client::udpRequest);
                 }
                 if (mode.equals("download")) {
                     client.download(bytes, bytesPerSecond, System.in);
@@ -84,7 +84,7 @@ public final class DemoClient {
     }
 
     void http(int connections) throws IOException, InterruptedException {
-        countAnswers(connections, this::request);
+        countReplies(connections, this::httpRequest);
     }
 
     /**
@@ -116,7 +116,7 @@ public final class DemoClient {
         }
     }
 
-    private String request() throws IOException {
+    private String httpRequest() throws IOException {
         try (Socket socket = new Socket()) {
             return serverName(new String(get(socket, "/").readAllBytes(), StandardCharsets.US_ASCII));
         } catch (ConnectException e) {
@@ -124,20 +124,20 @@ public final class DemoClient {
         }
     }
 
-    private String datagram() throws IOException {
+    private String udpRequest() throws IOException {
         try (DatagramSocket socket = new DatagramSocket()) {
             socket.connect(server);
             socket.setSoTimeout(UDP_TIMEOUT_MS);
             byte[] buffer = new byte[2048];
             for (int attempt = 1; ; attempt++) {
                 socket.send(new DatagramPacket(new byte[] {'?'}, 1));
-                DatagramPacket answer = new DatagramPacket(buffer, buffer.length);
+                DatagramPacket reply = new DatagramPacket(buffer, buffer.length);
                 try {
-                    socket.receive(answer);
-                    return serverName(new String(buffer, 0, answer.getLength(), StandardCharsets.US_ASCII));
-                } catch (SocketTimeoutException lost) {
-                    if (attempt == UDP_TRIES) {
-                        throw new IOException("no reply to " + UDP_TRIES + " datagrams", lost);
+                    socket.receive(reply);
+                    return serverName(new String(buffer, 0, reply.getLength(), StandardCharsets.US_ASCII));
+                } catch (SocketTimeoutException e) {
+                    if (attempt == UDP_ATTEMPTS) {
+                        throw new IOException("no reply to " + UDP_ATTEMPTS + " datagrams", e);
                     }
                 }
             }
@@ -147,11 +147,11 @@ public final class DemoClient {
     /**
      * Extracts the server's name from its answer, and verifies that the server saw the VIP as the source (full NAT).
      */
-    private String serverName(String answer) throws IOException {
-        String[] parts = answer.strip().split(" ");
+    private String serverName(String reply) throws IOException {
+        String[] parts = reply.strip().split(" ");
         String vip = server.getAddress().getHostAddress();
         if (parts.length != 3 || !parts[1].equals(vip)) {
-            throw new IOException("the server replied '" + answer.strip() + "', but the VIP is " + vip);
+            throw new IOException("the server replied '" + reply.strip() + "', but the VIP is " + vip);
         }
         return parts[0];
     }
@@ -175,11 +175,11 @@ public final class DemoClient {
         return in;
     }
 
-    private static void countAnswers(int times, Callable<String> once) throws IOException, InterruptedException {
+    private static void countReplies(int times, Callable<String> request) throws IOException, InterruptedException {
         Map<String, Integer> counts = new TreeMap<>();
         try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_CONNECTIONS)) {
-            for (Future<String> answer : threads.invokeAll(Collections.nCopies(times, once))) {
-                counts.merge(answer.get(), 1, Integer::sum);
+            for (Future<String> reply : threads.invokeAll(Collections.nCopies(times, request))) {
+                counts.merge(reply.get(), 1, Integer::sum);
             }
         } catch (ExecutionException e) {
             Throwable cause = e.getCause();

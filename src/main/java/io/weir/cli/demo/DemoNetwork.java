@@ -36,18 +36,18 @@ final class DemoNetwork {
         run("ip", "-n", SWITCH, "link", "add", "lan", "up", "type", "bridge", "mcast_snooping", "0");
         connect(CLIENT, "192.0.2.10", "2001:db8::10");
         connect(BALANCER, "192.0.2.1", "2001:db8::1");
-        address(BALANCER, VIP_V4 + "/32", VIP_V6 + "/128");
+        addAddresses(BALANCER, VIP_V4 + "/32", VIP_V6 + "/128");
         for (int number = 1; number <= SERVERS; number++) {
             connect(server(number), serverV4(number), serverV6(number));
         }
     }
 
-    static boolean forwards() {
+    static boolean isForwarding() {
         return run("ip", "-n", BALANCER, "netconf", "show", "dev", "eth0").contains(" forwarding on");
     }
 
-    static void endProcesses() {
-        for (String name : existing()) {
+    static void killProcesses() {
+        for (String name : existingNamespaces()) {
             List<ProcessHandle> processes = run("ip", "netns", "pids", name)
                     .lines()
                     .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid.strip())).stream())
@@ -58,10 +58,10 @@ final class DemoNetwork {
     }
 
     static void remove() {
-        existing().forEach(name -> run("ip", "netns", "del", name));
+        existingNamespaces().forEach(name -> run("ip", "netns", "del", name));
     }
 
-    static List<String> existing() {
+    static List<String> existingNamespaces() {
         List<String> all = run("ip", "netns", "list")
                 .lines()
                 .map(line -> line.split(" ")[0])
@@ -74,11 +74,11 @@ final class DemoNetwork {
         run("ip", "-n", SWITCH, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", namespace);
         run("ip", "-n", SWITCH, "link", "set", port, "master", "lan", "up");
         run("ip", "-n", namespace, "link", "set", "eth0", "up");
-        address(namespace, v4 + "/24", v6 + "/64");
+        addAddresses(namespace, v4 + "/24", v6 + "/64");
     }
 
     /** "nodad" skips duplicate address detection, which would delay IPv6 by a second or two. */
-    private static void address(String namespace, String v4, String v6) {
+    private static void addAddresses(String namespace, String v4, String v6) {
         run("ip", "-n", namespace, "addr", "add", v4, "dev", "eth0");
         run("ip", "-n", namespace, "addr", "add", v6, "dev", "eth0", "nodad");
     }

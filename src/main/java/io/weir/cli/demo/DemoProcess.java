@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class DemoProcess {
 
     /** A generous timeout: even on a busy machine, only a hung process reaches it. */
-    private static final int DEADLINE_SECONDS = 120;
+    private static final int TIMEOUT_SECONDS = 120;
 
     private static final int POLL_MS = 20;
 
@@ -31,7 +31,7 @@ final class DemoProcess {
 
     DemoProcess(String namespace, List<String> arguments) {
         List<String> command = new ArrayList<>(List.of("nsenter", "--net=/run/netns/" + namespace));
-        command.addAll(ownCommand());
+        command.addAll(jvmCommand());
         command.addAll(arguments);
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -39,15 +39,15 @@ final class DemoProcess {
             throw CommandFailure.failed("cannot start nsenter: install the package util-linux", e);
         }
         commandLine = String.join(" ", arguments);
-        reader = Thread.ofVirtual().start(this::read);
+        reader = Thread.ofVirtual().start(this::readOutput);
     }
 
     /** This process's command line up to the main class, so that a child gets the same JVM, options and class path. */
-    private static List<String> ownCommand() {
+    private static List<String> jvmCommand() {
         try {
-            List<String> words =
+            List<String> args =
                     List.of(Files.readString(Path.of("/proc/self/cmdline")).split("\0"));
-            List<String> command = new ArrayList<>(words.subList(0, words.indexOf("io.weir.Main") + 1));
+            List<String> command = new ArrayList<>(args.subList(0, args.indexOf("io.weir.Main") + 1));
             command.set(0, ProcessHandle.current().info().command().orElse(command.getFirst()));
             return command;
         } catch (IOException e) {
@@ -55,16 +55,16 @@ final class DemoProcess {
         }
     }
 
-    String await(Predicate<String> wanted) {
-        awaitCondition(() -> output.stream().anyMatch(wanted));
-        return output.stream().filter(wanted).findFirst().orElseThrow();
+    String awaitLine(Predicate<String> filter) {
+        awaitCondition(() -> output.stream().anyMatch(filter));
+        return output.stream().filter(filter).findFirst().orElseThrow();
     }
 
     void awaitCondition(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
+        long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         // Test the condition once more after the process has ended, so that its last output is not missed.
         for (boolean hasEnded = false; !condition.getAsBoolean(); hasEnded = !reader.isAlive()) {
-            if (hasEnded || System.nanoTime() - deadline > 0) {
+            if (hasEnded || System.nanoTime() - deadlineNanos > 0) {
                 throw failure(hasEnded ? "ended" : "timed out");
             }
             if (!Interrupts.await(() -> reader.join(POLL_MS))) {
@@ -101,12 +101,12 @@ final class DemoProcess {
     }
 
     private CommandFailure failure(String outcome) {
-        String last = output.stream().skip(Math.max(0, output.size() - 3)).collect(Collectors.joining(" | "));
+        String tail = output.stream().skip(Math.max(0, output.size() - 3)).collect(Collectors.joining(" | "));
         return CommandFailure.failed(
-                "'weir " + commandLine + "' " + outcome + (output.isEmpty() ? "" : "; last output: " + last));
+                "'weir " + commandLine + "' " + outcome + (output.isEmpty() ? "" : "; last output: " + tail));
     }
 
-    private void read() {
+    private void readOutput() {
         try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
             in.lines().forEach(output::add);
         } catch (IOException | UncheckedIOException closed) {

@@ -40,28 +40,28 @@ public final class DemoServer implements Callable<Integer> {
                 DatagramChannel datagrams = DatagramChannel.open()) {
             listener.bind(new InetSocketAddress(port), 1024);
             datagrams.bind(new InetSocketAddress(port));
-            Thread.ofVirtual().start(() -> echo(datagrams));
+            Thread.ofVirtual().start(() -> serveUdp(datagrams));
             System.out.println(READY);
             while (true) {
                 Socket connection = listener.accept();
-                Thread.ofVirtual().start(() -> answer(connection));
+                Thread.ofVirtual().start(() -> serveHttp(connection));
             }
         }
     }
 
-    private void echo(DatagramChannel datagrams) {
+    private void serveUdp(DatagramChannel datagrams) {
         ByteBuffer request = ByteBuffer.allocate(2048);
         try {
             while (true) {
                 SocketAddress client = datagrams.receive(request.clear());
-                datagrams.send(ByteBuffer.wrap(greeting((InetSocketAddress) client)), client);
+                datagrams.send(ByteBuffer.wrap(replyBody((InetSocketAddress) client)), client);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private void answer(Socket connection) {
+    private void serveHttp(Socket connection) {
         try (connection) {
             BufferedReader request =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -70,8 +70,8 @@ public final class DemoServer implements Callable<Integer> {
             if (path.length == 4 && path[1].equals("download")) {
                 download(out, Long.parseLong(path[2]), Long.parseLong(path[3]));
             } else {
-                byte[] body = greeting((InetSocketAddress) connection.getRemoteSocketAddress());
-                out.write(head(body.length));
+                byte[] body = replyBody((InetSocketAddress) connection.getRemoteSocketAddress());
+                out.write(httpHeader(body.length));
                 out.write(body);
             }
         } catch (SocketException clientLeft) {
@@ -85,16 +85,16 @@ public final class DemoServer implements Callable<Integer> {
      * Returns the HTTP request's path. Also reads all headers, because closing a socket with unread data sends an RST.
      */
     private static String requestPath(BufferedReader request) throws IOException {
-        String first = request.readLine();
-        String line = first;
+        String requestLine = request.readLine();
+        String line = requestLine;
         while (line != null && !line.isEmpty()) {
             line = request.readLine();
         }
-        return first == null ? "/" : first.split(" ")[1];
+        return requestLine == null ? "/" : requestLine.split(" ")[1];
     }
 
     private static void download(OutputStream out, long bytes, long bytesPerSecond) throws IOException {
-        out.write(head(bytes));
+        out.write(httpHeader(bytes));
         long start = System.nanoTime();
         for (long sent = 0; sent < bytes; sent += Payload.CHUNK_BYTES) {
             Duration due = Duration.ofNanos(sent * 1_000_000_000L / bytesPerSecond);
@@ -103,12 +103,12 @@ public final class DemoServer implements Callable<Integer> {
         }
     }
 
-    private byte[] greeting(InetSocketAddress client) {
+    private byte[] replyBody(InetSocketAddress client) {
         String address = client.getAddress().getHostAddress();
         return (name + " " + address + " " + client.getPort() + "\n").getBytes(StandardCharsets.US_ASCII);
     }
 
-    private static byte[] head(long length) {
+    private static byte[] httpHeader(long length) {
         return ("HTTP/1.1 200 OK\r\nContent-Length: " + length + "\r\nConnection: close\r\n\r\n")
                 .getBytes(StandardCharsets.US_ASCII);
     }

@@ -19,17 +19,17 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
      * If Pearson's chi-squared statistic exceeds this limit, the connection counts do not match the weights. With three
      * servers (two degrees of freedom), a correct load balancer exceeds the limit once in 22,000 runs.
      */
-    static final double LIMIT = 20;
+    static final double MAX_CHI_SQUARED = 20;
 
     static ServerShares parse(List<String> lines, Map<String, Integer> weights) {
         Map<String, Integer> counts = new TreeMap<>();
         weights.keySet().forEach(name -> counts.put(name, 0));
         for (String line : lines) {
-            String[] words = line.split(" ");
-            if (words.length != 2 || !weights.containsKey(words[0]) || !words[1].matches("[0-9]{1,9}")) {
+            String[] fields = line.split(" ");
+            if (fields.length != 2 || !weights.containsKey(fields[0]) || !fields[1].matches("[0-9]{1,9}")) {
                 throw CommandFailure.failed("the client printed '" + line + "' instead of a server's name and count");
             }
-            counts.merge(words[0], Integer.parseInt(words[1]), Integer::sum);
+            counts.merge(fields[0], Integer.parseInt(fields[1]), Integer::sum);
         }
         return new ServerShares(counts, weights);
     }
@@ -52,7 +52,7 @@ record ServerShares(Map<String, Integer> counts, Map<String, Integer> weights) {
     }
 
     boolean followsWeights() {
-        return total() > 0 && chiSquared() < LIMIT;
+        return total() > 0 && chiSquared() < MAX_CHI_SQUARED;
     }
 
     String shares() {

@@ -33,7 +33,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
     static List<Backend> of(Desired desired) {
         Map<Endpoint, Backend> backends = new TreeMap<>();
         for (Backend backend : ofEachProxy(desired).toList()) {
-            backends.merge(backend.endpoint, backend, (first, again) -> first.hasTcp() ? first : again);
+            backends.merge(backend.endpoint, backend, (first, next) -> first.hasTcp() ? first : next);
         }
         return List.copyOf(backends.values());
     }
@@ -62,7 +62,7 @@ record Backend(Endpoint configured, Endpoint endpoint, Proxy proxy) {
     }
 
     /** Reports a problem if the backend's MAC address is unresolved. Call this after sending the backend a packet. */
-    Optional<Finding> unresolved() {
+    Optional<Finding> checkNeighbour() {
         try (Neighbours neighbours = new Neighbours()) {
             return neighbours.isUnresolved(endpoint.address().bytes())
                     ? Optional.of(problem(this + " does not answer "

@@ -39,16 +39,16 @@ public final class BackendChecks {
     /** The maximum number of backends to test. Each one needs a thread. */
     private static final int MAX_BACKENDS = 64;
 
-    private static final int ARP = 0x0806;
+    private static final int ETHERTYPE_ARP = 0x0806;
     private static final int ARP_REQUEST = 1;
-    private static final int SENDER_MAC = 8;
-    private static final int SENDER_ADDRESS = 14;
+    private static final int SENDER_MAC_OFFSET = 8;
+    private static final int SENDER_IP_OFFSET = 14;
     private static final Duration ARP_TIMEOUT = Duration.ofMillis(200);
 
     private final Desired desired;
     private final Network network;
     private final SourceAddressChecks sources;
-    private final Set<Backend> reached = new ConcurrentSkipListSet<>(Comparator.comparing(Backend::endpoint));
+    private final Set<Backend> reachable = new ConcurrentSkipListSet<>(Comparator.comparing(Backend::endpoint));
     private final Set<Endpoint> unreachable = new ConcurrentSkipListSet<>();
 
     public BackendChecks(Desired desired, Network network) {
@@ -57,14 +57,14 @@ public final class BackendChecks {
         this.sources = new SourceAddressChecks(desired);
     }
 
-    public List<Finding> answers() {
+    public List<Finding> reachability() {
         List<Backend> backends = Backend.of(desired);
         List<Finding> findings = new ArrayList<>();
         backends.stream()
                 .limit(MAX_BACKENDS)
                 .map(backend -> CompletableFuture.supplyAsync(() -> test(backend), Thread.ofPlatform()::start))
                 .toList() // start all checks before waiting, because a silent backend takes seconds
-                .forEach(answer -> answer.join().ifPresent(findings::add));
+                .forEach(future -> future.join().ifPresent(findings::add));
         if (backends.size() > MAX_BACKENDS) {
             findings.add(warning("only " + MAX_BACKENDS + " of " + backends.size()
                     + " backends were tested: 'weir health' lists all"));
@@ -73,10 +73,10 @@ public final class BackendChecks {
     }
 
     /** Checks that the reachable NAT-mode backends route their replies through this host. Needs CAP_NET_RAW. */
-    public List<Finding> routesBack(Vrrp vrrp) {
+    public List<Finding> returnRoutes(Vrrp vrrp) {
         boolean hasPeers = desired.settings().control().cluster().enabled();
         return new RouteChecks(network, network.addresses(), vrrp, hasPeers, unreachable::add)
-                .examine(reached.stream()
+                .examine(reachable.stream()
                         .filter(backend -> backend.proxy().option(ProxyOption.MODE) == Mode.NAT)
                         .toList());
     }
@@ -93,29 +93,29 @@ public final class BackendChecks {
     private Optional<Finding> test(Backend backend) {
         try (RoutingTable routes = new RoutingTable()) {
             if (network.interfaceTo(backend.endpoint()).isEmpty()
-                    && !routes.isOwn(backend.address().bytes())) {
+                    && !routes.isLocal(backend.address().bytes())) {
                 unreachable.add(backend.endpoint());
                 return Optional.of(
                         problem("there is no route to " + backend + ": correct its address, or add a route"));
             }
         }
         // Do not connect to a direct server return backend: it may listen only on the VIP, not on its own address.
-        boolean connects = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
-        Optional<String> refusal = connects ? Reachability.of(backend.endpoint()) : Optional.empty();
-        if (refusal.isPresent()) {
+        boolean shouldConnect = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
+        Optional<String> error = shouldConnect ? Reachability.connectError(backend.endpoint()) : Optional.empty();
+        if (error.isPresent()) {
             unreachable.add(backend.endpoint());
-            return Optional.of(backend.unresolved()
+            return Optional.of(backend.checkNeighbour()
                     .orElse(problem(
-                            backend + " does not answer (" + refusal.get() + "): start it, or check its firewall")));
+                            backend + " does not answer (" + error.get() + "): start it, or check its firewall")));
         }
-        reached.add(backend);
+        reachable.add(backend);
         return sources.examine(backend.endpoint())
-                .or(() -> Optional.of(good(backend + " accepts connections")).filter(_ -> connects));
+                .or(() -> Optional.of(good(backend + " accepts connections")).filter(_ -> shouldConnect));
     }
 
     /** Reports each direct server return backend that answers ARP requests for the VIP. Needs CAP_NET_RAW. */
     public List<Finding> arpForVips() {
-        Map<List<Object>, Set<Long>> known = new HashMap<>();
+        Map<List<Object>, Set<Long>> cache = new HashMap<>();
         List<Finding> findings = new ArrayList<>();
         for (Backend backend : Backend.of(desired).stream().limit(MAX_BACKENDS).toList()) {
             Optional<IpAddress> vip =
@@ -127,7 +127,7 @@ public final class BackendChecks {
                 continue;
             }
             Function<IpAddress, Set<Long>> owners =
-                    address -> known.computeIfAbsent(List.of(link.get(), address), _ -> probe(link.get(), address));
+                    address -> cache.computeIfAbsent(List.of(link.get(), address), _ -> arpProbe(link.get(), address));
             Set<Long> vipOwners = owners.apply(vip.get());
             if (!vipOwners.isEmpty() && !Collections.disjoint(vipOwners, owners.apply(backend.address()))) {
                 findings.add(problem(backend + " answers ARP for the VIP " + vip.get()
@@ -141,10 +141,10 @@ public final class BackendChecks {
     /**
      * Returns the MAC addresses that answer an ARP probe for the address. Probes leave ARP caches intact (RFC 5227).
      */
-    private static Set<Long> probe(String link, IpAddress address) {
+    private static Set<Long> arpProbe(String link, IpAddress address) {
         Set<Long> macs = new HashSet<>();
         try (PacketTap tap =
-                new PacketTap(SENDER_ADDRESS, ByteBuffer.wrap(address.bytes()).getInt())) {
+                new PacketTap(SENDER_IP_OFFSET, ByteBuffer.wrap(address.bytes()).getInt())) {
             NetworkInterface nic = NetworkInterface.getByName(link);
             if (nic == null || nic.getHardwareAddress() == null) {
                 return macs;
@@ -155,14 +155,14 @@ public final class BackendChecks {
                     .putShort((short) ARP_REQUEST)
                     .put(nic.getHardwareAddress())
                     .put(24, address.bytes());
-            tap.broadcast(nic.getIndex(), ARP, request.array());
-            for (long end = System.nanoTime() + ARP_TIMEOUT.toNanos(); end - System.nanoTime() > 0; ) {
-                tap.next(Duration.ofNanos(end - System.nanoTime()))
-                        .ifPresent(answer -> macs.add(answer.head().getLong(SENDER_MAC) >>> 16));
+            tap.broadcast(nic.getIndex(), ETHERTYPE_ARP, request.array());
+            for (long deadline = System.nanoTime() + ARP_TIMEOUT.toNanos(); deadline - System.nanoTime() > 0; ) {
+                tap.next(Duration.ofNanos(deadline - System.nanoTime()))
+                        .ifPresent(reply -> macs.add(reply.head().getLong(SENDER_MAC_OFFSET) >>> 16));
             }
             return macs;
-        } catch (SocketException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (SocketException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

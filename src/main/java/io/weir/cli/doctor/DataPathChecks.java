@@ -12,7 +12,7 @@ import io.weir.model.Desired;
 import io.weir.model.Plural;
 import io.weir.model.Settings.XdpMode;
 import io.weir.node.host.Finding;
-import io.weir.node.host.HostObstacles;
+import io.weir.node.host.HostProblems;
 import io.weir.node.host.PinLock;
 import io.weir.stats.DataPathCounts.Table;
 import io.weir.stats.Reason;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 /** Checks the pinned data path: its interfaces, their drivers and its drop counters. */
 public final class DataPathChecks {
 
-    private static final Map<Reason, String> REMEDIES = Map.of(
+    private static final Map<Reason, String> FIXES = Map.of(
             Reason.TABLE_FULL, "raise :max-connections",
             Reason.NO_ROOM, "raise :max-connections",
             Reason.NO_ROUTE, "add a route to each backend",
@@ -47,30 +47,30 @@ public final class DataPathChecks {
                 return List.of(problem("no data path is attached: start weir (systemctl start weir); "
                         + "if it exits again, see 'journalctl -u weir'"));
             }
-            List<Finding> findings = new ArrayList<>(unserved(image));
+            List<Finding> findings = new ArrayList<>(withoutTargets(image));
             findings.addAll(interfaces(desired, image));
-            findings.addAll(HostObstacles.of(desired, image.hooks().keySet()));
+            findings.addAll(HostProblems.of(desired, image.hooks().keySet()));
             Table flows = Objects.requireNonNull(pinned.counters().tables().get("flows"));
-            findings.addAll(counts(flows, pinned.counters().packetsByReason()));
-            if (PinLock.holder(pinPath).isEmpty()) {
+            findings.addAll(checkCounters(flows, pinned.counters().packetsByReason()));
+            if (PinLock.holderPid(pinPath).isEmpty()) {
                 findings.add(warning("weir is not running, so backends are not checked: systemctl start weir"));
             }
             return findings;
         }
     }
 
-    static List<Finding> unserved(Image image) {
-        Set<Integer> served =
+    static List<Finding> withoutTargets(Image image) {
+        Set<Integer> activeGroups =
                 image.groups().keySet().stream().map(Image.GroupKey::group).collect(Collectors.toSet());
         Set<String> names = new TreeSet<>();
         image.services().forEach((key, service) -> {
-            if (!served.contains(service.group())) {
+            if (!activeGroups.contains(service.group())) {
                 names.add("the listener on "
                         + key.address().map(vip -> vip.beforePort()).orElse("*") + ":" + key.port());
             }
         });
         image.routes().forEach((match, route) -> {
-            if (!served.contains(route.group())) {
+            if (!activeGroups.contains(route.group())) {
                 names.add("the route of "
                         + switch (match) {
                             case Image.SniKey sni -> sni.name();
@@ -93,7 +93,7 @@ public final class DataPathChecks {
             var hook = image.hooks().get(link.name());
             if (hook != null) {
                 Optional<String> driver = NetworkInterfaces.driver(link.name());
-                findings.add(nic(link, hook.mode(), driver, NetworkInterfaces.mergesSegments(link.name())));
+                findings.add(nic(link, hook.mode(), driver, NetworkInterfaces.hasLro(link.name())));
             } else if (link.name().matches("weir-[0-9a-f]{8}-[0-3]") && !link.isUp()) {
                 findings.add(warning("early fragments or silent clients are not handled while Weir's interface "
                         + link.name() + " is down: ip link set " + link.name() + " up"));
@@ -102,12 +102,12 @@ public final class DataPathChecks {
         return findings;
     }
 
-    static Finding nic(NetworkLink link, XdpMode mode, Optional<String> driver, boolean mergesSegments) {
+    static Finding nic(NetworkLink link, XdpMode mode, Optional<String> driver, boolean hasLro) {
         String nic = link.name() + driver.map(name -> " (" + name + ")").orElse("");
         if (!link.isUp()) {
             return problem(nic + " is down or has no carrier: ip link set " + link.name() + " up, or check its cable");
         }
-        if (mergesSegments) {
+        if (hasLro) {
             return warning(nic + " merges segments by LRO, which the kernel does not forward: ethtool -K " + link.name()
                     + " lro off");
         }
@@ -121,14 +121,14 @@ public final class DataPathChecks {
      * Checks how full the flow table is, and warns about packet counters that indicate a problem. The table reports two
      * entries per connection, so its numbers are halved.
      */
-    static List<Finding> counts(Table flows, Map<Reason, Long> verdicts) {
+    static List<Finding> checkCounters(Table flows, Map<Reason, Long> verdicts) {
         List<Finding> findings = new ArrayList<>();
-        findings.add(KernelChecks.limit(
+        findings.add(KernelChecks.usage(
                 "connection slots", flows.entries() / 2, flows.capacity() / 2, "raise :max-connections"));
         verdicts.forEach((reason, packets) -> {
-            if (REMEDIES.containsKey(reason)) {
+            if (FIXES.containsKey(reason)) {
                 findings.add(warning(Plural.of(packets, "packet was", "packets were") + " counted as " + reason.text()
-                        + ": if that count still rises in 'weir status', " + REMEDIES.get(reason)));
+                        + ": if that count still rises in 'weir status', " + FIXES.get(reason)));
             }
         });
         return findings;

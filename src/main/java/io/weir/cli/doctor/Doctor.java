@@ -16,8 +16,8 @@ import io.weir.model.Desired;
 import io.weir.model.Settings;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
-import io.weir.node.host.HostObstacles;
-import io.weir.node.host.Obstacles;
+import io.weir.node.host.HostProblems;
+import io.weir.node.host.FilterChecks;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.RuntimeFile;
 import io.weir.node.host.StandbyFile;
@@ -49,58 +49,58 @@ public final class Doctor {
             findings.add(warning("this user may not inspect the data path, return routes and other users' processes, "
                     + "so these checks are skipped: run it with sudo"));
         }
-        attempt("the configuration", () -> configuration(load).ifPresent(desired -> examine(file, desired)));
+        attempt("the configuration", () -> loadConfig(load).ifPresent(desired -> examine(file, desired)));
         return findings.stream().distinct().toList();
     }
 
     /** Checks this host's settings against the files written by {@code weir setup}. Returns warnings; never throws. */
     public static List<String> afterSetup(Path etc, CommandServices services) {
-        return HostObstacles.describe(() -> {
+        return HostProblems.describe(() -> {
             Desired desired = services.load(etc.resolve("weir/weir.edn")).desired();
             Settings settings = desired.settings();
             Path keepalived = etc.resolve("keepalived/keepalived.conf");
-            Obstacles firewall = Obstacles.ofThisHost();
-            List<Finding> found = new ArrayList<>(HostObstacles.ofFirewall(desired));
-            found.addAll(HostRequirements.addressHook(settings));
+            FilterChecks firewall = FilterChecks.ofThisHost();
+            List<Finding> results = new ArrayList<>(HostProblems.checkFirewall(desired));
+            results.addAll(HostRequirements.addressHook(settings));
             if (settings.control().cluster().enabled()) {
-                found.addAll(firewall.ofPeers(settings.control().cluster(), services.network()));
+                results.addAll(firewall.checkPeers(settings.control().cluster(), services.network()));
             }
             if (settings.bgp().enabled()) {
-                found.addAll(firewall.ofBfd(desired));
+                results.addAll(firewall.checkBfd(desired));
             }
             if (settings.control().vrrpNotifyFifo().isPresent() && Files.exists(keepalived)) {
                 KeepalivedFile file = new KeepalivedFile(keepalived);
-                found.addAll(firewall.ofAdverts(file));
-                found.addAll(VipChecks.KEEPALIVED_HOST.missingScripts(file));
-                found.addAll(VipChecks.KEEPALIVED_HOST.selinux(file));
+                results.addAll(firewall.checkAdverts(file));
+                results.addAll(VipChecks.KEEPALIVED_HOST.missingScripts(file));
+                results.addAll(VipChecks.KEEPALIVED_HOST.selinux(file));
             }
-            return found;
+            return results;
         });
     }
 
-    private void attempt(String what, Runnable part) {
+    private void attempt(String subject, Runnable step) {
         try {
-            part.run();
-        } catch (RuntimeException failed) {
-            findings.add(warning("cannot check " + what + ": "
-                    + Optional.ofNullable(failed.getMessage()).orElse(failed.toString())
+            step.run();
+        } catch (RuntimeException e) {
+            findings.add(warning("cannot check " + subject + ": "
+                    + Optional.ofNullable(e.getMessage()).orElse(e.toString())
                     + (isPrivileged ? "" : "; run it with sudo")));
         }
     }
 
-    private void check(String what, Supplier<List<Finding>> part) {
-        attempt(what, () -> findings.addAll(part.get()));
+    private void check(String subject, Supplier<List<Finding>> step) {
+        attempt(subject, () -> findings.addAll(step.get()));
     }
 
-    private Optional<Desired> configuration(Supplier<Configuration> load) {
+    private Optional<Desired> loadConfig(Supplier<Configuration> load) {
         try {
             Configuration configuration = load.get();
             configuration.requireUsableFiles();
-            findings.addAll(Finding.problems(configuration.refusals()));
+            findings.addAll(Finding.problems(configuration.errors()));
             findings.addAll(Finding.warnings(configuration.warnings()));
-            return Optional.of(HostListeners.resolved(configuration.desired()));
-        } catch (CommandFailure invalid) {
-            findings.addAll(Finding.problems(invalid.problems()));
+            return Optional.of(HostListeners.expand(configuration.desired()));
+        } catch (CommandFailure e) {
+            findings.addAll(Finding.problems(e.problems()));
             return Optional.empty();
         }
     }
@@ -110,13 +110,13 @@ public final class Doctor {
             findings.add(problem("nothing is served: the configuration has no proxy; 'weir setup' writes one"));
             return;
         }
-        attempt("the host's requirements", () -> host(desired));
+        attempt("the host's requirements", () -> checkHost(desired));
         BackendChecks backends = new BackendChecks(desired, network);
         if (isPrivileged) {
             attempt("the programs", () -> {
-                TrialLoad trial = HostRequirements.programs(desired);
-                findings.addAll(Finding.problems(trial.stoppers()));
-                findings.addAll(Finding.problems(trial.losses()));
+                TrialLoad trial = HostRequirements.testLoad(desired);
+                findings.addAll(Finding.problems(trial.fatalErrors()));
+                findings.addAll(Finding.problems(trial.warnings()));
             });
             check("the data path", () -> DataPathChecks.examine(desired));
             check("the service", () -> new ServiceChecks().examine(file, desired.settings()));
@@ -128,7 +128,7 @@ public final class Doctor {
         }
         if (desired.settings().bgp().enabled()) {
             check("BIRD", vips::announcements);
-            check("the firewall", () -> Obstacles.ofThisHost().ofBfd(desired));
+            check("the firewall", () -> FilterChecks.ofThisHost().checkBfd(desired));
             if (!desired.settings().sourceNetworks().isEmpty()) {
                 check("the source networks", () -> new ReplyRouteChecks(desired, network).examine());
             }
@@ -143,9 +143,9 @@ public final class Doctor {
                     RuntimeFile.CONFIG_PROBLEMS.of(desired.settings().pinPath()).lines()));
         }
         check("the address hook", () -> HostRequirements.addressHook(desired.settings()));
-        check("backends", backends::answers);
+        check("backends", backends::reachability);
         if (isPrivileged) {
-            check("return routes", () -> backends.routesBack(Vrrp.of(desired)));
+            check("return routes", () -> backends.returnRoutes(Vrrp.of(desired)));
             check("ARP for the VIPs", backends::arpForVips);
         }
         if (nodePid(desired).isPresent()) {
@@ -153,35 +153,35 @@ public final class Doctor {
         }
         check("limits", () -> kernel.limits(nodePid(desired)));
         if (desired.settings().control().cluster().enabled()) {
-            attempt("peers", () -> peers(desired));
+            attempt("peers", () -> checkPeers(desired));
             check("the clock", () -> List.of(KernelChecks.clock(Libc.isClockSynchronised())));
         }
     }
 
-    private void host(Desired desired) {
+    private void checkHost(Desired desired) {
         // Skip the key file checks if the current user cannot read the files. The service may still be able to read
         // them.
-        boolean hidesKeys = !isPrivileged
+        boolean keysUnreadable = !isPrivileged
                 && ServiceChecks.keyFiles(desired.settings().control())
                         .anyMatch(file -> !Files.isReadable(file) && !Files.notExists(file));
-        List<Finding> found = HostRequirements.examine(desired, !hidesKeys);
-        findings.addAll(found);
-        if (isPrivileged && found.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
+        List<Finding> results = HostRequirements.examine(desired, !keysUnreadable);
+        findings.addAll(results);
+        if (isPrivileged && results.stream().noneMatch(finding -> finding.level() == Finding.Level.PROBLEM)) {
             findings.add(good("interfaces and key files are there, and the firewall lets the services work"));
         }
     }
 
     private Optional<Long> nodePid(Desired desired) {
-        return isPrivileged ? PinLock.holder(desired.settings().pinPath()) : Optional.empty();
+        return isPrivileged ? PinLock.holderPid(desired.settings().pinPath()) : Optional.empty();
     }
 
-    private void peers(Desired desired) {
+    private void checkPeers(Desired desired) {
         Cluster cluster = desired.settings().control().cluster();
         PeerChecks peers = new PeerChecks(cluster);
-        findings.addAll(Obstacles.ofThisHost().ofPeers(cluster, network));
+        findings.addAll(FilterChecks.ofThisHost().checkPeers(cluster, network));
         findings.addAll(peers.peers());
         if (nodePid(desired).isPresent()) {
-            findings.addAll(peers.ownNode());
+            findings.addAll(peers.localNode());
         }
     }
 }

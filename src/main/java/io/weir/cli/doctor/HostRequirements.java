@@ -17,7 +17,7 @@ import io.weir.model.Settings;
 import io.weir.model.UnusableFileException;
 import io.weir.node.host.Finding;
 import io.weir.node.host.HostListeners;
-import io.weir.node.host.HostObstacles;
+import io.weir.node.host.HostProblems;
 import io.weir.node.host.ListeningAddress;
 import io.weir.node.peers.ClusterService;
 import java.io.IOException;
@@ -44,18 +44,18 @@ public final class HostRequirements {
 
     static List<Finding> examine(Desired desired, boolean checksKeys) {
         Settings settings = desired.settings();
-        List<String> replying = settings.replyInterfaces().orElse(List.of());
+        List<String> replyInterfaces = settings.replyInterfaces().orElse(List.of());
         List<String> missing = new ArrayList<>();
-        Stream.concat(listeningInterfaces(desired), replying.stream())
+        Stream.concat(listeningInterfaces(desired), replyInterfaces.stream())
                 .distinct()
                 .filter(name -> NetworkInterfaces.index(name).isEmpty())
                 .forEach(name -> missing.add("there is no interface " + name));
         missing.addAll(unusableLocations(settings));
-        missing.addAll(replaceable(settings));
+        missing.addAll(untrustedPaths(settings));
         List<Finding> findings = new ArrayList<>(Finding.problems(missing));
-        findings.addAll(HostObstacles.beforeStart(desired));
+        findings.addAll(HostProblems.beforeStart(desired));
         if (checksKeys) {
-            findings.addAll(Finding.problems(refusedKeys(settings.control())));
+            findings.addAll(Finding.problems(keyErrors(settings.control())));
         }
         return findings;
     }
@@ -67,7 +67,7 @@ public final class HostRequirements {
     /** Reports an {@code :address-hook} that is not executable, which might go unnoticed until a failover. */
     static List<Finding> addressHook(Settings settings) {
         return settings.addressHook().map(settings.commands()::get).stream()
-                .map(words -> Path.of(words.getFirst()))
+                .map(command -> Path.of(command.getFirst()))
                 .filter(program -> !Files.isRegularFile(program) || !Files.isExecutable(program))
                 .map(program -> Finding.problem("the address hook " + program + " is missing or not executable, so the"
                         + " addresses cannot move to this host: install it, or correct its path in :commands"))
@@ -83,18 +83,18 @@ public final class HostRequirements {
         }
         ControlPlane control = desired.settings().control();
         if (ServiceChecks.keyFiles(control).allMatch(file -> file.isAbsolute() && Files.isReadable(file))) {
-            errors.addAll(refusedKeys(control));
+            errors.addAll(keyErrors(control));
         }
         return errors;
     }
 
     /** Tests whether the kernel accepts the BPF programs. Takes a second or two. */
-    public static TrialLoad programs(Desired desired) {
+    public static TrialLoad testLoad(Desired desired) {
         try {
-            return TrialLoad.of(HostListeners.resolved(desired), ObjectFiles.shipped());
-        } catch (DataplaneException failed) {
+            return TrialLoad.of(HostListeners.expand(desired), ObjectFiles.bundled());
+        } catch (DataplaneException e) {
             String error =
-                    String.valueOf(failed.getMessage()).lines().findFirst().orElse("");
+                    String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             return new TrialLoad(
                     List.of(), List.of("cannot test whether the kernel accepts the BPF programs: " + error));
         }
@@ -102,72 +102,72 @@ public final class HostRequirements {
 
     private static List<String> unusableLocations(Settings settings) {
         List<String> missing = new ArrayList<>();
-        if (!Pins.wouldLieInBpfFileSystem(settings.pinPath())) {
+        if (!Pins.wouldBeInBpfFileSystem(settings.pinPath())) {
             missing.add("the pin path " + settings.pinPath()
                     + " does not lie in a BPF file system: mount one with 'mount -t bpf bpf /sys/fs/bpf'");
         }
         ListeningAddress.of(settings.control()).stream()
-                .filter(listening -> !listening.isOfThisHost())
+                .filter(listening -> !listening.isBindable())
                 .forEach(foreign ->
                         missing.add(foreign.addressKey() + " of " + foreign.section() + " is " + foreign.address()
                                 + ", which is not an address of this host: use one that 'ip address' lists"));
         Cluster cluster = settings.control().cluster();
         if (cluster.enabled()) {
-            refusal(IllegalStateException.class, () -> Membership.requireHost(cluster))
+            errorOf(IllegalStateException.class, () -> Membership.requireHost(cluster))
                     .ifPresent(missing::add);
         }
         return missing;
     }
 
-    private static List<String> refusedKeys(ControlPlane control) {
-        List<String> refused = new ArrayList<>();
+    private static List<String> keyErrors(ControlPlane control) {
+        List<String> errors = new ArrayList<>();
         if (control.adminApi().enabled()) {
-            refused.addAll(AdminServer.refusedFiles(control.adminApi()));
+            errors.addAll(AdminServer.fileErrors(control.adminApi()));
         }
-        refusal(IllegalStateException.class, () -> ClusterService.requireKeyring(control.cluster()))
-                .ifPresent(refused::add);
-        return refused;
+        errorOf(IllegalStateException.class, () -> ClusterService.requireKeyring(control.cluster()))
+                .ifPresent(errors::add);
+        return errors;
     }
 
     /** Returns an error for each output file that other users could replace. Weir refuses to write such files. */
-    private static List<String> replaceable(Settings settings) {
-        List<String> found = new ArrayList<>();
+    private static List<String> untrustedPaths(Settings settings) {
+        List<String> errors = new ArrayList<>();
         Stream.concat(Stream.of(settings.pinPath()), ServiceChecks.writtenFiles(settings.control(), _ -> true))
                 .forEach(file -> {
                     try {
-                        OwnFiles.require(file);
-                    } catch (UntrustedFileException untrusted) {
-                        found.add(String.valueOf(untrusted.getMessage()));
+                        OwnFiles.requireSafe(file);
+                    } catch (UntrustedFileException e) {
+                        errors.add(String.valueOf(e.getMessage()));
                     } catch (IOException unreadable) {
                         // An unreadable directory is not an error, because unprivileged users may run this check.
                     }
                 });
-        return found;
+        return errors;
     }
 
     /** Finds key and certificate files that are readable but invalid. Maps each configuration key to its error. */
     public static Map<String, String> unusableFiles(Desired desired) {
         AdminApi admin = desired.settings().control().adminApi();
         Cluster cluster = desired.settings().control().cluster();
-        Map<String, String> found = new TreeMap<>();
+        Map<String, String> errors = new TreeMap<>();
         if (admin.enabled()) {
             String key = admin.apiKeyFile().isPresent() ? "api-key-file" : "read-only-key-file";
-            refusal(UnusableFileException.class, () -> AdminServer.requireKeys(admin))
-                    .ifPresent(error -> found.put("settings.admin-api." + key, error));
-            refusal(UnusableFileException.class, () -> AdminServer.requireCertificate(admin))
-                    .ifPresent(error -> found.put("settings.admin-api.tls", error));
+            errorOf(UnusableFileException.class, () -> AdminServer.requireKeys(admin))
+                    .ifPresent(error -> errors.put("settings.admin-api." + key, error));
+            errorOf(UnusableFileException.class, () -> AdminServer.requireCertificate(admin))
+                    .ifPresent(error -> errors.put("settings.admin-api.tls", error));
         }
-        refusal(UnusableFileException.class, () -> ClusterService.requireKeyring(cluster))
-                .ifPresent(error -> found.put("settings.cluster.keyring-file", error));
-        return found;
+        errorOf(UnusableFileException.class, () -> ClusterService.requireKeyring(cluster))
+                .ifPresent(error -> errors.put("settings.cluster.keyring-file", error));
+        return errors;
     }
 
-    private static Optional<String> refusal(Class<? extends IllegalStateException> type, Runnable check) {
+    private static Optional<String> errorOf(Class<? extends IllegalStateException> type, Runnable check) {
         try {
             check.run();
             return Optional.empty();
-        } catch (IllegalStateException refused) {
-            return Optional.of(refused).filter(type::isInstance).map(failed -> String.valueOf(failed.getMessage()));
+        } catch (IllegalStateException e) {
+            return Optional.of(e).filter(type::isInstance).map(error -> String.valueOf(error.getMessage()));
         }
     }
 }

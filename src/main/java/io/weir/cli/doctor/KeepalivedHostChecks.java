@@ -71,7 +71,7 @@ record KeepalivedHostChecks(Path root) {
     /** Checks that arping and perl are installed, because the script {@code weir-vips} needs them to announce VIPs. */
     List<Finding> announcementTools(KeepalivedFile file, Desired desired) {
         return desired.proxies().stream()
-                .filter(_ -> file.followsWeir())
+                .filter(_ -> file.runsWeirVips())
                 .flatMap(proxy -> proxy.listen().addresses().stream())
                 .filter(vip -> !file.instances().containsKey(vip))
                 .map(vip -> vip.family() == Family.V4 ? "arping" : "perl")

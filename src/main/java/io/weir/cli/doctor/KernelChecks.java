@@ -27,7 +27,7 @@ public record KernelChecks(Path root) {
             return List.of(problem("the kernel " + version + " has no BTF: install one that is built with "
                     + "CONFIG_DEBUG_INFO_BTF, as those of current distributions are"));
         }
-        if (content("proc/sys/net/core/bpf_jit_enable").equals("0")) {
+        if (read("proc/sys/net/core/bpf_jit_enable").equals("0")) {
             return List.of(problem("the kernel's BPF JIT is off, and the data path does not load without it: "
                     + "sysctl -w net.core.bpf_jit_enable=1"));
         }
@@ -53,7 +53,7 @@ public record KernelChecks(Path root) {
         List<Finding> findings = new ArrayList<>();
         neighbours("ipv4", "arp_cache").ifPresent(findings::add);
         neighbours("ipv6", "ndisc_cache").ifPresent(findings::add);
-        number("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
+        readNumber("proc/sys/net/netfilter/nf_conntrack_count", "(\\d+)", 10)
                 .flatMap(used -> sysctl("connections that the firewall tracks", used, "net.netfilter.nf_conntrack_max"))
                 .ifPresent(findings::add);
         memory().ifPresent(findings::add);
@@ -61,42 +61,42 @@ public record KernelChecks(Path root) {
         return findings;
     }
 
-    static Finding limit(String what, long used, long max, String remedy) {
-        String text = used + " of " + max + " " + what + (used == 1 ? " is" : " are") + " in use";
-        return 100 * used >= WARNING_PERCENT * max ? warning(text + ": " + remedy) : good(text);
+    static Finding usage(String resource, long used, long max, String fix) {
+        String text = used + " of " + max + " " + resource + (used == 1 ? " is" : " are") + " in use";
+        return 100 * used >= WARNING_PERCENT * max ? warning(text + ": " + fix) : good(text);
     }
 
     private Optional<Finding> neighbours(String family, String table) {
-        return number("proc/net/stat/" + table, "\n(\\p{XDigit}+)", 16)
+        return readNumber("proc/net/stat/" + table, "\n(\\p{XDigit}+)", 16)
                 .flatMap(used -> sysctl(family + " neighbours", used, "net." + family + ".neigh.default.gc_thresh3"));
     }
 
-    private Optional<Finding> sysctl(String what, long used, String name) {
-        return number("proc/sys/" + name.replace('.', '/'), "([1-9]\\d*)", 10)
-                .map(max -> limit(what, used, max, "sysctl -w " + name + "=" + 2 * Math.max(max, used)));
+    private Optional<Finding> sysctl(String resource, long used, String name) {
+        return readNumber("proc/sys/" + name.replace('.', '/'), "([1-9]\\d*)", 10)
+                .map(max -> usage(resource, used, max, "sysctl -w " + name + "=" + 2 * Math.max(max, used)));
     }
 
     private Optional<Finding> memory() {
-        String remedy = "add some, or lower :max-connections";
-        return number("proc/meminfo", "MemTotal: *(\\d+)", 10)
-                .flatMap(total -> number("proc/meminfo", "MemAvailable: *(\\d+)", 10)
-                        .map(free -> limit("MB of memory", (total - free) >> 10, total >> 10, remedy)));
+        String fix = "add some, or lower :max-connections";
+        return readNumber("proc/meminfo", "MemTotal: *(\\d+)", 10)
+                .flatMap(total -> readNumber("proc/meminfo", "MemAvailable: *(\\d+)", 10)
+                        .map(free -> usage("MB of memory", (total - free) >> 10, total >> 10, fix)));
     }
 
     private Optional<Finding> openFiles(long pid) {
-        String remedy = "raise LimitNOFILE with 'systemctl edit weir'";
+        String fix = "raise LimitNOFILE with 'systemctl edit weir'";
         return Optional.ofNullable(root.resolve("proc/" + pid + "/fd").toFile().list())
-                .flatMap(open -> number("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
-                        .map(max -> limit("open files of weir", open.length, max, remedy)));
+                .flatMap(fds -> readNumber("proc/" + pid + "/limits", "Max open files *(\\d+)", 10)
+                        .map(max -> usage("open files of weir", fds.length, max, fix)));
     }
 
     /** Returns empty if this kernel or network namespace lacks the file. */
-    private Optional<Long> number(String file, String pattern, int radix) {
-        Matcher number = Pattern.compile(pattern).matcher(content(file));
-        return number.find() ? Optional.of(Long.parseLong(number.group(1), radix)) : Optional.empty();
+    private Optional<Long> readNumber(String file, String pattern, int radix) {
+        Matcher matcher = Pattern.compile(pattern).matcher(read(file));
+        return matcher.find() ? Optional.of(Long.parseLong(matcher.group(1), radix)) : Optional.empty();
     }
 
-    private String content(String file) {
+    private String read(String file) {
         return KernelFile.text(root.resolve(file).toString());
     }
 }

@@ -23,42 +23,42 @@ import java.util.stream.Stream;
  * if it is in the profile, or if Weir's dispatcher script restores it from /etc/weir/addresses.
  *
  * @param root the root of the file system
- * @param indices looks up an interface's index by name
+ * @param ifindexOf looks up an interface's index by name
  * @param profileAddresses returns the addresses of the profile with a given UUID, as nmcli prints them
  */
 record NetworkManagerChecks(
-        Path root, Function<String, OptionalInt> indices, Function<String, String> profileAddresses) {
+        Path root, Function<String, OptionalInt> ifindexOf, Function<String, String> profileAddresses) {
 
-    private static final String PROFILE = "connection-uuid=";
+    private static final String UUID_PREFIX = "connection-uuid=";
 
     static NetworkManagerChecks ofThisHost() {
-        return new NetworkManagerChecks(Path.of("/"), NetworkInterfaces::index, NetworkManagerChecks::askNmcli);
+        return new NetworkManagerChecks(Path.of("/"), NetworkInterfaces::index, NetworkManagerChecks::queryNmcli);
     }
 
     Optional<Finding> of(IpAddress vip, String interfaceName) {
         return activeProfileUuid(interfaceName)
-                .filter(uuid -> !isRestored(vip) && !lists(profileAddresses.apply(uuid), vip))
+                .filter(uuid -> !isRestored(vip) && !contains(profileAddresses.apply(uuid), vip))
                 .map(uuid -> Finding.warning("NetworkManager manages " + interfaceName + " and removes " + vip
                         + " when it reapplies the profile: nmcli connection modify " + uuid
                         + (vip.family() == IpAddress.Family.V4 ? " +ipv4" : " +ipv6") + ".addresses " + Cidr.of(vip)));
     }
 
     private Optional<String> activeProfileUuid(String interfaceName) {
-        return indices.apply(interfaceName).stream()
+        return ifindexOf.apply(interfaceName).stream()
                 .mapToObj(index -> lines("run/NetworkManager/devices/" + index))
                 .filter(state -> state.contains("managed=true"))
                 .flatMap(List::stream)
-                .filter(line -> line.startsWith(PROFILE))
-                .map(line -> line.substring(PROFILE.length()))
+                .filter(line -> line.startsWith(UUID_PREFIX))
+                .map(line -> line.substring(UUID_PREFIX.length()))
                 .findFirst();
     }
 
     private boolean isRestored(IpAddress vip) {
         return Files.exists(root.resolve("usr/lib/NetworkManager/dispatcher.d/50-weir"))
-                && lines("etc/weir/addresses").stream().anyMatch(line -> !line.startsWith("#") && lists(line, vip));
+                && lines("etc/weir/addresses").stream().anyMatch(line -> !line.startsWith("#") && contains(line, vip));
     }
 
-    private static boolean lists(String text, IpAddress address) {
+    private static boolean contains(String text, IpAddress address) {
         return Stream.of(text.split("[\\s,/]+"))
                 .flatMap(word -> IpAddress.tryParse(word).stream())
                 .anyMatch(address::equals);
@@ -68,13 +68,13 @@ record NetworkManagerChecks(
         return KernelFile.lines(root.resolve(file).toString());
     }
 
-    private static String askNmcli(String uuid) {
+    private static String queryNmcli(String uuid) {
         try {
             String fields = "ipv4.addresses,ipv6.addresses";
             var nmcli = new ProcessBuilder("nmcli", "--escape", "no", "-g", fields, "connection", "show", uuid);
             return ProcessOutput.of(nmcli.redirectError(Redirect.DISCARD)).text();
-        } catch (IOException failed) {
-            throw new UncheckedIOException("cannot run nmcli", failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot run nmcli", e);
         }
     }
 }

@@ -24,30 +24,30 @@ import java.util.stream.Stream;
  * restart.
  *
  * @param root the root of the file system
- * @param indices looks up an interface's index by name
+ * @param ifindexOf looks up an interface's index by name
  */
-public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
+public record NetworkdChecks(Path root, Function<String, OptionalInt> ifindexOf) {
 
     /** The directories of drop-in files. A drop-in overrides one of the same name in an earlier directory. */
-    private static final List<String> DIRECTORIES = List.of("usr/lib", "usr/local/lib", "run", "etc");
+    private static final List<String> DROP_IN_ROOTS = List.of("usr/lib", "usr/local/lib", "run", "etc");
 
     /**
      * Reports an address that systemd-networkd would remove. If keepalived manages the address, the suggested fix is
      * KeepConfiguration=yes, because Address= would add the address on the VRRP backup too.
      */
     Optional<Finding> of(IpAddress address, String interfaceName, boolean isManagedByKeepalived) {
-        String remedy = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
+        String fix = isManagedByKeepalived ? "KeepConfiguration=yes" : "Address=" + Cidr.of(address);
         return networkFile(interfaceName)
-                .filter(file -> !keeps(settings(file), address))
+                .filter(file -> !keepsAddress(settings(file), address))
                 .map(file -> Finding.warning("systemd-networkd manages " + interfaceName + " and may remove " + address
-                        + " when it restarts: write " + remedy
+                        + " when it restarts: write " + fix
                         + " under [Network] in /etc/systemd/network/" + file.getFileName() + ".d/weir.conf"));
     }
 
     /** Returns the interface's .network file, or empty if systemd-networkd does not manage the interface. */
     public Optional<Path> networkFile(String interfaceName) {
-        return indices.apply(interfaceName).stream()
-                .mapToObj(index -> text(root.resolve("run/systemd/netif/links/" + index)))
+        return ifindexOf.apply(interfaceName).stream()
+                .mapToObj(index -> read(root.resolve("run/systemd/netif/links/" + index)))
                 .filter(state -> values(state, "ADMIN_STATE").noneMatch("unmanaged"::equals))
                 .flatMap(state -> values(state, "NETWORK_FILE"))
                 .map(file -> root.resolve(file.replaceFirst("^/", "")))
@@ -57,28 +57,28 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
     /** The text of the file followed by its drop-ins, in the order in which they apply. */
     private String settings(Path file) {
         Map<Path, Path> dropIns = new TreeMap<>();
-        for (String directory : DIRECTORIES) {
-            Path place = root.resolve(directory + "/systemd/network/" + file.getFileName() + ".d");
-            if (Files.isDirectory(place)) {
-                try (Stream<Path> entries = Files.list(place)) {
+        for (String directory : DROP_IN_ROOTS) {
+            Path dropInDir = root.resolve(directory + "/systemd/network/" + file.getFileName() + ".d");
+            if (Files.isDirectory(dropInDir)) {
+                try (Stream<Path> entries = Files.list(dropInDir)) {
                     entries.filter(entry -> entry.toString().endsWith(".conf"))
                             .forEach(entry -> dropIns.put(entry.getFileName(), entry));
-                } catch (IOException unreadable) {
-                    throw new UncheckedIOException(unreadable);
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
                 }
             }
         }
-        List<String> texts = new ArrayList<>(List.of(text(file)));
-        dropIns.values().forEach(dropIn -> texts.add(text(dropIn)));
+        List<String> texts = new ArrayList<>(List.of(read(file)));
+        dropIns.values().forEach(dropIn -> texts.add(read(dropIn)));
         return String.join("\n", texts);
     }
 
-    private static boolean keeps(String settings, IpAddress address) {
-        String kept = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
+    private static boolean keepsAddress(String settings, IpAddress address) {
+        String keepMode = values(settings, "KeepConfiguration").reduce("no", (_, later) -> later);
         // KeepConfiguration=static protects IPv4 VIPs, but not IPv6 VIPs. keepalived and Weir mark IPv6 VIPs as
         // deprecated, and systemd-networkd does not treat a deprecated address as static.
-        return kept.matches("(?i)yes|true|on|1")
-                || (kept.equals("static") && address.family() == IpAddress.Family.V4)
+        return keepMode.matches("(?i)yes|true|on|1")
+                || (keepMode.equals("static") && address.family() == IpAddress.Family.V4)
                 || values(settings, "Address")
                         .map(value -> IpAddress.tryParse(value.replaceFirst("/.*", "")))
                         .anyMatch(Optional.of(address)::equals);
@@ -91,11 +91,11 @@ public record NetworkdChecks(Path root, Function<String, OptionalInt> indices) {
                 .map(match -> match.group(1).strip());
     }
 
-    private static String text(Path file) {
+    private static String read(Path file) {
         try {
             return Files.exists(file) ? Files.readString(file, StandardCharsets.ISO_8859_1) : "";
-        } catch (IOException unreadable) {
-            throw new UncheckedIOException("cannot read " + file, unreadable);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read " + file, e);
         }
     }
 }

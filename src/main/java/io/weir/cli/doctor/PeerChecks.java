@@ -27,56 +27,56 @@ public final class PeerChecks {
 
     /** @throws IllegalStateException if the keyring cannot be read */
     public PeerChecks(Cluster cluster) {
-        this.cluster = AdvertisedAddress.bound(cluster);
+        this.cluster = AdvertisedAddress.resolveAuto(cluster);
         this.security = new LinkSecurity(
                 cluster.keyringFile().map(Keyring::read).orElseGet(Keyring::none), cluster.requireForwardSecrecy());
     }
 
     public List<Finding> peers() {
-        PeerAddress own = new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort());
+        PeerAddress self = new PeerAddress(cluster.bindAddress().toString(), cluster.bindPort());
         return cluster.seeds().stream()
                 .map(PeerAddress::of)
-                .filter(seed -> !seed.equals(own))
-                .map(this::peer)
+                .filter(seed -> !seed.equals(self))
+                .map(this::checkPeer)
                 .toList();
     }
 
-    private Finding peer(PeerAddress address) {
+    private Finding checkPeer(PeerAddress address) {
         String peer = "the peer " + address;
-        String copy = cluster.keyringFile()
+        String fix = cluster.keyringFile()
                         .map(file -> "copy " + file + " from one node to all others")
                         .orElse("give all nodes the same :keyring-file")
                 + ", then 'weir reload' on each";
-        return switch (TestHandshake.to(address, cluster.bindAddress(), security)) {
-            case TestHandshake.Answered answered
-            when answered.hasFirstKey() ->
-                good(peer + " answers as " + answered.node().name()
+        return switch (TestHandshake.probe(address, cluster.bindAddress(), security)) {
+            case TestHandshake.Success reply
+            when reply.hasFirstKey() ->
+                good(peer + " answers as " + reply.node().name()
                         + (cluster.keyringFile().isPresent() ? ", and has our key" : ""));
-            case TestHandshake.Answered _ ->
-                warning(peer + " lacks the first key of our keyring: before you remove a key, " + copy);
+            case TestHandshake.Success _ ->
+                warning(peer + " lacks the first key of our keyring: before you remove a key, " + fix);
             case TestHandshake.Refused refused
             when refused.refusal() == LinkRefusal.NO_KEY ->
-                problem(peer + " has a different keyring, so no connections are shared: " + copy);
-            case TestHandshake.Refused refused -> problem(peer + " " + refused.why());
+                problem(peer + " has a different keyring, so no connections are shared: " + fix);
+            case TestHandshake.Refused refused -> problem(peer + " " + refused.reason());
             case TestHandshake.Unreachable unreachable ->
-                problem(peer + " does not answer (" + unreachable.why()
+                problem(peer + " does not answer (" + unreachable.reason()
                         + "): start weir there, and let its TCP port through firewalls");
         };
     }
 
     /** Checks that the running node uses the keys that are now in the keyring file, rather than older ones. */
-    public List<Finding> ownNode() {
+    public List<Finding> localNode() {
         IpAddress bind = cluster.bindAddress();
         String loopback = bind.family() == Family.V4 ? "127.0.0.1" : "::1";
-        PeerAddress own = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
+        PeerAddress self = new PeerAddress(bind.isUnspecified() ? loopback : bind.toString(), cluster.bindPort());
         String stale = "the weir on this host has not loaded the current keys of its keyring: weir reload";
-        return switch (TestHandshake.to(own, bind, security)) {
-            case TestHandshake.Answered answered -> answered.hasFirstKey() ? List.of() : List.of(warning(stale));
+        return switch (TestHandshake.probe(self, bind, security)) {
+            case TestHandshake.Success reply -> reply.hasFirstKey() ? List.of() : List.of(warning(stale));
             case TestHandshake.Refused refused ->
                 List.of(problem(
-                        refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + own + " " + refused.why()));
+                        refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + self + " " + refused.reason()));
             case TestHandshake.Unreachable unreachable ->
-                List.of(warning("the weir on this host does not answer at " + own + " (" + unreachable.why()
+                List.of(warning("the weir on this host does not answer at " + self + " (" + unreachable.reason()
                         + "): if :cluster has changed, systemctl restart weir"));
         };
     }

@@ -20,7 +20,7 @@ import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.PortRange;
-import io.weir.node.host.HostObstacles;
+import io.weir.node.host.HostProblems;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.RunningConfig;
 import io.weir.stats.HelloOutcome;
@@ -43,10 +43,10 @@ public final class PinnedStatus {
 
     private PinnedStatus() {}
 
-    /** @param elsewhere a message for the user if the data path is attached in another network namespace */
-    public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> elsewhere) {
+    /** @param namespaceHint a message for the user if the data path is attached in another network namespace */
+    public static StatusView of(Path pinPath, Image image, Counters counters, Optional<String> namespaceHint) {
         List<InterfaceView> interfaces = new ArrayList<>();
-        image.hooks().forEach((name, hook) -> interfaces.add(new InterfaceView(name, TextFormat.word(hook.mode()))));
+        image.hooks().forEach((name, hook) -> interfaces.add(new InterfaceView(name, TextFormat.label(hook.mode()))));
         interfaces.sort(Comparator.comparing(InterfaceView::name));
         List<VerdictView> verdicts = new ArrayList<>();
         counters.packetsByReason()
@@ -54,10 +54,10 @@ public final class PinnedStatus {
                         verdicts.add(new VerdictView(reason.verdict().text(), reason.text(), packets)));
         List<ListenerView> listeners = new ArrayList<>();
         Map<Integer, List<String>> sniListeners = new TreeMap<>(); // maps a proxy's number to its listeners
-        ranges(image.services()).forEach((key, ports) -> {
+        mergePortRanges(image.services()).forEach((key, ports) -> {
             Service service = Objects.requireNonNull(image.services().get(key));
-            String address = place(key, elsewhere.isEmpty()) + ":" + ports;
-            listeners.add(new ListenerView(address, TextFormat.word(key.protocol()), shares(image, service.group())));
+            String address = listenerHost(key, namespaceHint.isEmpty()) + ":" + ports;
+            listeners.add(new ListenerView(address, TextFormat.label(key.protocol()), shares(image, service.group())));
             if (service.options().has(ServiceOptions.Flag.SNI)) {
                 sniListeners
                         .computeIfAbsent(service.proxy(), _ -> new ArrayList<>())
@@ -68,22 +68,22 @@ public final class PinnedStatus {
         sniListeners.values().forEach(Collections::sort);
         return new StatusView(
                 interfaces,
-                elsewhere,
+                namespaceHint,
                 listeners,
                 sniRoutes(image, sniListeners),
                 hellos(counters, sniListeners),
                 targets(image, counters),
                 verdicts,
                 0,
-                elsewhere.isPresent() ? List.of() : obstacles(pinPath, image));
+                namespaceHint.isPresent() ? List.of() : hostProblems(pinPath, image));
     }
 
     /** Lists the host settings that block traffic. Empty if there is no saved configuration, as after a clean stop. */
-    private static List<String> obstacles(Path pinPath, Image image) {
+    private static List<String> hostProblems(Path pinPath, Image image) {
         if (!Files.isReadable(ReloadRecord.configuration(ReloadRecord.of(pinPath)))) {
             return List.of();
         }
-        return HostObstacles.describe(() -> HostObstacles.of(
+        return HostProblems.describe(() -> HostProblems.of(
                 RunningConfig.fromRecord(pinPath).desired(), image.hooks().keySet()));
     }
 
@@ -103,9 +103,9 @@ public final class PinnedStatus {
     }
 
     private static List<HelloView> hellos(Counters counters, Map<Integer, List<String>> listeners) {
-        Map<Integer, Map<HelloOutcome, Long>> counted = counters.hellos();
+        Map<Integer, Map<HelloOutcome, Long>> counts = counters.hellos();
         List<HelloView> views = new ArrayList<>();
-        listeners.forEach((proxy, addresses) -> counted.getOrDefault(proxy, Map.of())
+        listeners.forEach((proxy, addresses) -> counts.getOrDefault(proxy, Map.of())
                 .forEach((outcome, count) -> views.add(new HelloView(addresses, outcome.text(), count))));
         return views.stream().filter(view -> view.connections() > 0).toList();
     }
@@ -114,31 +114,31 @@ public final class PinnedStatus {
      * The BPF map stores a listener's port range as several entries. This method merges them back into one range, and
      * returns that range under the first entry's key.
      */
-    private static Map<ServiceKey, PortRange> ranges(Map<ServiceKey, Service> services) {
+    private static Map<ServiceKey, PortRange> mergePortRanges(Map<ServiceKey, Service> services) {
         Map<ServiceKey, PortRange> ranges = new HashMap<>();
-        Map<List<Object>, ServiceKey> last = new HashMap<>();
+        Map<List<Object>, ServiceKey> rangeStarts = new HashMap<>();
         List<ServiceKey> keys = new ArrayList<>(services.keySet());
         keys.sort(Comparator.comparing(ServiceKey::port));
         for (ServiceKey key : keys) {
             PortRange ports = key.ports();
             List<Object> listener = List.of(key.address(), key.interfaceIndex(), key.protocol(), services.get(key));
-            ServiceKey first = last.get(listener);
-            PortRange before = first == null ? null : ranges.get(first);
-            if (key.portBits() > 0 && first != null && before != null && before.last() + 1 == ports.first()) {
-                ranges.put(first, new PortRange(before.first(), ports.last()));
+            ServiceKey first = rangeStarts.get(listener);
+            PortRange previous = first == null ? null : ranges.get(first);
+            if (key.portBits() > 0 && first != null && previous != null && previous.last() + 1 == ports.first()) {
+                ranges.put(first, new PortRange(previous.first(), ports.last()));
             } else {
                 ranges.put(key, ports);
-                last.put(listener, key);
+                rangeStarts.put(listener, key);
             }
         }
         return ranges;
     }
 
-    /** @param isHere whether the data path is in this network namespace, so that interface indices can be resolved */
-    private static String place(ServiceKey key, boolean isHere) {
+    /** @param isLocal whether the data path is in this network namespace, so that interface indices can be resolved */
+    private static String listenerHost(ServiceKey key, boolean isLocal) {
         return key.address()
                 .map(IpAddress::beforePort)
-                .or(() -> isHere ? NetworkInterfaces.name(key.interfaceIndex()) : Optional.empty())
+                .or(() -> isLocal ? NetworkInterfaces.name(key.interfaceIndex()) : Optional.empty())
                 .orElse("interface " + key.interfaceIndex());
     }
 
@@ -157,13 +157,13 @@ public final class PinnedStatus {
         Map<Integer, Integer> counts = new HashMap<>();
         int[] targets = slots.toArray();
         Arrays.stream(targets).forEach(index -> counts.merge(index, 1, Integer::sum));
-        double part = 100.0 / targets.length;
-        Map<String, Double> ofFamily = new HashMap<>();
+        double slotPercent = 100.0 / targets.length;
+        Map<String, Double> familyShares = new HashMap<>();
         counts.forEach((index, count) -> Optional.ofNullable(image.targets().get(index))
-                .ifPresent(target -> ofFamily.merge(target.toString(), count * part, Double::sum)));
+                .ifPresent(target -> familyShares.merge(target.toString(), count * slotPercent, Double::sum)));
         // A target can be in both the IPv4 and the IPv6 table. Keep only one of its shares, since their sum could
         // exceed 100%.
-        shares.putAll(ofFamily);
+        shares.putAll(familyShares);
     }
 
     private static List<TargetView> targets(Image image, Counters counters) {

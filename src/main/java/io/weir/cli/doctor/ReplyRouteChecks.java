@@ -41,15 +41,15 @@ record ReplyRouteChecks(Desired desired, Network network) {
                 .flatMap(source -> status.isExported(source)
                         ? status.sessions().stream()
                                 .filter(session -> session.exports(source.prefix()))
-                                .map(session -> viaRouter(source.prefix(), session.neighbor()))
+                                .map(session -> checkRouter(source.prefix(), session.neighbor()))
                         : Stream.of(problem(source.notExported())))
                 .toList();
     }
 
     /** @param neighbor the router's address as BIRD prints it. It may end with an interface, as in fe80::1%eth1 */
-    private Finding viaRouter(Cidr prefix, String neighbor) {
+    private Finding checkRouter(Cidr prefix, String neighbor) {
         String[] parts = neighbor.split("%", 2);
-        Optional<String> arrival =
+        Optional<String> ingress =
                 parts.length == 2 ? Optional.of(parts[1]) : network.interfaceTo(IpAddress.parse(neighbor));
         return Backend.of(desired).stream()
                 .filter(backend -> backend.proxy().translatesSource()
@@ -57,7 +57,7 @@ record ReplyRouteChecks(Desired desired, Network network) {
                                 .anyMatch(prefix::contains)
                         && backend.address().family() == prefix.address().family())
                 .flatMap(backend -> network.interfaceTo(backend.endpoint()).stream())
-                .filter(name -> !arrival.equals(Optional.of(name)))
+                .filter(name -> !ingress.equals(Optional.of(name)))
                 .findFirst()
                 .map(name -> warning(prefix + " is announced to " + neighbor + ", which is not on " + name
                         + ", the interface to the backends. Connections whose replies come through that router stay"

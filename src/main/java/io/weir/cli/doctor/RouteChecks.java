@@ -5,7 +5,7 @@ import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
 import io.weir.config.setup.Network;
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  *
  * @param unreachable called for each backend that does not answer ARP or neighbour discovery
  */
-record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
+record RouteChecks(Network network, List<IfAddress> addresses, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
 
     /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */
     private static final List<IpAddress> REMOTE_CLIENTS = Stream.of(
@@ -41,79 +41,79 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
     /**
      * The SYN probes for one backend.
      *
-     * @param via the interface that leads to the backend
+     * @param nic the interface that leads to the backend
      * @param direct a probe from this host's own address, which shows whether the backend replies at all
      * @param clients probes that use a client's source address: if possible, one on-link and one behind a router
      */
-    private record Trial(Backend backend, String via, Optional<SynProbe> direct, List<SynProbe> clients) {}
+    private record ProbeSet(Backend backend, String nic, Optional<SynProbe> direct, List<SynProbe> clients) {}
 
     /** Checks the return route of each backend, except for backends that run on this host. */
     List<Finding> examine(List<Backend> backends) {
-        List<Trial> trials = backends.stream()
-                .flatMap(backend -> network.interfaceTo(backend.endpoint()).map(via -> trial(backend, via)).stream())
+        List<ProbeSet> probeSets = backends.stream()
+                .flatMap(backend -> network.interfaceTo(backend.endpoint()).map(nic -> plan(backend, nic)).stream())
                 .toList();
         Map<SynProbe, String> probes = new HashMap<>();
-        trials.forEach(trial -> Stream.concat(trial.direct().stream(), trial.clients().stream())
-                .forEach(probe -> probes.put(probe, trial.via())));
-        Map<SynProbe, Set<String>> arrivals = SynProbe.arrivals(probes);
-        return trials.stream().map(trial -> evaluate(trial, arrivals)).toList();
+        probeSets.forEach(set -> Stream.concat(set.direct().stream(), set.clients().stream())
+                .forEach(probe -> probes.put(probe, set.nic())));
+        Map<SynProbe, Set<String>> arrivals = SynProbe.replyInterfaces(probes);
+        return probeSets.stream().map(set -> evaluate(set, arrivals)).toList();
     }
 
-    private Trial trial(Backend backend, String via) {
+    private ProbeSet plan(Backend backend, String nic) {
         Family family = backend.address().family();
         int port = ThreadLocalRandom.current().nextInt(FIRST_PORT, 1 << 16);
-        Function<IpAddress, SynProbe> from = client -> new SynProbe(client, port, backend.endpoint());
+        Function<IpAddress, SynProbe> probeFrom = client -> new SynProbe(client, port, backend.endpoint());
         var listening = backend.proxy().listen().interfaces();
-        Optional<IpAddress> near = own(family, name -> !name.equals(via) && listening.contains(name));
+        Optional<IpAddress> onLink = localAddress(family, name -> !name.equals(nic) && listening.contains(name));
         Optional<IpAddress> remote = REMOTE_CLIENTS.stream()
                 .filter(client ->
                         client.family() == family && network.interfaceTo(client).isPresent())
                 .filter(client ->
-                        addresses.stream().noneMatch(held -> held.network().contains(client)))
+                        addresses.stream().noneMatch(local -> local.network().contains(client)))
                 .findFirst();
         List<SynProbe> clients =
-                Stream.concat(near.stream(), remote.stream()).map(from).toList();
-        return new Trial(backend, via, own(family, via::equals).map(from), clients);
+                Stream.concat(onLink.stream(), remote.stream()).map(probeFrom).toList();
+        return new ProbeSet(backend, nic, localAddress(family, nic::equals).map(probeFrom), clients);
     }
 
-    private Optional<IpAddress> own(Family family, Predicate<String> onInterface) {
+    private Optional<IpAddress> localAddress(Family family, Predicate<String> onInterface) {
         return addresses.stream()
-                .filter(held -> held.hasNeighbours()
-                        && held.address().family() == family
-                        && onInterface.test(held.interfaceName()))
-                .map(Held::address)
+                .filter(local -> local.hasNeighbours()
+                        && local.address().family() == family
+                        && onInterface.test(local.interfaceName()))
+                .map(IfAddress::address)
                 .findFirst();
     }
 
-    private Finding evaluate(Trial trial, Map<SynProbe, Set<String>> arrivals) {
-        Backend backend = trial.backend();
-        List<IpAddress> misrouted = trial.clients().stream()
-                .filter(probe -> !comesBack(trial, arrivals.getOrDefault(probe, Set.of())))
+    private Finding evaluate(ProbeSet set, Map<SynProbe, Set<String>> arrivals) {
+        Backend backend = set.backend();
+        List<IpAddress> misrouted = set.clients().stream()
+                .filter(probe -> !hasReturned(set, arrivals.getOrDefault(probe, Set.of())))
                 .map(SynProbe::client)
                 .toList();
-        boolean someComeBack = misrouted.size() < trial.clients().size();
-        if (!someComeBack
+        boolean anyReturned = misrouted.size() < set.clients().size();
+        if (!anyReturned
                 && !backend.hasTcp()
-                && trial.direct().filter(arrivals::containsKey).isEmpty()) {
-            Optional<Finding> unresolved = backend.unresolved();
+                && set.direct().filter(arrivals::containsKey).isEmpty()) {
+            Optional<Finding> unresolved = backend.checkNeighbour();
             unresolved.ifPresent(_ -> unreachable.accept(backend.endpoint()));
-            return unresolved.orElseGet(() -> unknown(backend, "it does not respond to TCP"));
+            return unresolved.orElseGet(() -> untestable(backend, "it does not respond to TCP"));
         }
-        if (vrrp.standsBy(backend.proxy(), addresses)) {
-            return someComeBack && vrrp.isBackupOfAll()
+        if (vrrp.isBackupFor(backend.proxy(), addresses)) {
+            return anyReturned && vrrp.isBackupOfAll()
                     ? problem(backend + " answers clients through this host, which is the backup: "
                             + "make the address that moves with the VIP its default gateway")
                     : good(backend + " is reached; 'weir doctor' on the node with the VIP can test its return route");
         }
-        if (trial.clients().isEmpty()) {
-            return unknown(backend, "this host has neither a default route nor another network for clients");
+        if (set.clients().isEmpty()) {
+            return untestable(backend, "this host has neither a default route nor another network for clients");
         }
         return misrouted.isEmpty()
                 ? good(backend + " answers clients through this host")
-                : misrouted(backend, misrouted, someComeBack);
+                : misrouted(backend, misrouted, anyReturned);
     }
 
-    private Finding misrouted(Backend backend, List<IpAddress> clients, boolean othersComeBack) {
+    private Finding misrouted(Backend backend, List<IpAddress> clients, boolean anyReturned) {
         String text = backend + " answers clients such as " + clients.getFirst()
                 + " through another router, or not at all: make "
                 + (vrrp.isUsed() ? "the address that moves with the VIP" : "this host")
@@ -122,7 +122,7 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
         // - Its replies to other clients do pass through this host.
         // - Only clients behind routers are affected, and the service may have no such clients.
         // - The node has peers and uses no VRRP, so ECMP may route the replies through a peer.
-        boolean mayBeIntended = othersComeBack || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
+        boolean mayBeIntended = anyReturned || REMOTE_CLIENTS.containsAll(clients) || (hasPeers && !vrrp.isUsed());
         return mayBeIntended ? warning(text) : problem(text);
     }
 
@@ -130,12 +130,12 @@ record RouteChecks(Network network, List<Held> addresses, Vrrp vrrp, boolean has
      * Whether a backend's reply came back on an interface where Weir can translate it. That is either the interface
      * that leads to the backend, or any interface on which the proxy does not listen for clients.
      */
-    private static boolean comesBack(Trial trial, Set<String> arrivedOn) {
-        var listening = trial.backend().proxy().listen().interfaces();
-        return arrivedOn.contains(trial.via()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));
+    private static boolean hasReturned(ProbeSet set, Set<String> arrivedOn) {
+        var listening = set.backend().proxy().listen().interfaces();
+        return arrivedOn.contains(set.nic()) || (!arrivedOn.isEmpty() && Collections.disjoint(listening, arrivedOn));
     }
 
-    private static Finding unknown(Backend backend, String reason) {
+    private static Finding untestable(Backend backend, String reason) {
         return warning("cannot test the return route of " + backend + ", because " + reason
                 + ": 'ip route get CLIENT' on the backend must lead through this host");
     }

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class Sandbox {
 
     private static final Path CREDENTIALS = Path.of("/run/credentials");
-    private static final String LISTEN = "0A";
+    private static final String TCP_LISTEN = "0A";
 
     private final UnaryOperator<String> properties;
     private final ServiceChecks.Commands commands;
@@ -32,11 +32,11 @@ final class Sandbox {
         this.properties = properties;
         this.commands = commands;
         this.user = properties.apply("User");
-        this.canSwitchUser = !user.isEmpty() && test(user, "-r", Path.of("/"));
+        this.canSwitchUser = !user.isEmpty() && hasAccess(user, "-r", Path.of("/"));
     }
 
-    Optional<String> unreadable(Path named) {
-        Path file = resolve(named);
+    Optional<String> checkRead(Path path) {
+        Path file = resolve(path);
         if (isProvided(file)) {
             return Optional.empty();
         }
@@ -51,8 +51,8 @@ final class Sandbox {
                 .or(() -> isDenied("-r", file) ? Optional.of(denied) : Optional.empty());
     }
 
-    Optional<String> unwritable(Path named) {
-        Path file = resolve(named);
+    Optional<String> checkWrite(Path path) {
+        Path file = resolve(path);
         if (isProvided(file) || isInOwnDirectory(OwnFiles.realPath(file))) {
             return Optional.empty(); // systemd creates these directories and makes the service's user their owner
         }
@@ -60,27 +60,27 @@ final class Sandbox {
                 .or(() -> Optional.of("ProtectSystem").filter(_ -> isReadOnly(OwnFiles.realPath(file))))
                 .map(setting -> "the service cannot write " + file + " (" + setting + " in its unit): choose a place in"
                         + " /var/log/weir or /var/lib/weir, or add ReadWritePaths= with 'systemctl edit weir'")
-                .or(() -> denied(OwnFiles.nearestExisting(file)));
+                .or(() -> checkWritePermission(OwnFiles.nearestExisting(file)));
     }
 
-    Optional<String> denied(Path path) {
+    Optional<String> checkWritePermission(Path path) {
         return Optional.of("the service's user " + user + " may not write to " + path
                         + ": make that user its owner, or choose another path")
                 .filter(_ -> Files.exists(path) && isDenied("-w", path));
     }
 
-    Optional<String> unavailable(ListeningAddress address) {
-        if (user.isEmpty() || !address.isOfThisHost()) {
+    Optional<String> checkListen(ListeningAddress address) {
+        if (user.isEmpty() || !address.isBindable()) {
             return Optional.empty();
         }
         String port = address.portKey() + " " + address.port() + " of " + address.section();
         String sysctl = KernelFile.text("/proc/sys/net/ipv4/ip_unprivileged_port_start");
-        int unprivileged = sysctl.isEmpty() ? 0 : Integer.parseInt(sysctl);
-        if (address.port() < unprivileged
+        int minPort = sysctl.isEmpty() ? 0 : Integer.parseInt(sysctl);
+        if (address.port() < minPort
                 && !user.equals("root")
                 && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
             return Optional.of("the service's user " + user + " may not listen on " + port + ": use port "
-                    + unprivileged + " or higher");
+                    + minPort + " or higher");
         }
         List<String> listeners = listeningUserIds(address.port());
         return Optional.of("another program listens on " + port + ": use another port; 'ss -ltnp' names the program")
@@ -93,7 +93,7 @@ final class Sandbox {
         return Stream.of("/proc/net/tcp", "/proc/net/tcp6")
                 .flatMap(table -> KernelFile.lines(table).stream())
                 .map(line -> line.strip().split(" +"))
-                .filter(columns -> columns[1].endsWith(suffix) && columns[3].equals(LISTEN))
+                .filter(columns -> columns[1].endsWith(suffix) && columns[3].equals(TCP_LISTEN))
                 .map(columns -> columns[7])
                 .toList();
     }
@@ -135,19 +135,19 @@ final class Sandbox {
     }
 
     private boolean isIn(Path file, String parent, String property) {
-        return words(property)
+        return values(property)
                 .anyMatch(name ->
                         file.startsWith(OwnFiles.realPath(Path.of(parent).resolve(name))));
     }
 
     private Stream<Path> paths(String property) {
-        return words(property)
+        return values(property)
                 .map(word -> word.replaceFirst("^[-+!]+", ""))
                 .map(Path::of)
                 .filter(Path::isAbsolute);
     }
 
-    private Stream<String> words(String property) {
+    private Stream<String> values(String property) {
         return Stream.of(properties.apply(property).split("[ :]")).filter(word -> !word.isEmpty());
     }
 
@@ -159,12 +159,12 @@ final class Sandbox {
     /** Runs test(1) as the service's user, so that the result reflects ACLs, groups and parent directories. */
     private boolean isDenied(String access, Path file) {
         return canSwitchUser
-                && !test(user, access, file)
-                && Stream.concat(words("Group"), words("SupplementaryGroups"))
-                        .noneMatch(group -> test(group, access, file));
+                && !hasAccess(user, access, file)
+                && Stream.concat(values("Group"), values("SupplementaryGroups"))
+                        .noneMatch(group -> hasAccess(group, access, file));
     }
 
-    private boolean test(String group, String access, Path file) {
+    private boolean hasAccess(String group, String access, Path file) {
         return commands.run(
                         "setpriv", "--reuid", user, "--regid", group, "--init-groups", "test", access, file.toString())
                 .isPresent();

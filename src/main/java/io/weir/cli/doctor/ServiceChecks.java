@@ -32,25 +32,25 @@ public final class ServiceChecks {
     interface Commands {
 
         /** Returns a command's output; empty if it fails or is not installed. */
-        Optional<String> run(String... words);
+        Optional<String> run(String... args);
     }
 
     public ServiceChecks() {
-        this(words -> ProcessOutput.ifSuccessful(new ProcessBuilder(words)));
+        this(args -> ProcessOutput.ifSuccessful(new ProcessBuilder(args)));
     }
 
     ServiceChecks(Commands commands) {
         this.commands = commands;
     }
 
-    public boolean runs(Path file) {
+    public boolean usesConfig(Path file) {
         return List.of(property("weir", "ExecStart").split(" "))
                 .contains(file.toAbsolutePath().normalize().toString());
     }
 
     public List<String> startupErrors(Path file, Settings settings) {
         Sandbox sandbox = sandbox();
-        Optional<String> unreadable = sandbox.unreadable(file.toAbsolutePath().normalize());
+        Optional<String> unreadable = sandbox.checkRead(file.toAbsolutePath().normalize());
         return Stream.concat(unreadable.stream(), startupErrors(sandbox, settings))
                 .toList();
     }
@@ -59,26 +59,26 @@ public final class ServiceChecks {
         // Skip the default pin path, because the systemd unit chowns it to the service's user before each start.
         Stream<Path> pins = Stream.of(settings.pinPath()).filter(path -> !path.equals(Settings.DEFAULT.pinPath()));
         return Stream.of(
-                        keyFiles(settings.control()).map(sandbox::unreadable),
-                        pins.map(sandbox::denied),
-                        ListeningAddress.of(settings.control()).stream().map(sandbox::unavailable))
-                .flatMap(found -> found.flatMap(Optional::stream))
+                        keyFiles(settings.control()).map(sandbox::checkRead),
+                        pins.map(sandbox::checkWritePermission),
+                        ListeningAddress.of(settings.control()).stream().map(sandbox::checkListen))
+                .flatMap(errors -> errors.flatMap(Optional::stream))
                 .distinct();
     }
 
     /** Lists the configured files and ports that the systemd service cannot use. Not all of them prevent startup. */
-    public List<String> obstacles(Settings settings) {
+    public List<String> accessProblems(Settings settings) {
         if (property("weir", "ExecStart").isEmpty()) {
             return List.of();
         }
         Sandbox sandbox = sandbox();
-        return Stream.concat(startupErrors(sandbox, settings), unwritable(sandbox, settings.control()))
+        return Stream.concat(startupErrors(sandbox, settings), writeErrors(sandbox, settings.control()))
                 .toList();
     }
 
-    private static Stream<String> unwritable(Sandbox sandbox, ControlPlane control) {
+    private static Stream<String> writeErrors(Sandbox sandbox, ControlPlane control) {
         // Check the notify FIFO only if Weir must create it. An existing FIFO may belong to keepalived.
-        return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.unwritable(file).stream());
+        return writtenFiles(control, Files::notExists).flatMap(file -> sandbox.checkWrite(file).stream());
     }
 
     static Stream<Path> writtenFiles(ControlPlane control, Predicate<Path> fifoFilter) {
@@ -93,18 +93,18 @@ public final class ServiceChecks {
     }
 
     public List<Finding> examine(Path file, Settings settings) {
-        if (!runs(file)) {
+        if (!usesConfig(file)) {
             return List.of();
         }
         ControlPlane control = settings.control();
         List<Finding> findings = new ArrayList<>(Finding.problems(startupErrors(file, settings)));
-        unwritable(sandbox(), control).forEach(line -> findings.add(warning(line)));
-        notAtBoot("weir", "nothing is forwarded").ifPresent(findings::add);
+        writeErrors(sandbox(), control).forEach(line -> findings.add(warning(line)));
+        warnIfDisabled("weir", "nothing is forwarded").ifPresent(findings::add);
         if (control.vrrpNotifyFifo().isPresent()) {
-            notAtBoot("keepalived", "this host takes no VIP").ifPresent(findings::add);
+            warnIfDisabled("keepalived", "this host takes no VIP").ifPresent(findings::add);
         }
         if (settings.bgp().enabled()) {
-            notAtBoot("bird", "no VIP is announced").ifPresent(findings::add);
+            warnIfDisabled("bird", "no VIP is announced").ifPresent(findings::add);
             commands.run("id", "-nG", property("weir", "User"))
                     .filter(groups -> Stream.of(groups.strip().split(" ")).noneMatch(List.of("bird", "root")::contains))
                     .ifPresent(_ -> findings.add(warning("the service may not query BIRD's sessions:"
@@ -113,7 +113,7 @@ public final class ServiceChecks {
         return findings.isEmpty() ? List.of(good("the service can read its files, and starts at boot")) : findings;
     }
 
-    private Optional<Finding> notAtBoot(String service, String consequence) {
+    private Optional<Finding> warnIfDisabled(String service, String consequence) {
         return property(service, "UnitFileState").equals("disabled")
                 ? Optional.of(warning(service + " does not start at boot, so after a reboot " + consequence
                         + ": systemctl enable " + service))

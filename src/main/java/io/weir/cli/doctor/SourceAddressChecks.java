@@ -52,15 +52,15 @@ final class SourceAddressChecks {
             Endpoint target =
                     backend.configured().orPort(backend.proxy().listen().port());
             for (IpAddress source : SourceUses.heldAddresses(backend.proxy(), desired.settings(), target)) {
-                Optional<String> refusal = tested.add(List.of(source, target)) && receivesReplies(source)
-                        ? refusal(source, target)
+                Optional<String> error = tested.add(List.of(source, target)) && receivesReplies(source)
+                        ? connectError(source, target)
                         : Optional.empty();
                 // The connection from the NAT source address may fail because the backend is down. So report a problem
                 // only if a connection from this host's own address succeeds.
-                if (refusal.isPresent() && Reachability.of(target).isEmpty()) {
+                if (error.isPresent() && Reachability.connectError(target).isEmpty()) {
                     return Optional.of(problem(new Backend(backend.configured(), target, backend.proxy())
                             + " accepts connections from this host, but not from the source address " + source + " ("
-                            + refusal.get() + "): check that the backend's firewall allows " + source
+                            + error.get() + "): check that the backend's firewall allows " + source
                             + ", and that the network routes that address to this host"));
                 }
             }
@@ -76,21 +76,21 @@ final class SourceAddressChecks {
     private boolean receivesReplies(IpAddress source) {
         Settings settings = desired.settings();
         try (RoutingTable routes = new RoutingTable()) {
-            return routes.isOwn(source.bytes())
+            return routes.isLocal(source.bytes())
                     && (settings.addressHook().isEmpty()
                             || new RoutedAddresses(settings.pinPath()).read().contains(source));
         }
     }
 
     /** Returns why the connection failed. Empty if it succeeded, or if no local port was usable for the test. */
-    private Optional<String> refusal(IpAddress source, Endpoint target) {
+    private Optional<String> connectError(IpAddress source, Endpoint target) {
         for (int attempt = 0; attempt < PORT_ATTEMPTS; attempt++) {
             try (Socket socket = new Socket()) {
                 socket.bind(new InetSocketAddress(source.toInetAddress(), 0));
                 if (!hasListener(source, socket.getLocalPort())) {
-                    return Reachability.of(target, socket);
+                    return Reachability.connectError(target, socket);
                 }
-            } catch (IOException unbound) { // for example, a failover has just removed the source address
+            } catch (IOException e) { // for example, a failover has just removed the source address
                 break;
             }
         }

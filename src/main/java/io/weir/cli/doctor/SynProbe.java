@@ -25,7 +25,7 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
 
     private static final int ACK_NUMBER_OFFSET = 8;
     private static final int ROUNDS = 3;
-    private static final Duration ROUND = Duration.ofMillis(500);
+    private static final Duration ROUND_TIMEOUT = Duration.ofMillis(500);
 
     /**
      * Whether the packet is the backend's reply to this probe. The probe tests the backend's route to the client, so
@@ -51,46 +51,46 @@ record SynProbe(IpAddress client, int port, Endpoint backend) {
      * @param probes maps each probe to the interface that leads to its backend. The reply is expected there.
      * @return the interfaces on which each probe's reply arrived; probes without a reply are absent
      */
-    static Map<SynProbe, Set<String>> arrivals(Map<SynProbe, String> probes) {
+    static Map<SynProbe, Set<String>> replyInterfaces(Map<SynProbe, String> probes) {
         Map<SynProbe, Set<String>> arrivals = new HashMap<>();
         int sequence = ThreadLocalRandom.current().nextInt();
         for (Family family : Family.values()) {
-            Map<SynProbe, String> awaited = new HashMap<>(probes);
-            awaited.keySet().removeIf(probe -> probe.client().family() != family);
-            if (awaited.isEmpty()) {
+            Map<SynProbe, String> pending = new HashMap<>(probes);
+            pending.keySet().removeIf(probe -> probe.client().family() != family);
+            if (pending.isEmpty()) {
                 continue;
             }
             // Use one packet socket for all probes, because each such socket must filter all traffic of the host.
             try (PacketTap tap = new PacketTap(TcpSegment.ipHeaderBytes(family) + ACK_NUMBER_OFFSET, sequence + 1)) {
                 for (int round = 0; round < ROUNDS; round++) {
-                    Map<SynProbe, String> sent = Map.copyOf(awaited);
-                    sent.forEach((probe, via) -> probe.send(TcpSegment.SYN, sequence, via));
-                    listen(tap, awaited, arrivals);
+                    Map<SynProbe, String> sent = Map.copyOf(pending);
+                    sent.forEach((probe, nic) -> probe.send(TcpSegment.SYN, sequence, nic));
+                    receive(tap, pending, arrivals);
                     // Abort the handshakes, so that the backends do not retransmit their SYN-ACKs.
-                    sent.forEach((probe, via) -> probe.send(TcpSegment.RST, sequence + 1, via));
+                    sent.forEach((probe, nic) -> probe.send(TcpSegment.RST, sequence + 1, nic));
                 }
             }
         }
         return arrivals;
     }
 
-    private void send(int flags, int sequence, String via) {
-        int index = NetworkInterfaces.index(via).orElse(0);
+    private void send(int flags, int sequence, String nic) {
+        int index = NetworkInterfaces.index(nic).orElse(0);
         new TcpSegment(client, port, backend.address(), backend.port()).send(flags, sequence, index);
     }
 
-    private static void listen(PacketTap tap, Map<SynProbe, String> awaited, Map<SynProbe, Set<String>> arrivals) {
-        long end = System.nanoTime() + ROUND.toNanos();
-        while (!awaited.isEmpty() && end - System.nanoTime() > 0) {
-            tap.next(Duration.ofNanos(end - System.nanoTime())).ifPresent(arrival -> {
-                Optional<SynProbe> answered = awaited.keySet().stream()
+    private static void receive(PacketTap tap, Map<SynProbe, String> pending, Map<SynProbe, Set<String>> arrivals) {
+        long deadline = System.nanoTime() + ROUND_TIMEOUT.toNanos();
+        while (!pending.isEmpty() && deadline - System.nanoTime() > 0) {
+            tap.next(Duration.ofNanos(deadline - System.nanoTime())).ifPresent(arrival -> {
+                Optional<SynProbe> answered = pending.keySet().stream()
                         .filter(probe -> probe.isAnsweredBy(arrival.head()))
                         .findFirst();
-                Optional<String> via = NetworkInterfaces.name(arrival.interfaceIndex());
-                if (answered.isPresent() && via.isPresent()) {
+                Optional<String> nic = NetworkInterfaces.name(arrival.interfaceIndex());
+                if (answered.isPresent() && nic.isPresent()) {
                     arrivals.computeIfAbsent(answered.get(), _ -> new HashSet<>())
-                            .add(via.get());
-                    awaited.remove(answered.get(), via.get());
+                            .add(nic.get());
+                    pending.remove(answered.get(), nic.get());
                 }
             });
         }

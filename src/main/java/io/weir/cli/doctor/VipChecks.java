@@ -4,7 +4,7 @@ import static io.weir.node.host.Finding.good;
 import static io.weir.node.host.Finding.problem;
 import static io.weir.node.host.Finding.warning;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.linux.KernelException;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.BgpStatus;
@@ -19,7 +19,7 @@ import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
-import io.weir.node.host.Obstacles;
+import io.weir.node.host.FilterChecks;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
@@ -38,12 +38,12 @@ import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 
 /** Checks that the VIPs are assigned correctly, either statically to this host or by keepalived. */
-public record VipChecks(Desired desired, List<Held> addresses) {
+public record VipChecks(Desired desired, List<IfAddress> addresses) {
 
-    private static final Duration POLL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /** How many times to poll for an ARP reply. 12 polls take 1.2 s, enough for the kernel to retry once. */
-    private static final int ANSWER_POLLS = 12;
+    private static final int ARP_POLLS = 12;
 
     private static final NetworkdChecks NETWORKD = new NetworkdChecks(Path.of("/"), NetworkInterfaces::index);
     static final KeepalivedHostChecks KEEPALIVED_HOST = new KeepalivedHostChecks(Path.of("/"));
@@ -55,11 +55,11 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 || HeldVips.hasVrrpSocket()
                 || HeldVips.keepalived().isPresent();
         List<Finding> findings = new ArrayList<>();
-        Set<IpAddress> unanswered = unanswered();
+        Set<IpAddress> unresolved = unresolvedVips();
         vips().forEach((vip, proxy) -> {
-            Optional<Held> held = held(vip);
-            if (held.isPresent()) {
-                String link = held.get().interfaceName();
+            Optional<IfAddress> local = findLocal(vip);
+            if (local.isPresent()) {
+                String link = local.get().interfaceName();
                 findings.add(good("this host has " + vip + " of " + proxy.name() + " on " + link));
                 // Check whether systemd-networkd would remove the VIP. Skip this if keepalived's notify FIFO is
                 // configured, because keepalived() then runs the same check.
@@ -69,7 +69,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                 if (fifo().isEmpty() && !HeldVips.hasVrrpSocket()) {
                     NetworkManagerChecks.ofThisHost().of(vip, link).ifPresent(findings::add);
                 }
-            } else if (unanswered.contains(vip)) {
+            } else if (unresolved.contains(vip)) {
                 findings.add(problem(UnansweredAddresses.text(vip)));
             } else if (!mayComeFromVrrp) {
                 findings.add(warning(vip + " of " + proxy.name()
@@ -103,8 +103,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                         Bird.bfdStates(desired.settings().bgp().controlSocket());
                 established.forEach(session -> findings.add(bfd(session.neighbor(), states)));
             }
-        } catch (IOException failed) {
-            findings.add(warning("the state of BFD is not known: " + failed.getMessage()));
+        } catch (IOException e) {
+            findings.add(warning("the state of BFD is not known: " + e.getMessage()));
         }
         vips().forEach((vip, proxy) -> findings.add(
                 announced.contains(new BgpStatus.Vip(vip, Optional.empty()))
@@ -124,19 +124,19 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                                 : "enable BFD on the router, and allow UDP port 3784"));
     }
 
-    private Set<IpAddress> unanswered() {
-        if (PinLock.holder(desired.settings().pinPath()).isEmpty()) {
+    private Set<IpAddress> unresolvedVips() {
+        if (PinLock.holderPid(desired.settings().pinPath()).isEmpty()) {
             return Set.of();
         }
         try {
             HostAddresses host = HostAddresses.read();
-            UnansweredAddresses.ask(vips().keySet(), host);
-            Set<IpAddress> silent = UnansweredAddresses.ask(vips().keySet(), host);
-            for (int i = 0; i < ANSWER_POLLS && !silent.isEmpty(); i++) {
-                LockSupport.parkNanos(POLL.toNanos());
-                silent = UnansweredAddresses.ask(silent, host);
+            UnansweredAddresses.probe(vips().keySet(), host);
+            Set<IpAddress> unresolved = UnansweredAddresses.probe(vips().keySet(), host);
+            for (int i = 0; i < ARP_POLLS && !unresolved.isEmpty(); i++) {
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+                unresolved = UnansweredAddresses.probe(unresolved, host);
             }
-            return silent;
+            return unresolved;
         } catch (KernelException unprivileged) {
             return Set.of();
         }
@@ -163,7 +163,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         }
         KeepalivedFile file = process.map(HeldVips::fileOf).orElseGet(() -> new KeepalivedFile(defaultFile));
         List<Finding> findings = new ArrayList<>(compare(file, vrrp.roles()));
-        findings.addAll(Obstacles.ofThisHost().ofAdverts(file));
+        findings.addAll(FilterChecks.ofThisHost().checkAdverts(file));
         findings.addAll(KEEPALIVED_HOST.selinux(file));
         // Check the scripts and tools only if keepalived's process is visible. A container hides both the process and
         // the host's files.
@@ -190,8 +190,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         }
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {
-            if (!file.instances().containsKey(vip) && held(vip).isEmpty() && !vip.isLoopback()) {
-                findings.add(missing(vip, proxy, file));
+            if (!file.instances().containsKey(vip) && findLocal(vip).isEmpty() && !vip.isLoopback()) {
+                findings.add(missingVip(vip, proxy, file));
             }
         });
         findings.add(warning("weir does not know which host has the VIPs, and weir-vips moves no new VIP: set"
@@ -204,7 +204,7 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     private static Optional<Finding> readiness(KeepalivedFile file) {
-        if (file.tracksReadiness() || !file.isUnderstood()) {
+        if (file.tracksReadiness() || !file.isFullyParsed()) {
             return Optional.empty();
         }
         return Optional.of(warning("no script in " + file.path() + " runs weir-ready, so this host can take the VIPs"
@@ -212,17 +212,17 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     }
 
     private boolean isOnLink(IpAddress vip) {
-        return addresses.stream().anyMatch(held -> held.isNeighbour(vip));
+        return addresses.stream().anyMatch(local -> local.isOnLink(vip));
     }
 
     List<Finding> compare(KeepalivedFile file, Map<String, VipRole> roles) {
         List<Finding> findings = new ArrayList<>();
         vips().forEach((vip, proxy) -> {
-            if (!file.instances().containsKey(vip) && !(file.followsWeir() && isOnLink(vip))) {
-                findings.add(missing(vip, proxy, file));
+            if (!file.instances().containsKey(vip) && !(file.runsWeirVips() && isOnLink(vip))) {
+                findings.add(missingVip(vip, proxy, file));
             }
         });
-        fifo().filter(fifo -> file.isUnderstood() && !file.fifos().contains(fifo))
+        fifo().filter(fifo -> file.isFullyParsed() && !file.fifos().contains(fifo))
                 .ifPresent(fifo ->
                         findings.add(warning("keepalived does not report its VRRP state to weir: add 'vrrp_notify_fifo "
                                 + fifo + "' to global_defs in " + file.path() + ", and restart keepalived")));
@@ -252,13 +252,13 @@ public record VipChecks(Desired desired, List<Held> addresses) {
                         + " to global_defs in " + file.path() + " on each node, and restart keepalived"));
     }
 
-    private Finding missing(IpAddress vip, Proxy proxy, KeepalivedFile file) {
-        String what = "the VIP " + vip + " of " + proxy.name();
-        if (!file.isUnderstood()) {
-            return warning(what + " is not found in " + file.path()
+    private Finding missingVip(IpAddress vip, Proxy proxy, KeepalivedFile file) {
+        String subject = "the VIP " + vip + " of " + proxy.name();
+        if (!file.isFullyParsed()) {
+            return warning(subject + " is not found in " + file.path()
                     + ", whose variables and conditions weir does not expand: check that a virtual_ipaddress lists it");
         }
-        String text = what + " is missing in " + file.path()
+        String text = subject + " is missing in " + file.path()
                 + ", so it does not move: add it to virtual_ipaddress on each node, and restart keepalived";
         return isOnLink(vip) ? problem(text) : warning(text + ", unless it is routed to an address that moves");
     }
@@ -266,13 +266,13 @@ public record VipChecks(Desired desired, List<Held> addresses) {
     private Optional<Finding> misplaced(IpAddress address, String instance, VipRole role) {
         String state = " although its VRRP instance " + instance + " is " + role.word();
         if (role instanceof VipRole.Master) {
-            return held(address).isPresent()
+            return findLocal(address).isPresent()
                     ? Optional.empty()
                     : Optional.of(problem("this host lacks " + address + state + ": systemctl restart keepalived"));
         }
         String conflict = "this host has " + address + state + ", so two hosts answer for it: ip address del ";
-        return held(address)
-                .map(held -> problem(conflict + held.text() + ", and remove it from the network configuration"));
+        return findLocal(address)
+                .map(local -> problem(conflict + local.text() + ", and remove it from the network configuration"));
     }
 
     private Map<IpAddress, Proxy> vips() {
@@ -281,8 +281,8 @@ public record VipChecks(Desired desired, List<Held> addresses) {
         return vips;
     }
 
-    private Optional<Held> held(IpAddress address) {
-        return addresses.stream().filter(held -> held.address().equals(address)).findFirst();
+    private Optional<IfAddress> findLocal(IpAddress address) {
+        return addresses.stream().filter(local -> local.address().equals(address)).findFirst();
     }
 
     private Optional<Path> fifo() {

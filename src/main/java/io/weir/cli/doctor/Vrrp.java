@@ -1,6 +1,6 @@
 package io.weir.cli.doctor;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
 import io.weir.model.Proxy;
@@ -26,18 +26,18 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         boolean isUsed = desired.settings().control().vrrpNotifyFifo().isPresent();
         return new Vrrp(
                 isUsed,
-                isUsed && PinLock.holder(pins).isPresent() ? VipWatch.lastKnown(RuntimeFile.ROLES.of(pins)) : Map.of());
+                isUsed && PinLock.holderPid(pins).isPresent() ? VipWatch.lastKnown(RuntimeFile.ROLES.of(pins)) : Map.of());
     }
 
     boolean isBackupOfAll() {
         return !roles.isEmpty() && roles.values().stream().allMatch(VipRole.Backup.class::isInstance);
     }
 
-    boolean standsBy(Proxy proxy, List<Held> addresses) {
+    boolean isBackupFor(Proxy proxy, List<IfAddress> addresses) {
         Optional<IpAddress> vip = proxy.listen().address();
         boolean lacksVip =
-                vip.isPresent() && addresses.stream().map(Held::address).noneMatch(vip.get()::equals);
-        boolean isNoMaster = !roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance);
-        return isUsed && (lacksVip || isNoMaster);
+                vip.isPresent() && addresses.stream().map(IfAddress::address).noneMatch(vip.get()::equals);
+        boolean isNotMaster = !roles.isEmpty() && roles.values().stream().noneMatch(VipRole.Master.class::isInstance);
+        return isUsed && (lacksVip || isNotMaster);
     }
 }

@@ -35,26 +35,26 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public List<Change> reload() {
-        ReloadRecord.Entry entry = Failures.of(this::sendReloadSignal).orElseThrow(this::noNodeRuns);
+        ReloadRecord.Entry entry = Failures.of(this::sendReloadSignal).orElseThrow(this::noNodeError);
         ReloadCounts.Result result = entry.result().orElseThrow();
-        if (!result.isGood()) {
+        if (!result.isSuccess()) {
             throw new CommandFailure(
                     result == ReloadCounts.Result.REFUSED ? ExitCode.USAGE : ExitCode.FAILED, entry.lines());
         }
         return entry.changes();
     }
 
-    private CommandFailure noNodeRuns() {
+    private CommandFailure noNodeError() {
         return CommandFailure.unreachable(
                 "no weir runs on " + pinPath + ": start it with 'weir run', or name the place with --pin-path");
     }
 
     @Override
-    public List<Change> difference(Desired wanted) {
-        if (PinLock.holder(pinPath).isEmpty()) {
-            throw noNodeRuns();
+    public List<Change> diff(Desired desired) {
+        if (PinLock.holderPid(pinPath).isEmpty()) {
+            throw noNodeError();
         }
-        return Failures.ofConfig(() -> RunningConfig.fromRecord(pinPath).changesTo(wanted));
+        return Failures.ofConfig(() -> RunningConfig.fromRecord(pinPath).changesTo(desired));
     }
 
     private Optional<ReloadRecord.Entry> sendReloadSignal() {
@@ -71,7 +71,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
         return Failures.of(() -> {
             // If the node is running, acquire() fails, and the operator will stop the node. But the VIPs must be moved
             // away before the node stops, so report any VIPs first.
-            if (!force && PinLock.holder(pinPath).isPresent()) {
+            if (!force && PinLock.holderPid(pinPath).isPresent()) {
                 requireNoVips();
             }
             try (PinLock _ = PinLock.acquire(pinPath)) {
@@ -79,16 +79,16 @@ record LocalPins(Path pinPath) implements PinnedNode {
                     requireNoVips();
                 }
                 new Announcements(pinPath).withdraw();
-                List<String> done = Detach.everythingUnder(pinPath);
+                List<String> messages = Detach.everythingUnder(pinPath);
                 new ReloadRecord(ReloadRecord.of(pinPath)).remove(); // a killed node leaves this file behind
                 RuntimeFile.removeAfterDetach(pinPath);
-                return done;
+                return messages;
             }
         });
     }
 
     private void requireNoVips() {
-        List<String> vips = HeldVips.under(pinPath);
+        List<String> vips = HeldVips.read(pinPath);
         if (!vips.isEmpty()) {
             throw new IllegalStateException("this host has VIPs by VRRP (" + String.join(", ", vips)
                     + "), and their connections would end with the data path: run 'weir standby' or stop keepalived first, so that they"
@@ -105,7 +105,7 @@ record LocalPins(Path pinPath) implements PinnedNode {
 
     @Override
     public StatusView status() {
-        return read(pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.elsewhere()));
+        return read(pinned -> PinnedStatus.of(pinPath, pinned.read(), pinned.counters(), pinned.otherNamespaceHint()));
     }
 
     @Override
@@ -116,11 +116,11 @@ record LocalPins(Path pinPath) implements PinnedNode {
         });
     }
 
-    private <T> T read(Function<PinnedDataplane, T> view) {
+    private <T> T read(Function<PinnedDataplane, T> reader) {
         return Failures.of(() -> {
             try (PinnedDataplane pinned = PinnedDataplane.open(pinPath)
-                    .orElseThrow(() -> CommandFailure.unreachable(DataPathLocations.absence(pinPath)))) {
-                return view.apply(pinned);
+                    .orElseThrow(() -> CommandFailure.unreachable(DataPathLocations.missingMessage(pinPath)))) {
+                return reader.apply(pinned);
             }
         });
     }

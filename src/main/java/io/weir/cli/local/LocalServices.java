@@ -36,7 +36,7 @@ import io.weir.node.Node;
 import io.weir.node.RunRequest;
 import io.weir.node.host.CarrierThreadWatch;
 import io.weir.node.host.Finding;
-import io.weir.node.host.HostObstacles;
+import io.weir.node.host.HostProblems;
 import io.weir.node.host.WarmUp;
 import io.weir.node.peers.StoredRevisions;
 import io.weir.node.reload.NodeFile;
@@ -59,14 +59,14 @@ import java.util.stream.Stream;
 public final class LocalServices implements CommandServices {
 
     private final WarmUp warmUp = new WarmUp();
-    private final Map<Desired, TrialLoad> trials = new IdentityHashMap<>();
+    private final Map<Desired, TrialLoad> loadResults = new IdentityHashMap<>();
 
     /** One warning for each client allow list or deny list whose file was unusable at startup. */
     private List<String> listWarnings = List.of();
 
     @Override
-    public void expectStart() {
-        warmUp.begin();
+    public void preload() {
+        warmUp.start();
     }
 
     @Override
@@ -76,73 +76,73 @@ public final class LocalServices implements CommandServices {
 
     @Override
     public Configuration loadForStart(Path file) {
-        NodeFile read = Failures.ofConfig(() -> NodeFile.atStart(file));
-        listWarnings = read.listWarnings();
-        return configuration(read.content(), read.listWarnings());
+        NodeFile loaded = Failures.ofConfig(() -> NodeFile.atStart(file));
+        listWarnings = loaded.listWarnings();
+        return configuration(loaded.content(), loaded.listWarnings());
     }
 
-    private Configuration configuration(ConfigFile read, List<String> moreWarnings) {
+    private Configuration configuration(ConfigFile loaded, List<String> moreWarnings) {
         warmUp.await();
-        var warnings = Stream.concat(read.warnings().stream(), moreWarnings.stream());
+        var warnings = Stream.concat(loaded.warnings().stream(), moreWarnings.stream());
         return new Configuration(
-                read.desired(), refusals(read), warnings.toList(), read.notes(), () -> unusableFiles(read));
+                loaded.desired(), refusals(loaded), warnings.toList(), loaded.notes(), () -> unusableFiles(loaded));
     }
 
     @Override
     public Configuration check(Path file) {
-        Configuration read = Failures.ofConfig(() -> nextStart(file));
-        Optional<String> shortage = TrialPlan.shortage(read.desired());
-        if (shortage.isPresent()) {
+        Configuration loaded = Failures.ofConfig(() -> loadEffective(file));
+        Optional<String> error = TrialPlan.capacityError(loaded.desired());
+        if (error.isPresent()) {
             throw new CommandFailure(
-                    ExitCode.USAGE, read.withShortage(shortage.get()).refusals());
+                    ExitCode.USAGE, loaded.withCapacityError(error.get()).errors());
         }
-        return withHostNameWarnings(read);
+        return withHostNameWarnings(loaded);
     }
 
     @Override
     public Map<Integer, String> errors(String text) {
         try {
-            return TrialPlan.shortage(ConfigFile.read(text, "").runnable())
-                    .map(shortage -> Map.of(0, shortage))
+            return TrialPlan.capacityError(ConfigFile.read(text, "").runnable())
+                    .map(error -> Map.of(0, error))
                     .orElse(Map.of());
-        } catch (ConfigException wrong) {
+        } catch (ConfigException e) {
             Map<Integer, String> errors = new LinkedHashMap<>();
-            wrong.errors().forEach(error -> errors.putIfAbsent(error.line(), error.message()));
+            e.errors().forEach(error -> errors.putIfAbsent(error.line(), error.message()));
             return errors;
         }
     }
 
     /** Like {@link #check}, but returns a capacity error in the result instead of throwing it. */
     Configuration loadForDoctor(Path file) {
-        Configuration read = Failures.ofConfig(() -> nextStart(file));
-        return TrialPlan.shortage(read.desired()).map(read::withShortage).orElseGet(() -> withHostNameWarnings(read));
+        Configuration loaded = Failures.ofConfig(() -> loadEffective(file));
+        return TrialPlan.capacityError(loaded.desired()).map(loaded::withCapacityError).orElseGet(() -> withHostNameWarnings(loaded));
     }
 
     /** Returns the configuration that the node would run after its next start, which may be a stored revision. */
-    private Configuration nextStart(Path file) {
-        Configuration own = load(file);
-        Desired desired = own.desired();
+    private Configuration loadEffective(Path file) {
+        Configuration local = load(file);
+        Desired desired = local.desired();
         if (desired.settings().revisions()) {
-            return hasStoredRevision(desired.settings()) ? withRevision(own, file) : own;
+            return hasStoredRevision(desired.settings()) ? withRevision(local, file) : local;
         }
         return Files.isRegularFile(file) && !StoredList.usedBy(desired).isEmpty()
-                ? own.with(desired, NodeFile.atStart(file).listWarnings(), List.of())
-                : own;
+                ? local.with(desired, NodeFile.atStart(file).listWarnings(), List.of())
+                : local;
     }
 
-    private static Configuration withRevision(Configuration own, Path file) {
+    private static Configuration withRevision(Configuration local, Path file) {
         try {
-            StoredRevisions stored = StoredRevisions.of(own.desired(), Optional.of(file));
+            StoredRevisions stored = StoredRevisions.of(local.desired(), Optional.of(file));
             List<String> notes = stored.revision().stream()
                     .map(revision ->
                             "the node starts with revision " + revision.header().number() + ", which was checked")
                     .toList();
-            return own.with(stored.desired(), stored.listWarnings(), notes);
-        } catch (IllegalStateException unusable) {
-            if (!(unusable.getCause() instanceof AccessDeniedException)) {
-                throw CommandFailure.usage(String.valueOf(unusable.getMessage()), unusable);
+            return local.with(stored.desired(), stored.listWarnings(), notes);
+        } catch (IllegalStateException e) {
+            if (!(e.getCause() instanceof AccessDeniedException)) {
+                throw CommandFailure.usage(String.valueOf(e.getMessage()), e);
             }
-            return own.with(own.desired(), List.of("only the file was checked: " + unusable.getMessage()), List.of());
+            return local.with(local.desired(), List.of("only the file was checked: " + e.getMessage()), List.of());
         }
     }
 
@@ -152,10 +152,10 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public Desired served(Desired own, Path file) {
-        return own.settings().revisions()
-                ? Failures.of(() -> StoredRevisions.of(own, Optional.of(file))).desired()
-                : own;
+    public Desired effectiveConfig(Desired local, Path file) {
+        return local.settings().revisions()
+                ? Failures.of(() -> StoredRevisions.of(local, Optional.of(file))).desired()
+                : local;
     }
 
     @Override
@@ -164,46 +164,46 @@ public final class LocalServices implements CommandServices {
         Cluster.Seed seed;
         try {
             seed = ClusterKeys.seed(hasPort ? node : new Cluster.Seed(node, Cluster.DEFAULT.bindPort()).toString());
-        } catch (IllegalArgumentException invalid) {
+        } catch (IllegalArgumentException e) {
             throw CommandFailure.usage(
-                    "--join: " + invalid.getMessage() + "; write it as 'weir cluster invite' prints it", invalid);
+                    "--join: " + e.getMessage() + "; write it as 'weir cluster invite' prints it", e);
         }
         return Failures.of(() -> new String(Invitations.fetch(PeerAddress.of(seed), token), StandardCharsets.UTF_8));
     }
 
-    private static Configuration withHostNameWarnings(Configuration read) {
-        List<String> warnings = TrialPlan.shortageWithNames(read.desired()).stream()
+    private static Configuration withHostNameWarnings(Configuration loaded) {
+        List<String> warnings = TrialPlan.errorWithNames(loaded.desired()).stream()
                 .map(line -> "'weir run' would refuse it if each host name had an address of its own: " + line)
                 .toList();
-        return read.with(read.desired(), warnings, List.of());
+        return loaded.with(loaded.desired(), warnings, List.of());
     }
 
-    private static List<String> refusals(ConfigFile read) {
+    private static List<String> refusals(ConfigFile loaded) {
         try {
-            read.runnable();
+            loaded.runnable();
             return List.of();
         } catch (ConfigException e) {
             return e.lines();
         }
     }
 
-    private static List<String> unusableFiles(ConfigFile read) {
-        Map<String, String> unusable = HostRequirements.unusableFiles(read.desired());
-        return unusable.isEmpty() ? List.of() : read.wrong(unusable).lines();
+    private static List<String> unusableFiles(ConfigFile loaded) {
+        Map<String, String> errors = HostRequirements.unusableFiles(loaded.desired());
+        return errors.isEmpty() ? List.of() : loaded.wrong(errors).lines();
     }
 
     @Override
     public List<String> missingOnHost(Desired desired) {
-        List<String> missing = new ArrayList<>(programs(desired).stoppers());
-        missing.addAll(programs(desired).losses());
+        List<String> missing = new ArrayList<>(testLoad(desired).fatalErrors());
+        missing.addAll(testLoad(desired).warnings());
         missing.addAll(HostRequirements.missing(desired));
-        missing.addAll(new ServiceChecks().obstacles(desired.settings()));
+        missing.addAll(new ServiceChecks().accessProblems(desired.settings()));
         return missing;
     }
 
     @Override
     public List<String> risksOnHost(Desired desired) {
-        return HostObstacles.exposures(desired);
+        return HostProblems.setupWarnings(desired);
     }
 
     @Override
@@ -212,24 +212,24 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public List<String> stopsService(Path file, Desired desired) {
+    public List<String> startupErrors(Path file, Desired desired) {
         ServiceChecks service = new ServiceChecks();
-        if (!service.runs(file)) {
+        if (!service.usesConfig(file)) {
             return List.of();
         }
-        List<String> errors = new ArrayList<>(programs(desired).stoppers());
+        List<String> errors = new ArrayList<>(testLoad(desired).fatalErrors());
         errors.addAll(HostRequirements.startupErrors(desired));
         errors.addAll(service.startupErrors(file, desired.settings()));
         return errors;
     }
 
     @Override
-    public List<String> refusedByReload(Path file, boolean isReplacement) {
+    public List<String> reloadErrors(Path file, boolean isReplacement) {
         return ReloadForecast.refusals(file, isReplacement);
     }
 
-    private TrialLoad programs(Desired desired) {
-        return trials.computeIfAbsent(desired, HostRequirements::programs);
+    private TrialLoad testLoad(Desired desired) {
+        return loadResults.computeIfAbsent(desired, HostRequirements::testLoad);
     }
 
     @Override
@@ -269,23 +269,23 @@ public final class LocalServices implements CommandServices {
     private static Node startNode(RunRequest request) {
         try {
             return Node.start(request.desired(), request.file());
-        } catch (RefusedException refused) {
-            Optional<Path> again = request.file().filter(Files::isRegularFile); // a pipe cannot be read a second time
-            if (refused.hosts().isEmpty() || again.isEmpty()) {
-                throw refused;
+        } catch (RefusedException e) {
+            Optional<Path> input = request.file().filter(Files::isRegularFile); // a pipe cannot be read a second time
+            if (e.hosts().isEmpty() || input.isEmpty()) {
+                throw e;
             }
-            ConfigFile file = NodeFile.atStart(again.get()).content();
-            Map<String, String> wrong = new LinkedHashMap<>();
+            ConfigFile file = NodeFile.atStart(input.get()).content();
+            Map<String, String> errors = new LinkedHashMap<>();
             file.hosts().forEach((path, host) -> {
-                if (refused.hosts().containsKey(host)) {
+                if (e.hosts().containsKey(host)) {
                     String advice = TargetSource.parse(host).isPresent() ? "" : "; correct the name, or add it to DNS";
-                    wrong.put(path, refused.hosts().get(host) + advice);
+                    errors.put(path, e.hosts().get(host) + advice);
                 }
             });
-            throw wrong.isEmpty()
-                    ? refused
+            throw errors.isEmpty()
+                    ? e
                     : new CommandFailure(
-                            Failures.exitCode(refused), file.wrong(wrong).lines());
+                            Failures.exitCode(e), file.wrong(errors).lines());
         }
     }
 
@@ -300,7 +300,7 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public void writeShared(Path file, String text) {
+    public void writeConfig(Path file, String text) {
         SetupHost.writeShared(file, text);
     }
 
@@ -320,7 +320,7 @@ public final class LocalServices implements CommandServices {
     }
 
     @Override
-    public List<Finding> examine(Path config) {
+    public List<Finding> diagnose(Path config) {
         return new Doctor(network(), PermissionAdvice.mayReadMaps()).examine(config, () -> loadForDoctor(config));
     }
 }

@@ -19,13 +19,13 @@ public final class PackageFiles {
     /** @param arguments the output directory, followed by the path of the template for weir.edn */
     public static void main(String[] arguments) throws IOException {
         Path directory = Files.createDirectories(Path.of(arguments[0]));
-        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
-        Cli cli = new Cli(new LocalServices(), nowhere, nowhere);
+        PrintWriter nullWriter = new PrintWriter(Writer.nullWriter());
+        Cli cli = new Cli(new LocalServices(), nullWriter, nullWriter);
         for (Map.Entry<String, String> page : cli.manualPages().entrySet()) {
             Files.writeString(directory.resolve(page.getKey() + ".8"), page.getValue());
         }
         Files.writeString(directory.resolve("weir.bash"), cli.bashCompletion());
-        Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + explanation());
+        Files.writeString(directory.resolve("weir.edn"), Files.readString(Path.of(arguments[1])) + keyReference());
         Files.writeString(directory.resolve("weir.edn.5"), manualPage());
         Files.writeString(directory.resolve("tables"), AbiCheck.hash() + "\n");
     }
@@ -38,20 +38,20 @@ public final class PackageFiles {
         KeyTable.all().forEach((heading, rows) -> {
             page.append(".SH ").append(heading).append('\n');
             for (var row : rows) {
-                ManualPages.item(page, ManualPages.bold(row.key()), row.meaning() + " (" + row.missing() + ")");
+                ManualPages.item(page, ManualPages.bold(row.key()), row.meaning() + " (" + row.defaultText() + ")");
             }
         });
         return page + ".SH FILES\n/etc/weir/weir.edn\n.br\n/usr/share/doc/weir/docs/configuration.md\n"
                 + ".SH SEE ALSO\n.BR weir (8)\n";
     }
 
-    static String explanation() {
+    static String keyReference() {
         StringBuilder text = new StringBuilder();
         KeyTable.all().forEach((heading, rows) -> {
             text.append(";;\n;; ").append(heading).append('\n');
             int width = rows.stream().mapToInt(row -> row.key().length()).max().orElse(0);
             for (var row : rows) {
-                String meaning = row.meaning() + " (" + row.missing() + ")";
+                String meaning = row.meaning() + " (" + row.defaultText() + ")";
                 text.append((";;   %-" + width + "s  %s\n").formatted(row.key(), meaning.replace("`", "")));
             }
         });

@@ -24,20 +24,20 @@ public final class ConnectionPrinter {
     private final Column vip = new Column("VIP", false, ConnectionView::vip);
     private final Column proxy = optional("PROXY", ConnectionView::proxy);
     private final List<Column> columns = List.of(
-            new Column("PROTO", false, row -> TextFormat.word(row.protocol())),
+            new Column("PROTO", false, row -> TextFormat.label(row.protocol())),
             new Column("CLIENT", false, ConnectionView::client),
             vip,
             proxy,
             optional("SOURCE", ConnectionView::source),
             new Column("TARGET", false, row -> row.target().orElse("-")),
-            new Column("STATE", false, row -> TextFormat.word(row.state())),
+            new Column("STATE", false, row -> TextFormat.label(row.state())),
             new Column("AGE s", true, row -> String.valueOf(row.ageSec())),
             new Column("IDLE s", true, row -> String.valueOf(row.idleSec())),
             bytes("TO", ConnectionView::bytesForward),
             bytes("FROM", ConnectionView::bytesReverse),
             new Column("SNI ROUTE", false, ConnectionPrinter::sniRoute).onlyIf(ConnectionView::helloRead));
-    private Column[] shown = {};
-    private long printed;
+    private Column[] shownColumns = {};
+    private long rowCount;
 
     private static final class Column {
         final String heading;
@@ -94,8 +94,8 @@ public final class ConnectionPrinter {
         return row.helloRead() ? row.sniRoute().orElse("-") : "";
     }
 
-    public long printed() {
-        return printed;
+    public long rowCount() {
+        return rowCount;
     }
 
     public boolean isJson() {
@@ -108,21 +108,21 @@ public final class ConnectionPrinter {
             return printJson(rows);
         }
         printLines(cells(rows.toArray(ConnectionView[]::new)));
-        printed += rows.size();
+        rowCount += rows.size();
         return !out.checkError();
     }
 
     /** Returns false if the output is closed. */
     public boolean printJson(Iterable<?> rows) {
         StringBuilder text = new StringBuilder();
-        rows.forEach(row -> text.append(printed++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
+        rows.forEach(row -> text.append(rowCount++ == 0 ? "[ " : ", ").append(CliJson.write(row)));
         out.print(text);
         return !out.checkError();
     }
 
     public void finish() {
         if (json) {
-            out.println(printed == 0 ? "[ ]" : " ]");
+            out.println(rowCount == 0 ? "[ ]" : " ]");
         }
     }
 
@@ -133,16 +133,16 @@ public final class ConnectionPrinter {
             }
         }
         vip.visible = !proxy.visible; // rows read from the BPF maps have no proxy name, so show their VIP
-        Column[] wanted = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
+        Column[] needed = columns.stream().filter(column -> column.visible).toArray(Column[]::new);
         List<String[]> lines = new ArrayList<>();
-        if (!Arrays.equals(wanted, shown)) {
-            shown = wanted;
-            lines.add(Arrays.stream(shown).map(column -> column.heading).toArray(String[]::new));
+        if (!Arrays.equals(needed, shownColumns)) {
+            shownColumns = needed;
+            lines.add(Arrays.stream(shownColumns).map(column -> column.heading).toArray(String[]::new));
         }
         for (ConnectionView row : rows) {
-            String[] cells = new String[shown.length];
+            String[] cells = new String[shownColumns.length];
             for (int i = 0; i < cells.length; i++) {
-                cells[i] = shown[i].textOf(row);
+                cells[i] = shownColumns[i].textOf(row);
             }
             lines.add(cells);
         }
@@ -151,18 +151,18 @@ public final class ConnectionPrinter {
 
     /** Copies the cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
-        int width = Arrays.stream(shown).mapToInt(column -> column.width + GAP).sum();
+        int width = Arrays.stream(shownColumns).mapToInt(column -> column.width + GAP).sum();
         char[] blank = " ".repeat(width).toCharArray();
         char[] text = new char[lines.size() * blank.length];
         int end = 0;
         for (String[] cells : lines) {
             int start = end;
             System.arraycopy(blank, 0, text, start, blank.length);
-            for (int i = 0, left = start; i < cells.length; left += shown[i++].width + GAP) {
+            for (int i = 0, left = start; i < cells.length; left += shownColumns[i++].width + GAP) {
                 int length = cells[i].length();
-                int at = shown[i].numeric ? left + shown[i].width - length : left;
-                cells[i].getChars(0, length, text, at);
-                end = length == 0 ? end : at + length;
+                int offset = shownColumns[i].numeric ? left + shownColumns[i].width - length : left;
+                cells[i].getChars(0, length, text, offset);
+                end = length == 0 ? end : offset + length;
             }
             text[end++] = '\n';
         }

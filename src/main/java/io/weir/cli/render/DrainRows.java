@@ -16,7 +16,7 @@ public final class DrainRows {
             table.row(
                     drain.targetId(),
                     drain.proxyName(),
-                    TextFormat.word(drain.status()),
+                    TextFormat.label(drain.status()),
                     drain.currentConnections(),
                     drain.initialConnections(),
                     TextFormat.duration(drain.elapsedMs()),

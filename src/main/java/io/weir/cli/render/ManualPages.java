@@ -49,9 +49,9 @@ public record ManualPages(CommandLine program) {
     private String page(String name, CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         StringBuilder page = new StringBuilder();
-        page.append(".TH %s 8 \"\" \"%s\"\n".formatted(name.toUpperCase(Locale.ROOT), text(Version.text())));
-        page.append(".SH NAME\n%s \\- %s\n".formatted(name, text(summary(spec).replaceFirst("\\.$", ""))));
-        page.append(".SH SYNOPSIS\n.nh\n.ad l\n%s\n.ad b\n.hy\n".formatted(text(synopsis(command))));
+        page.append(".TH %s 8 \"\" \"%s\"\n".formatted(name.toUpperCase(Locale.ROOT), escape(Version.text())));
+        page.append(".SH NAME\n%s \\- %s\n".formatted(name, escape(summary(spec).replaceFirst("\\.$", ""))));
+        page.append(".SH SYNOPSIS\n.nh\n.ad l\n%s\n.ad b\n.hy\n".formatted(escape(synopsis(command))));
         page.append(".SH DESCRIPTION\n").append(paragraphs(spec.usageMessage().description()));
         section(page, "OPTIONS", spec.options().stream().filter(option -> !option.hidden()), ManualPages::names);
         section(page, "ARGUMENTS", spec.positionalParameters().stream(), ArgSpec::paramLabel);
@@ -66,14 +66,14 @@ public record ManualPages(CommandLine program) {
             page.append(".SH FILES\n");
             FILES.lines()
                     .map(line -> line.split(" {2}"))
-                    .forEach(file -> item(page, "\\fI" + text(file[0]) + "\\fR", file[1]));
+                    .forEach(file -> item(page, "\\fI" + escape(file[0]) + "\\fR", file[1]));
         }
         return page + ".SH SEE ALSO\n" + (command == program ? otherPages() : ".BR weir (8)") + "\n";
     }
 
     private String otherPages() {
         return commands()
-                .map(subcommand -> ".BR " + text(name(subcommand)) + " (8)")
+                .map(subcommand -> ".BR " + escape(name(subcommand)) + " (8)")
                 .collect(Collectors.joining(",\n", ".BR weir.edn (5),\n", ""));
     }
 
@@ -87,11 +87,11 @@ public record ManualPages(CommandLine program) {
     }
 
     public static String bold(String plain) {
-        return "\\fB" + text(plain) + "\\fR";
+        return "\\fB" + escape(plain) + "\\fR";
     }
 
     public static void item(StringBuilder page, String name, String description) {
-        page.append(".TP\n").append(name).append('\n').append(text(description)).append('\n');
+        page.append(".TP\n").append(name).append('\n').append(escape(description)).append('\n');
     }
 
     private static String names(OptionSpec option) {
@@ -117,13 +117,13 @@ public record ManualPages(CommandLine program) {
                 isIndented = !isIndented;
                 page.append(isIndented ? ".nf\n" : ".fi\n");
             }
-            page.append(line.isBlank() ? ".PP" : text(line)).append('\n');
+            page.append(line.isBlank() ? ".PP" : escape(line)).append('\n');
         }
         return page.append(isIndented ? ".fi\n" : "").toString();
     }
 
     /** Escapes text for man(7), so that hyphens stay ASCII and no line is read as a roff request. */
-    static String text(String plain) {
+    static String escape(String plain) {
         String escaped = Ansi.OFF
                 .string(plain)
                 .replace("\\", "\\e")

@@ -43,9 +43,9 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
                 return Optional.empty();
             }
             return Optional.of("this node is the backup: the traffic is on the other node, so run this command there");
-        } catch (CommandFailure failed) {
-            if (failed.exitCode() == ExitCode.UNREACHABLE) {
-                throw failed; // give up now, because the next request would only time out too
+        } catch (CommandFailure e) {
+            if (e.exitCode() == ExitCode.UNREACHABLE) {
+                throw e; // give up now, because the next request would only time out too
             }
             return Optional.empty(); // the command's next request will hit the same error and report it
         }
@@ -93,7 +93,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         if (verbose) {
             Table interfaces = new Table("INTERFACE", "ATTACHED", "WHY");
             for (var row : node.interfaces()) {
-                interfaces.row(row.name(), row.mode().map(TextFormat::word).orElse("no"), row.why());
+                interfaces.row(row.name(), row.mode().map(TextFormat::label).orElse("no"), row.why());
             }
             interfaces.printSection(out);
         }
@@ -107,8 +107,8 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         }
         List<String> printed = node.outages().stream().map(OutageView::message).toList();
         node.obstacles().stream()
-                .filter(obstacle -> !printed.contains(obstacle))
-                .forEach(obstacle -> out.println("warning: " + obstacle));
+                .filter(warning -> !printed.contains(warning))
+                .forEach(warning -> out.println("warning: " + warning));
         node.interfaces().stream()
                 .filter(row -> !node.attachedInterfaces().contains(row.name()))
                 .forEach(row -> out.println("warning: " + row.name() + " is not attached: " + row.why()));
@@ -139,7 +139,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
         Table circuits = new Table("CIRCUIT OF", "PROXY", "STATE", "SINCE", "WHY");
         for (CircuitView row : summary.circuits()) {
             String since = TextFormat.duration(row.sinceMs());
-            circuits.row(row.targetId(), row.proxyName(), TextFormat.word(row.state()), since, row.why());
+            circuits.row(row.targetId(), row.proxyName(), TextFormat.label(row.state()), since, row.why());
         }
         circuits.printSection(out);
         if (!drains.isEmpty()) {
@@ -154,7 +154,7 @@ public record NodeStatus(String url, StatusView node, PoolsView summary, List<Dr
             target.originalWeight(),
             target.effectiveWeight(),
             target.active().isPresent() ? target.active().get() : "-",
-            target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.word(target.status())),
+            target.forced().map(up -> up ? "forced up" : "forced down").orElse(TextFormat.label(target.status())),
             target.reason()
         };
     }

@@ -17,14 +17,14 @@ import java.util.Set;
 /** Writes Ethernet frames as pcapng (draft-ietf-opsawg-pcapng), unbuffered so that the file is always readable. */
 public final class PcapFile implements AutoCloseable {
 
-    private static final int SECTION = 0x0a0d0d0a;
-    private static final int INTERFACE = 1;
-    private static final int PACKET = 6;
-    private static final int BYTE_ORDER = 0x1a2b3c4d;
+    private static final int SECTION_BLOCK = 0x0a0d0d0a;
+    private static final int INTERFACE_BLOCK = 1;
+    private static final int PACKET_BLOCK = 6;
+    private static final int BYTE_ORDER_MAGIC = 0x1a2b3c4d;
     private static final int VERSION_1_0 = 0x0001_0000;
-    private static final short ETHERNET = 1;
-    private static final short COMMENT = 1;
-    private static final short FLAGS = 2;
+    private static final short LINKTYPE_ETHERNET = 1;
+    private static final short OPT_COMMENT = 1;
+    private static final short OPT_FLAGS = 2;
 
     private final FileChannel file;
 
@@ -35,30 +35,30 @@ public final class PcapFile implements AutoCloseable {
                 Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         ByteBuffer section = ByteBuffer.allocate(16);
-        block(SECTION, section.putInt(BYTE_ORDER).putInt(VERSION_1_0).putLong(-1));
+        writeBlock(SECTION_BLOCK, section.putInt(BYTE_ORDER_MAGIC).putInt(VERSION_1_0).putLong(-1));
         ByteBuffer link = ByteBuffer.allocate(8);
-        block(INTERFACE, link.putShort(ETHERNET).putShort((short) 0).putInt(0));
+        writeBlock(INTERFACE_BLOCK, link.putShort(LINKTYPE_ETHERNET).putShort((short) 0).putInt(0));
     }
 
     /** Writes one frame. {@code head} is the captured start of the frame, and {@code length} is its full length. */
     public void write(Instant time, byte[] head, int length, boolean isInbound, String comment) throws IOException {
         byte[] text = comment.getBytes(StandardCharsets.UTF_8);
-        ByteBuffer body = ByteBuffer.allocate(20 + padded(head) + 4 + padded(text) + 8 + 4)
+        ByteBuffer body = ByteBuffer.allocate(20 + paddedLength(head) + 4 + paddedLength(text) + 8 + 4)
                 .putInt(0)
                 .putLong(ChronoUnit.MICROS.between(Instant.EPOCH, time))
                 .putInt(head.length)
                 .putInt(length)
-                .put(Arrays.copyOf(head, padded(head)));
-        body.putShort(COMMENT).putShort((short) text.length).put(Arrays.copyOf(text, padded(text)));
-        body.putShort(FLAGS).putShort((short) 4).putInt(isInbound ? 1 : 2);
-        block(PACKET, body.putInt(0)); // the end of the options
+                .put(Arrays.copyOf(head, paddedLength(head)));
+        body.putShort(OPT_COMMENT).putShort((short) text.length).put(Arrays.copyOf(text, paddedLength(text)));
+        body.putShort(OPT_FLAGS).putShort((short) 4).putInt(isInbound ? 1 : 2);
+        writeBlock(PACKET_BLOCK, body.putInt(0)); // the end of the options
     }
 
-    private static int padded(byte[] bytes) {
+    private static int paddedLength(byte[] bytes) {
         return (bytes.length + 3) & ~3;
     }
 
-    private void block(int type, ByteBuffer body) throws IOException {
+    private void writeBlock(int type, ByteBuffer body) throws IOException {
         int length = body.capacity() + 12;
         ByteBuffer block = ByteBuffer.allocate(length);
         block.putInt(type).putInt(length).put(body.flip()).putInt(length).flip();
@@ -71,8 +71,8 @@ public final class PcapFile implements AutoCloseable {
     public void close() {
         try {
             file.close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -25,10 +25,10 @@ final class PoolSummary {
         return () -> {
             try {
                 return pools.get();
-            } catch (CommandFailure refused) {
+            } catch (CommandFailure e) {
                 // Older nodes lack this endpoint. To test for that, repeat the request: find() is empty on a 404.
-                if (refused.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
-                    throw refused;
+                if (e.exitCode() != ExitCode.FAILED || node.find("pools").isPresent()) {
+                    throw e;
                 }
                 return ofOlderNode(node);
             }

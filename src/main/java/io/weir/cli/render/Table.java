@@ -24,8 +24,8 @@ public final class Table {
 
     private final List<String[]> rows = new ArrayList<>();
 
-    public Table(String... head) {
-        rows.add(head.clone());
+    public Table(String... headings) {
+        rows.add(headings.clone());
     }
 
     public void row(Object... cells) {

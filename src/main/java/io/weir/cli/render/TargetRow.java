@@ -67,18 +67,18 @@ public record TargetRow(String proxyName, @JsonUnwrapped TargetHealthView health
     static JsonNode json(JsonNode health, RawTraffic traffic) {
         Map<Key, RawCounters> counters = new HashMap<>();
         traffic.targets().forEach(row -> counters.put(row.key(), row));
-        Map<Key, Long> failed = new HashMap<>();
+        Map<Key, Long> failureCounts = new HashMap<>();
         for (JsonNode json : traffic.failures()) {
             FailureView row = ViewReader.read(json, FailureView.class);
-            failed.merge(new Key(row.proxyName(), row.targetId().orElse("")), row.connections(), Long::sum);
+            failureCounts.merge(new Key(row.proxyName(), row.targetId().orElse("")), row.connections(), Long::sum);
         }
         JsonNode rows = json(health);
         for (JsonNode json : rows) {
-            RawCounters counted = counters.get(ViewReader.read(json, Key.class));
-            if (counted != null && json instanceof ObjectNode row) {
-                row.set("opened", counted.opened());
-                row.set("volume", counted.volume());
-                row.put("failed", failed.getOrDefault(counted.key(), 0L));
+            RawCounters counts = counters.get(ViewReader.read(json, Key.class));
+            if (counts != null && json instanceof ObjectNode row) {
+                row.set("opened", counts.opened());
+                row.set("volume", counts.volume());
+                row.put("failed", failureCounts.getOrDefault(counts.key(), 0L));
             }
         }
         return rows;

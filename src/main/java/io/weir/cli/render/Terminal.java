@@ -21,26 +21,26 @@ import org.jspecify.annotations.Nullable;
 public final class Terminal implements AutoCloseable {
 
     // xterm control sequences. The alternate screen is shown without a cursor.
-    private static final String ENTER_PAGE = "\u001b[?1049h\u001b[?25l";
+    private static final String ENTER_ALT_SCREEN = "\u001b[?1049h\u001b[?25l";
 
-    private static final String LEAVE_PAGE = "\u001b[?25h\u001b[?1049l";
-    private static final String TOP_LEFT = "\u001b[H";
-    private static final String REST_OF_LINE = "\u001b[K";
-    private static final String REST_OF_PAGE = "\u001b[J";
+    private static final String LEAVE_ALT_SCREEN = "\u001b[?25h\u001b[?1049l";
+    private static final String CURSOR_HOME = "\u001b[H";
+    private static final String ERASE_LINE = "\u001b[K";
+    private static final String ERASE_BELOW = "\u001b[J";
 
     private static final Size DEFAULT_SIZE = new Size(80, 24);
 
     private final PrintStream out = System.out;
     private final BlockingQueue<Integer> keys = new LinkedBlockingQueue<>();
-    private final String before;
-    private final Thread restore = Thread.ofPlatform().unstarted(this::restore);
+    private final String savedSettings;
+    private final Thread shutdownHook = Thread.ofPlatform().unstarted(this::restore);
 
-    /** @param before the terminal settings to restore on close, as printed by {@code stty -g} */
-    private Terminal(String before) {
-        this.before = before;
-        Runtime.getRuntime().addShutdownHook(restore);
+    /** @param savedSettings the terminal settings to restore on close, as printed by {@code stty -g} */
+    private Terminal(String savedSettings) {
+        this.savedSettings = savedSettings;
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
         stty("-icanon", "-echo", "min", "1");
-        out.print(ENTER_PAGE);
+        out.print(ENTER_ALT_SCREEN);
         Thread.ofPlatform().daemon().start(this::readKeys);
     }
 
@@ -48,8 +48,8 @@ public final class Terminal implements AutoCloseable {
 
     public static Optional<Terminal> open() {
         Console console = System.console();
-        String kind = System.getenv("TERM");
-        if (console == null || !console.isTerminal() || kind == null || kind.equals("dumb")) {
+        String term = System.getenv("TERM");
+        if (console == null || !console.isTerminal() || term == null || term.equals("dumb")) {
             return Optional.empty();
         }
         return stty("-g").map(Terminal::new);
@@ -66,7 +66,7 @@ public final class Terminal implements AutoCloseable {
             for (int key = System.in.read(); key >= 0; key = System.in.read()) {
                 keys.add(key);
             }
-        } catch (IOException gone) {
+        } catch (IOException closed) {
             // Standard input was closed, so there are no more keys to read.
         }
     }
@@ -79,28 +79,28 @@ public final class Terminal implements AutoCloseable {
 
     /** Redraws the screen with these lines. The caller must make sure that they fit into the window. */
     public void draw(List<String> lines) {
-        StringBuilder page = new StringBuilder(TOP_LEFT);
+        StringBuilder page = new StringBuilder(CURSOR_HOME);
         // Erase each line before writing it. Erasing afterwards would remove the last character of a full-width line.
         for (int i = 0; i < lines.size(); i++) {
-            page.append(i == 0 ? "" : "\r\n").append(REST_OF_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
+            page.append(i == 0 ? "" : "\r\n").append(ERASE_LINE).append(ControlCharacters.replaceAll(lines.get(i)));
         }
-        out.print(page.append(REST_OF_PAGE));
+        out.print(page.append(ERASE_BELOW));
         out.flush();
     }
 
-    public @Nullable Integer key(Duration timeout) throws InterruptedException {
+    public @Nullable Integer pollKey(Duration timeout) throws InterruptedException {
         return keys.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
     }
 
     private void restore() {
-        out.print(LEAVE_PAGE);
+        out.print(LEAVE_ALT_SCREEN);
         out.flush();
-        stty(before);
+        stty(savedSettings);
     }
 
     @Override
     public void close() {
-        Runtime.getRuntime().removeShutdownHook(restore);
+        Runtime.getRuntime().removeShutdownHook(shutdownHook);
         restore();
     }
 }

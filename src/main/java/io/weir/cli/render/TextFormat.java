@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 public final class TextFormat {
 
-    private static final String UNITS = " kMGTPE";
+    private static final String SI_PREFIXES = " kMGTPE";
 
     private TextFormat() {}
 
@@ -15,13 +15,13 @@ public final class TextFormat {
     static String count(double number) {
         double scaled = number;
         int unit = 0;
-        while (scaled >= 999.5 && unit < UNITS.length() - 1) {
+        while (scaled >= 999.5 && unit < SI_PREFIXES.length() - 1) {
             scaled /= 1000;
             unit++;
         }
         boolean isWhole = scaled >= 99.95 || (unit == 0 && scaled == Math.rint(scaled));
         return (isWhole ? Long.toString(Math.round(scaled)) : String.format(Locale.ROOT, "%.1f", scaled))
-                + (unit == 0 ? "" : " " + UNITS.charAt(unit));
+                + (unit == 0 ? "" : " " + SI_PREFIXES.charAt(unit));
     }
 
     /** Formats a duration with its two largest units, as in {@code 5 min 3 s}. */
@@ -31,15 +31,15 @@ public final class TextFormat {
             return seconds + " s";
         }
         if (seconds < 3600) {
-            return seconds / 60 + " min" + rest(seconds % 60, "s");
+            return seconds / 60 + " min" + remainder(seconds % 60, "s");
         }
         if (seconds < 86_400) {
-            return seconds / 3600 + " h" + rest(seconds % 3600 / 60, "min");
+            return seconds / 3600 + " h" + remainder(seconds % 3600 / 60, "min");
         }
-        return seconds / 86_400 + " d" + rest(seconds % 86_400 / 3600, "h");
+        return seconds / 86_400 + " d" + remainder(seconds % 86_400 / 3600, "h");
     }
 
-    private static String rest(long number, String unit) {
+    private static String remainder(long number, String unit) {
         return number == 0 ? "" : " " + number + " " + unit;
     }
 
@@ -48,7 +48,7 @@ public final class TextFormat {
     }
 
     /** Returns an enum constant's name in the admin API. The argument is null if the node sent an unknown constant. */
-    public static String word(@Nullable Enum<?> constant) {
+    public static String label(@Nullable Enum<?> constant) {
         return constant == null ? "?" : ViewJson.kebab(constant);
     }
 }

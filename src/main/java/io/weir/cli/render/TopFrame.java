@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTargetPerSec) {
 
     /** The number of screen lines that are not target rows: 3 header lines, the table heading and the footer. */
-    private static final int OTHER_LINES = 5;
+    private static final int NON_ROW_LINES = 5;
 
     /** Computes the traffic rates between two samples, with one row for each pair of proxy and target. */
     public static TopFrame between(List<TargetRow> targets, TrafficCounters before, TrafficCounters now) {
@@ -26,12 +26,12 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
             rows.computeIfAbsent(row.key(), key -> TopRow.between(row, before.orZero(key), now.orZero(key), seconds));
         }
         Map<String, Long> failedBefore = before.failedWithoutTarget();
-        Map<String, Double> unserved = new TreeMap<>();
+        Map<String, Double> noTargetRates = new TreeMap<>();
         now.failedWithoutTarget()
                 .forEach((proxy, count) ->
-                        unserved.put(proxy, TopRow.rate(failedBefore.getOrDefault(proxy, 0L), count, seconds)));
-        unserved.values().removeIf(rate -> rate == 0);
-        return new TopFrame(List.copyOf(rows.values()), unserved);
+                        noTargetRates.put(proxy, TopRow.rate(failedBefore.getOrDefault(proxy, 0L), count, seconds)));
+        noTargetRates.values().removeIf(rate -> rate == 0);
+        return new TopFrame(List.copyOf(rows.values()), noTargetRates);
     }
 
     public TopFrame sorted(TopRow.Order order, boolean reversed) {
@@ -39,13 +39,13 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
         return new TopFrame(targets.stream().sorted(comparator).toList(), failedWithoutTargetPerSec);
     }
 
-    public List<String> lines(String head, TopRow.Order order, boolean reversed, int width, int height) {
+    public List<String> lines(String header, TopRow.Order order, boolean reversed, int width, int height) {
         List<TopRow> sorted = sorted(order, reversed).targets;
-        int shown = Math.min(sorted.size(), Math.max(1, height - OTHER_LINES));
-        List<String> lines = new ArrayList<>(List.of(head, totals(), unservedLine()));
-        lines.addAll(table(sorted.subList(0, shown)).lines());
-        if (shown < sorted.size()) {
-            lines.add("and " + (sorted.size() - shown) + " more");
+        int rowCount = Math.min(sorted.size(), Math.max(1, height - NON_ROW_LINES));
+        List<String> lines = new ArrayList<>(List.of(header, totals(), noTargetLine()));
+        lines.addAll(table(sorted.subList(0, rowCount)).lines());
+        if (rowCount < sorted.size()) {
+            lines.add("and " + (sorted.size() - rowCount) + " more");
         }
         return lines.stream()
                 .limit(height)
@@ -56,19 +56,19 @@ public record TopFrame(List<TopRow> targets, Map<String, Double> failedWithoutTa
     private String totals() {
         double opened = targets.stream().mapToDouble(TopRow::openedPerSec).sum();
         long active = targets.stream().mapToLong(TopRow::active).sum();
-        double to = targets.stream().mapToDouble(TopRow::bytesToTargetPerSec).sum();
-        double from = targets.stream().mapToDouble(TopRow::bytesToClientPerSec).sum();
-        return TextFormat.count(opened) + " new/s, " + active + " active, " + bytes(to) + " to targets, " + bytes(from)
+        double tx = targets.stream().mapToDouble(TopRow::bytesToTargetPerSec).sum();
+        double rx = targets.stream().mapToDouble(TopRow::bytesToClientPerSec).sum();
+        return TextFormat.count(opened) + " new/s, " + active + " active, " + rate(tx) + " to targets, " + rate(rx)
                 + " from them";
     }
 
-    private String unservedLine() {
+    private String noTargetLine() {
         return failedWithoutTargetPerSec.entrySet().stream()
                 .map(proxy -> TextFormat.count(proxy.getValue()) + "/s of " + proxy.getKey() + " fail without a target")
                 .collect(Collectors.joining(", "));
     }
 
-    private static String bytes(double rate) {
+    private static String rate(double rate) {
         String amount = TextFormat.count(rate);
         return amount + (amount.contains(" ") ? "" : " ") + "B/s";
     }

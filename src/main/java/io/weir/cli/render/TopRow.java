@@ -44,20 +44,20 @@ public record TopRow(
     }
 
     static TopRow between(TargetRow target, Counters before, Counters now, double seconds) {
-        VolumeView from = before.volume();
-        VolumeView to = now.volume();
+        VolumeView previous = before.volume();
+        VolumeView current = now.volume();
         return new TopRow(
                 target.proxyName(),
                 target.health().targetId(),
                 target.health().effectiveWeight(),
                 target.health().reason(),
-                to.active(),
+                current.active(),
                 rate(before.opened(), now.opened(), seconds),
                 rate(before.failed(), now.failed(), seconds),
-                rate(from.packetsToTarget(), to.packetsToTarget(), seconds)
-                        + rate(from.packetsToClient(), to.packetsToClient(), seconds),
-                rate(from.bytesToTarget(), to.bytesToTarget(), seconds),
-                rate(from.bytesToClient(), to.bytesToClient(), seconds));
+                rate(previous.packetsToTarget(), current.packetsToTarget(), seconds)
+                        + rate(previous.packetsToClient(), current.packetsToClient(), seconds),
+                rate(previous.bytesToTarget(), current.bytesToTarget(), seconds),
+                rate(previous.bytesToClient(), current.bytesToClient(), seconds));
     }
 
     /** Assumes that a counter has restarted from 0 if it has decreased. */

@@ -19,7 +19,7 @@ final class AddressFile {
 
     private AddressFile() {}
 
-    static Path in(Path etc) {
+    static Path path(Path etc) {
         return etc.resolve("weir/addresses");
     }
 

@@ -35,19 +35,19 @@ public final class SetupFiles {
     private final Optional<String> keys;
     private final List<String> warnings = new ArrayList<>();
     private boolean needsKey;
-    private boolean isKeyringDenied;
+    private boolean isKeyringUnreadable;
     private List<IpAddress> fixedAddresses = List.of();
     private Optional<String> replacedProgram = Optional.empty();
 
     private record Draft(Path path, String text) {
 
         Optional<Path> backupPath() {
-            return Optional.of(path).filter(Files::exists).map(SetupHost::copyPath);
+            return Optional.of(path).filter(Files::exists).map(SetupHost::backupPath);
         }
 
         String summary() {
             return backupPath()
-                    .map(copy -> "replace " + path + ", and keep the current file as " + copy.getFileName())
+                    .map(backup -> "replace " + path + ", and keep the current file as " + backup.getFileName())
                     .orElse("create " + path);
         }
 
@@ -77,12 +77,12 @@ public final class SetupFiles {
     }
 
     public void add(Setup setup) {
-        setup.keepalived().ifPresent(this::addKeepalived);
-        setup.bird().ifPresent(text -> {
+        setup.keepalivedConfig().ifPresent(this::addKeepalived);
+        setup.birdConfig().ifPresent(text -> {
             drafts.add(new Draft(SetupHost.birdFile(etc), text));
             dropIns.keepRoutes();
         });
-        Path file = AddressFile.in(etc);
+        Path file = AddressFile.path(etc);
         List<String> addresses = setup.addressesToAdd(AddressFile.read(file));
         if (!addresses.isEmpty() || Files.exists(file)) {
             drafts.add(new Draft(file, AddressFile.text(addresses)));
@@ -100,10 +100,10 @@ public final class SetupFiles {
         needsKey = !Files.exists(keyring);
         try {
             PosixFileAttributes attributes = Files.readAttributes(keyring, PosixFileAttributes.class);
-            isKeyringDenied = !attributes.group().equals(SetupHost.group(serviceGroup))
+            isKeyringUnreadable = !attributes.group().equals(SetupHost.group(serviceGroup))
                     || !attributes.permissions().contains(PosixFilePermission.GROUP_READ);
         } catch (IOException absent) {
-            isKeyringDenied = false; // the file or the service's group does not exist
+            isKeyringUnreadable = false; // the file or the service's group does not exist
         }
     }
 
@@ -126,11 +126,11 @@ public final class SetupFiles {
     public void requireValid(CommandServices services) {
         Draft configuration = drafts.getFirst();
         try {
-            Path trial = Files.createTempFile("weir", ".edn");
+            Path tempFile = Files.createTempFile("weir", ".edn");
             String name = configuration.path().toString();
-            List<String> errors = new ArrayList<>(problems(services, trial, configuration.text()));
+            List<String> errors = new ArrayList<>(problems(services, tempFile, configuration.text()));
             if (!errors.isEmpty()) {
-                errors.replaceAll(line -> line.replace(trial.toString(), name));
+                errors.replaceAll(line -> line.replace(tempFile.toString(), name));
                 errors.addFirst("nothing was written, because the configuration is invalid:");
                 throw new CommandFailure(ExitCode.USAGE, errors);
             }
@@ -141,19 +141,19 @@ public final class SetupFiles {
 
     private List<String> problems(CommandServices services, Path temporary, String text) throws IOException {
         try {
-            Configuration read = services.load(Files.writeString(temporary, text));
-            findWarnings(services, read.desired());
-            return Stream.concat(read.refusals().stream(), sourcesOfBackends(read.desired()))
+            Configuration loaded = services.load(Files.writeString(temporary, text));
+            findWarnings(services, loaded.desired());
+            return Stream.concat(loaded.errors().stream(), sourceConflicts(loaded.desired()))
                     .toList();
-        } catch (CommandFailure refused) {
-            return refused.problems();
+        } catch (CommandFailure e) {
+            return e.problems();
         } finally {
             temporary.toFile().delete();
         }
     }
 
     /** Returns an error for each source NAT address that belongs to a backend, as that would be an address conflict. */
-    private Stream<String> sourcesOfBackends(Desired desired) {
+    private Stream<String> sourceConflicts(Desired desired) {
         if (!servesImportedFile()) {
             return Stream.empty();
         }
@@ -206,7 +206,7 @@ public final class SetupFiles {
     }
 
     public boolean isChanged() {
-        return needsKey || isKeyringDenied || changed().findAny().isPresent();
+        return needsKey || isKeyringUnreadable || changed().findAny().isPresent();
     }
 
     private Stream<Draft> changed() {
@@ -219,8 +219,8 @@ public final class SetupFiles {
         return withKeyring("write ", changed().map(Draft::summary));
     }
 
-    public List<String> difference() {
-        return withKeyring("+++ ", changed().flatMap(draft -> difference(draft).stream()));
+    public List<String> diff() {
+        return withKeyring("+++ ", changed().flatMap(draft -> diff(draft).stream()));
     }
 
     private List<String> withKeyring(String prefix, Stream<String> otherFiles) {
@@ -229,13 +229,13 @@ public final class SetupFiles {
             String content = keys.isPresent() ? "the keys of the cluster" : "a new key, which all load balancers need";
             lines.add(prefix + keyring + ": " + content);
         }
-        if (isKeyringDenied) {
+        if (isKeyringUnreadable) {
             lines.add("    " + keyring + ": unchanged, but made readable for the service");
         }
         return lines;
     }
 
-    private static List<String> difference(Draft draft) {
+    private static List<String> diff(Draft draft) {
         String oldFile = Files.exists(draft.path()) ? draft.path().toString() : "/dev/null";
         try {
             String newFile = draft.path().toString();
@@ -251,7 +251,7 @@ public final class SetupFiles {
         }
     }
 
-    private String key() {
+    private String readKeyring() {
         try {
             return Files.readString(keyring);
         } catch (IOException e) {
@@ -261,30 +261,30 @@ public final class SetupFiles {
 
     /** Writes the files, and returns a one-line message about each. */
     public List<String> write(CommandServices services) {
-        List<String> written = new ArrayList<>();
+        List<String> messages = new ArrayList<>();
         SetupRecord record = new SetupRecord(etc, services);
         changed().forEach(draft -> {
-            Optional<Path> copy = draft.backupPath();
-            services.writeShared(draft.path(), draft.text());
-            record.add(draft.path(), copy, replacedProgram);
-            written.add("wrote " + draft.path());
+            Optional<Path> backup = draft.backupPath();
+            services.writeConfig(draft.path(), draft.text());
+            record.add(draft.path(), backup, replacedProgram);
+            messages.add("wrote " + draft.path());
         });
         if (needsKey) {
             byte[] key = new byte[KEY_BYTES];
             new SecureRandom().nextBytes(key);
             Draft draft = new Draft(keyring, keys.orElse(Base64.getEncoder().encodeToString(key) + "\n"));
             boolean isChanged = draft.isChanged();
-            Optional<Path> copy = draft.backupPath();
+            Optional<Path> backup = draft.backupPath();
             services.writeSecret(keyring, draft.text());
             if (isChanged) {
-                record.add(keyring, copy, replacedProgram);
+                record.add(keyring, backup, replacedProgram);
             }
-            written.add("wrote " + keyring);
+            messages.add("wrote " + keyring);
         }
-        if (isKeyringDenied) {
-            services.writeSecret(keyring, key());
-            written.add("gave the service read access to " + keyring);
+        if (isKeyringUnreadable) {
+            services.writeSecret(keyring, readKeyring());
+            messages.add("gave the service read access to " + keyring);
         }
-        return written;
+        return messages;
     }
 }

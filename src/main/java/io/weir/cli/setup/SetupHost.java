@@ -54,9 +54,9 @@ public final class SetupHost implements Network {
     }
 
     @Override
-    public List<Held> addresses() {
-        return HostAddresses.held().stream()
-                .filter(held -> !held.address().isLoopback() && !held.address().isLinkLocal())
+    public List<IfAddress> addresses() {
+        return HostAddresses.assigned().stream()
+                .filter(local -> !local.address().isLoopback() && !local.address().isLinkLocal())
                 .toList();
     }
 
@@ -72,55 +72,55 @@ public final class SetupHost implements Network {
 
     /** Whether another host answers ARP or NDP for the address. A cached entry is probed again, as it may be stale. */
     @Override
-    public boolean isAnswered(IpAddress address, String interfaceName) {
+    public boolean answersArpOrNdp(IpAddress address, String interfaceName) {
         int index = NetworkInterfaces.index(interfaceName).orElse(0);
         try (Neighbours neighbours = new Neighbours()) {
             Supplier<Optional<Neighbours.Entry>> entry = () -> neighbours.all().stream()
-                    .filter(one -> one.interfaceIndex() == index && Arrays.equals(one.address(), address.bytes()))
+                    .filter(row -> row.interfaceIndex() == index && Arrays.equals(row.address(), address.bytes()))
                     .findFirst();
             Neighbours.Entry cached = entry.get().orElse(null);
-            if (cached != null && (cached.isFixed() || cached.isManaged() || cached.isLearned())) {
+            if (cached != null && (cached.isStatic() || cached.isManaged() || cached.isLearned())) {
                 // Do not probe a permanent, kernel-managed or externally learned neighbour entry. A probe would turn it
                 // into an ordinary dynamic entry.
-                return cached.confirmed().isPresent();
+                return cached.ageSeconds().isPresent();
             }
             if (cached != null && !cached.isUnresolved()) {
                 neighbours.probe(index, address.bytes(), cached.protocol());
             } else {
-                neighbours.use(index, address.bytes());
+                neighbours.resolve(index, address.bytes());
             }
             long start = System.nanoTime();
-            while (entry.get().filter(one -> one.confirmed().isPresent()).isEmpty()) {
+            while (entry.get().filter(row -> row.ageSeconds().isPresent()).isEmpty()) {
                 if (System.nanoTime() - start > NEIGHBOUR_TIMEOUT.toNanos()) {
                     return false;
                 }
                 LockSupport.parkNanos(NEIGHBOUR_TIMEOUT.toNanos() / 30);
             }
             return true;
-        } catch (KernelException failed) {
+        } catch (KernelException e) {
             // EPERM is expected: only root can probe a neighbour, but other users may run "weir setup --dry-run" too.
-            if (failed.errno() != Errno.EPERM) {
+            if (e.errno() != Errno.EPERM) {
                 String warning = "cannot check whether another host on {} has {}, so check that yourself: {}";
-                LoggerFactory.getLogger(SetupHost.class).warn(warning, interfaceName, address, failed.getMessage());
+                LoggerFactory.getLogger(SetupHost.class).warn(warning, interfaceName, address, e.getMessage());
             }
             return false;
         }
     }
 
     @Override
-    public boolean accepts(Endpoint endpoint) {
-        return Reachability.of(endpoint).isEmpty();
+    public boolean canConnect(Endpoint endpoint) {
+        return Reachability.connectError(endpoint).isEmpty();
     }
 
     public static void writeShared(Path file, String text) {
         writeOrFail(file, () -> {
             Path directory = file.toAbsolutePath().resolveSibling(".").normalize();
             if (isBirdDirectory(directory)) {
-                OwnFiles.moveInto(directory, nameOf(file), text, nameOf(freeCopyName(file)));
+                OwnFiles.moveInto(directory, nameOf(file), text, nameOf(freeBackupPath(file)));
                 return;
             }
             if (Files.exists(file)) {
-                keepCopy(file);
+                backUp(file);
             }
             OwnFiles.replace(file, text, OwnFiles.FOR_ALL);
             if (NetworkdDropIns.isDropIn(file)) {
@@ -153,13 +153,13 @@ public final class SetupHost implements Network {
             ProcessOutput output = ProcessOutput.of(new ProcessBuilder(command).redirectErrorStream(true));
             String error = name + ": " + output.text().replace('\n', ' ');
             return output.succeeded() ? Optional.empty() : Optional.of(error);
-        } catch (IOException absent) {
-            return Optional.of(name + ": " + absent.getMessage());
+        } catch (IOException e) {
+            return Optional.of(name + ": " + e.getMessage());
         }
     }
 
-    static Path freeCopyName(Path file) {
-        return firstCopy(file, _ -> false);
+    static Path freeBackupPath(Path file) {
+        return firstBackup(file, _ -> false);
     }
 
     private static String nameOf(Path file) {
@@ -167,30 +167,30 @@ public final class SetupHost implements Network {
     }
 
     /** The backup keeps the file's owner and mode, because the file may hold a password. */
-    private static void keepCopy(Path file) throws IOException {
-        Path copy = copyPath(file);
-        if (!Files.exists(copy)) {
-            Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+    private static void backUp(Path file) throws IOException {
+        Path backup = backupPath(file);
+        if (!Files.exists(backup)) {
+            Files.copy(file, backup, StandardCopyOption.COPY_ATTRIBUTES);
         }
     }
 
     /** Returns the path for a file's backup: an existing backup with the same content, or else an unused name. */
-    static Path copyPath(Path file) {
-        return firstCopy(file, copy -> isIdentical(file, copy));
+    static Path backupPath(Path file) {
+        return firstBackup(file, backup -> isIdentical(file, backup));
     }
 
-    private static Path firstCopy(Path file, Predicate<Path> isReusable) {
-        Path copy = file.resolveSibling(nameOf(file) + ".old");
-        for (int number = 2; Files.exists(copy, LinkOption.NOFOLLOW_LINKS) && !isReusable.test(copy); number++) {
-            copy = file.resolveSibling(nameOf(file) + ".old." + number);
+    private static Path firstBackup(Path file, Predicate<Path> isReusable) {
+        Path backup = file.resolveSibling(nameOf(file) + ".old");
+        for (int number = 2; Files.exists(backup, LinkOption.NOFOLLOW_LINKS) && !isReusable.test(backup); number++) {
+            backup = file.resolveSibling(nameOf(file) + ".old." + number);
         }
-        return copy;
+        return backup;
     }
 
-    private static boolean isIdentical(Path file, Path copy) {
+    private static boolean isIdentical(Path file, Path backup) {
         try {
-            return Files.mismatch(file, copy) == -1;
-        } catch (IOException unreadable) {
+            return Files.mismatch(file, backup) == -1;
+        } catch (IOException e) {
             return false;
         }
     }
@@ -198,7 +198,7 @@ public final class SetupHost implements Network {
     public static void writeSecret(Path file, String text) {
         writeOrFail(file, () -> {
             if (Files.exists(file) && !Files.readString(file).equals(text)) {
-                keepCopy(file);
+                backUp(file);
             }
             OwnFiles.replace(file, text, "rw-r-----");
             try {
@@ -218,12 +218,12 @@ public final class SetupHost implements Network {
     static Optional<List<String>> readLines(Path file) {
         try {
             return Optional.of(Files.readAllLines(file));
-        } catch (NoSuchFileException absent) {
+        } catch (NoSuchFileException e) {
             return Optional.empty();
-        } catch (IOException unreadable) {
+        } catch (IOException e) {
             throw CommandFailure.failed(
                     "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
-                    unreadable);
+                    e);
         }
     }
 

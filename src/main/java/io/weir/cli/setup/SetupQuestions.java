@@ -62,22 +62,22 @@ public final class SetupQuestions {
         }
     }
 
-    private static Optional<String> error(Part part, List<String> words) {
-        if (words.size() > 1 && SINGLE_VALUED.contains(part)) {
+    private static Optional<String> error(Part part, List<String> values) {
+        if (values.size() > 1 && SINGLE_VALUED.contains(part)) {
             return Optional.of("give only one value");
         }
         try {
             switch (part) {
-                case VIPS, GATEWAYS -> words.forEach(SetupQuestions::address);
-                case PORTS -> words.forEach(PortRange::parse);
-                case PROTOCOL -> words.forEach(SetupQuestions::protocol);
-                case TARGETS -> words.forEach(SetupQuestions::target);
-                case PEER -> words.forEach(SetupQuestions::peer);
+                case VIPS, GATEWAYS -> values.forEach(SetupQuestions::address);
+                case PORTS -> values.forEach(PortRange::parse);
+                case PROTOCOL -> values.forEach(SetupQuestions::protocol);
+                case TARGETS -> values.forEach(SetupQuestions::target);
+                case PEER -> values.forEach(SetupQuestions::peer);
                 case INTERFACE -> {}
             }
             return Optional.empty();
-        } catch (IllegalArgumentException invalid) {
-            return Optional.of(String.valueOf(invalid.getMessage()));
+        } catch (IllegalArgumentException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
         }
     }
 
@@ -105,48 +105,48 @@ public final class SetupQuestions {
      */
     public Setup setup(Consumer<Setup> check) {
         askForMissingOptions();
-        Refusal last = null;
+        SetupError lastError = null;
         int repeats = 0;
         while (true) {
             if (peer().isPresent()
                     && fixed.peering().isEmpty()
                     && fixed.mode() == Mode.NAT
                     && fixed.cloud().addressHook().isEmpty()
-                    && words(Part.GATEWAYS).isEmpty()) {
+                    && values(Part.GATEWAYS).isEmpty()) {
                 ask(Part.GATEWAYS);
             }
-            Refusal refusal;
+            SetupError error;
             try {
                 Setup setup = Setup.of(request(), services.network());
                 check.accept(setup);
                 return setup;
-            } catch (SetupException refused) {
-                refusal = new Refusal(List.of(String.valueOf(refused.getMessage())), refused.parts());
-            } catch (CommandFailure refused) {
-                if (refused.exitCode() != ExitCode.USAGE) {
-                    throw refused;
+            } catch (SetupException e) {
+                error = new SetupError(List.of(String.valueOf(e.getMessage())), e.parts());
+            } catch (CommandFailure e) {
+                if (e.exitCode() != ExitCode.USAGE) {
+                    throw e;
                 }
-                refusal = new Refusal(refused.problems(), List.of(Part.VIPS, Part.PORTS, Part.TARGETS, Part.PEER));
+                error = new SetupError(e.problems(), List.of(Part.VIPS, Part.PORTS, Part.TARGETS, Part.PEER));
             }
             List<Part> suspects =
-                    refusal.parts().stream().filter(this::mayCorrect).toList();
+                    error.parts().stream().filter(this::mayCorrect).toList();
             if (suspects.isEmpty()) {
-                throw new CommandFailure(ExitCode.USAGE, refusal.lines());
+                throw new CommandFailure(ExitCode.USAGE, error.lines());
             }
             // Several answers could have caused this error. Each time the error repeats, ask for the next one again.
-            repeats = refusal.equals(last) ? repeats + 1 : 0;
-            last = refusal;
-            refusal.lines().forEach(out::println);
+            repeats = error.equals(lastError) ? repeats + 1 : 0;
+            lastError = error;
+            error.lines().forEach(out::println);
             ask(suspects.get(repeats % suspects.size()));
         }
     }
 
     /** A setup error: the lines of its message, and the questions that the user may have answered incorrectly. */
-    private record Refusal(List<String> lines, List<Part> parts) {}
+    private record SetupError(List<String> lines, List<Part> parts) {}
 
     private void askForMissingOptions() {
         for (Part part : Part.values()) {
-            error(part, words(part)).ifPresent(error -> {
+            error(part, values(part)).ifPresent(error -> {
                 throw CommandFailure.usage(Question.of(part).option() + ": " + error);
             });
         }
@@ -170,32 +170,32 @@ public final class SetupQuestions {
         return answers.containsKey(part) || (part == Part.INTERFACE && isUnset(part) && !answers.isEmpty());
     }
 
-    private List<String> words(Part part) {
+    private List<String> values(Part part) {
         return (isUnset(part) ? answers : options)
                 .getOrDefault(part, Question.of(part).defaults());
     }
 
     private void ask(Part part) {
         Question question = Question.of(part);
-        List<String> before = words(part);
-        String prompt = question.text() + (before.isEmpty() ? "" : " [" + String.join(" ", before) + "]") + ": ";
+        List<String> current = values(part);
+        String prompt = question.text() + (current.isEmpty() ? "" : " [" + String.join(" ", current) + "]") + ": ";
         while (true) {
             out.flush();
-            String answer = services.askUnlessEnded(prompt).orElseThrow(() -> unanswered(question));
-            Stream<String> typed = Stream.of(answer.split("[\\s,]+")).filter(word -> !word.isEmpty());
-            List<String> words = answer.isBlank() ? before : typed.toList();
-            Optional<String> error = words.isEmpty() && part != Part.INTERFACE
+            String answer = services.promptUnlessEof(prompt).orElseThrow(() -> missingInput(question));
+            Stream<String> input = Stream.of(answer.split("[\\s,]+")).filter(value -> !value.isEmpty());
+            List<String> values = answer.isBlank() ? current : input.toList();
+            Optional<String> error = values.isEmpty() && part != Part.INTERFACE
                     ? Optional.of("a value is required; Ctrl-D quits without changes")
-                    : error(part, words);
+                    : error(part, values);
             if (error.isEmpty()) {
-                answers.put(part, words);
+                answers.put(part, values);
                 return;
             }
             out.println(error.get());
         }
     }
 
-    private CommandFailure unanswered(Question question) {
+    private CommandFailure missingInput(Question question) {
         String missing = question.defaults().isEmpty() ? question.option() : "--target";
         String hint = missing.equals("--gateway") ? "; with --mode full-nat a pair needs none" : "";
         String reason = answers.isEmpty() ? missing + " is missing" + hint : "the input has ended";
@@ -211,9 +211,9 @@ public final class SetupQuestions {
                 fixed.name(),
                 parsed(Part.VIPS, IpAddress::parse),
                 parsed(Part.PORTS, port -> PortRange.parse(port).toString()),
-                protocol(words(Part.PROTOCOL).getFirst()),
+                protocol(values(Part.PROTOCOL).getFirst()),
                 parsed(Part.TARGETS, SetupQuestions::target),
-                words(Part.INTERFACE).stream().findFirst(),
+                values(Part.INTERFACE).stream().findFirst(),
                 peer(),
                 peer().isPresent() ? parsed(Part.GATEWAYS, IpAddress::parse) : List.of(),
                 fixed.unicast(),
@@ -223,38 +223,38 @@ public final class SetupQuestions {
                 fixed.cloud());
     }
 
-    public static List<IpAddress> addresses(String option, List<String> words) {
-        return CommandFailure.parsing(
+    public static List<IpAddress> addresses(String option, List<String> values) {
+        return CommandFailure.parseOption(
                 option,
-                () -> words.stream().map(SetupQuestions::address).distinct().toList());
+                () -> values.stream().map(SetupQuestions::address).distinct().toList());
     }
 
     private <T> List<T> parsed(Part part, Function<String, T> parser) {
-        return words(part).stream().map(parser).toList();
+        return values(part).stream().map(parser).toList();
     }
 
     private Optional<IpAddress> peer() {
-        return peer(words(Part.PEER).getFirst());
+        return peer(values(Part.PEER).getFirst());
     }
 
-    public static Optional<IpAddress> peer(String word) {
-        return word.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(word.strip()));
+    public static Optional<IpAddress> peer(String value) {
+        return value.strip().matches("(?i)|none|no|n") ? Optional.empty() : Optional.of(address(value.strip()));
     }
 
     /** Parses an IP address. Rejects a prefix length (10.0.0.1/24), which users often copy from {@code ip address}. */
-    private static IpAddress address(String word) {
-        if (word.matches(".+/[0-9]+")) {
-            throw new IllegalArgumentException("'" + word + "' has a prefix length: write the address alone, "
-                    + IpAddress.parse(word.substring(0, word.lastIndexOf('/'))));
+    private static IpAddress address(String value) {
+        if (value.matches(".+/[0-9]+")) {
+            throw new IllegalArgumentException("'" + value + "' has a prefix length: write the address alone, "
+                    + IpAddress.parse(value.substring(0, value.lastIndexOf('/'))));
         }
-        return IpAddress.parse(word);
+        return IpAddress.parse(value);
     }
 
-    private static Protocol protocol(String word) {
-        return switch (word.toLowerCase(Locale.ROOT)) {
+    private static Protocol protocol(String value) {
+        return switch (value.toLowerCase(Locale.ROOT)) {
             case "tcp" -> Protocol.TCP;
             case "udp" -> Protocol.UDP;
-            default -> throw new IllegalArgumentException("'" + word + "' is neither tcp nor udp");
+            default -> throw new IllegalArgumentException("'" + value + "' is neither tcp nor udp");
         };
     }
 

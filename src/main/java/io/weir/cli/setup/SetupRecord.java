@@ -40,7 +40,7 @@ final class SetupRecord {
 
     private final Path etc;
     private final CommandServices services;
-    private final Map<Path, Optional<Path>> copies = new LinkedHashMap<>();
+    private final Map<Path, Optional<Path>> backups = new LinkedHashMap<>();
     private Optional<String> program = Optional.empty();
 
     SetupRecord(Path etc, CommandServices services) {
@@ -48,26 +48,26 @@ final class SetupRecord {
         this.services = services;
         List<String> lines = SetupHost.readLines(file()).orElse(List.of(HEADER));
         if (lines.indexOf(HEADER) != 0) {
-            throw damaged(1);
+            throw parseError(1);
         }
         for (int i = 1; i < lines.size(); i++) {
             Matcher replaced = REPLACED.matcher(lines.get(i));
             Matcher created = CREATED.matcher(lines.get(i));
-            Matcher named = PROGRAM.matcher(lines.get(i));
+            Matcher programLine = PROGRAM.matcher(lines.get(i));
             if (replaced.matches()) {
                 Path file = etc.resolve(replaced.group(1));
-                copies.put(file, Optional.of(file.resolveSibling(replaced.group(2))));
+                backups.put(file, Optional.of(file.resolveSibling(replaced.group(2))));
             } else if (created.matches()) {
-                copies.put(etc.resolve(created.group(1)), Optional.empty());
-            } else if (named.matches()) {
-                program = Optional.of(named.group(1));
+                backups.put(etc.resolve(created.group(1)), Optional.empty());
+            } else if (programLine.matches()) {
+                program = Optional.of(programLine.group(1));
             } else {
-                throw damaged(i + 1);
+                throw parseError(i + 1);
             }
         }
     }
 
-    private CommandFailure damaged(int line) {
+    private CommandFailure parseError(int line) {
         return CommandFailure.failed(
                 file() + ":" + line + ": this version of Weir cannot read that line, so nothing was changed:"
                         + " remove the file, and restore the copies that end with .old by hand if you want to go back");
@@ -78,8 +78,8 @@ final class SetupRecord {
     }
 
     /** Maps each file that setup wrote to the path of its backup, or to empty if the file was new. */
-    Map<Path, Optional<Path>> copies() {
-        return new LinkedHashMap<>(copies);
+    Map<Path, Optional<Path>> backups() {
+        return new LinkedHashMap<>(backups);
     }
 
     /** The load balancer that Weir has replaced, such as haproxy. */
@@ -87,22 +87,22 @@ final class SetupRecord {
         return program;
     }
 
-    void add(Path file, Optional<Path> copy, Optional<String> replacedProgram) {
-        copies.putIfAbsent(file, copy);
+    void add(Path file, Optional<Path> backup, Optional<String> replacedProgram) {
+        backups.putIfAbsent(file, backup);
         program = program.or(() -> replacedProgram);
         save();
     }
 
     void remove(Path file) {
-        copies.remove(file);
+        backups.remove(file);
         save();
     }
 
     private void save() {
         StringBuilder text = new StringBuilder(HEADER + "\n");
-        copies.forEach((file, copy) -> text.append(copy.isPresent() ? "replaced " : "created ")
+        backups.forEach((file, backup) -> text.append(backup.isPresent() ? "replaced " : "created ")
                 .append(etc.relativize(file))
-                .append(copy.map(kept -> " " + kept.getFileName()).orElse(""))
+                .append(backup.map(path -> " " + path.getFileName()).orElse(""))
                 .append('\n'));
         program.ifPresent(name -> text.append("program ").append(name).append('\n'));
         services.writeRecord(file(), text.toString());

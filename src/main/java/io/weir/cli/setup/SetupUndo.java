@@ -31,8 +31,8 @@ public final class SetupUndo {
     private final CommandServices services;
     private final SetupRecord record;
     private final List<Path> staleState;
-    private final List<String> before = new ArrayList<>();
-    private final List<String> after = new ArrayList<>();
+    private final List<String> preCommands = new ArrayList<>();
+    private final List<String> postCommands = new ArrayList<>();
 
     public SetupUndo(Path etc, CommandServices services) {
         this.etc = etc;
@@ -42,9 +42,9 @@ public final class SetupUndo {
             throw CommandFailure.failed("nothing to undo, because " + record.file() + " does not exist."
                     + " Earlier versions of weir setup kept only copies that end with .old: restore those by hand");
         }
-        record.copies().forEach((file, copy) -> {
-            if (copy.isPresent() && !Files.exists(copy.get())) {
-                throw CommandFailure.failed("nothing was changed, because " + copy.get()
+        record.backups().forEach((file, backup) -> {
+            if (backup.isPresent() && !Files.exists(backup.get())) {
+                throw CommandFailure.failed("nothing was changed, because " + backup.get()
                         + " is missing: put the earlier " + file + " there, or remove its line from " + record.file());
             }
         });
@@ -70,7 +70,7 @@ public final class SetupUndo {
             }
         });
         // If keepalived.conf is restored, discard the stored VRRP roles. keepalived reports new roles when it starts.
-        if (record.copies().containsKey(fileOf("keepalived"))) {
+        if (record.backups().containsKey(configOf("keepalived"))) {
             stale.add(files.roles());
         }
         return stale;
@@ -92,50 +92,50 @@ public final class SetupUndo {
 
     private void planCommands() {
         List<String> daemons = Stream.of("keepalived", "bird")
-                .filter(daemon -> record.copies().containsKey(fileOf(daemon)))
+                .filter(daemon -> record.backups().containsKey(configOf(daemon)))
                 .toList();
-        daemons.forEach(daemon -> before.add("systemctl stop " + daemon));
+        daemons.forEach(daemon -> preCommands.add("systemctl stop " + daemon));
         if (record.program().isPresent()
                 || original(etc.resolve("weir/weir.edn")).isEmpty()) {
-            before.add("systemctl disable --now weir");
-            before.add("weir detach --force");
+            preCommands.add("systemctl disable --now weir");
+            preCommands.add("weir detach --force");
         } else {
-            before.add("systemctl stop weir"); // the data path keeps forwarding
-            after.add("systemctl restart weir");
+            preCommands.add("systemctl stop weir"); // the data path keeps forwarding
+            postCommands.add("systemctl restart weir");
         }
-        Path addresses = AddressFile.in(etc);
+        Path addresses = AddressFile.path(etc);
         List<String> kept = original(addresses).map(AddressFile::read).orElse(List.of());
         // Use "ip address flush", because "ip address delete" would fail for an address that was never added.
         AddressFile.read(addresses).stream()
                 .filter(address -> !kept.contains(address))
-                .forEach(address -> before.add("ip address flush to " + address));
-        if (record.copies().containsKey(addresses)
-                && record.copies().keySet().stream().anyMatch(NetworkdDropIns::isDropIn)) {
-            after.addFirst("networkctl reload"); // otherwise networkd would add the addresses again
+                .forEach(address -> preCommands.add("ip address flush to " + address));
+        if (record.backups().containsKey(addresses)
+                && record.backups().keySet().stream().anyMatch(NetworkdDropIns::isDropIn)) {
+            postCommands.addFirst("networkctl reload"); // otherwise networkd would add the addresses again
         }
-        record.program().ifPresent(program -> after.add("systemctl enable --now " + program));
+        record.program().ifPresent(program -> postCommands.add("systemctl enable --now " + program));
         daemons.stream()
-                .filter(daemon -> original(fileOf(daemon)).isPresent())
-                .forEach(daemon -> after.add("systemctl start " + daemon));
+                .filter(daemon -> original(configOf(daemon)).isPresent())
+                .forEach(daemon -> postCommands.add("systemctl start " + daemon));
     }
 
-    private Path fileOf(String daemon) {
+    private Path configOf(String daemon) {
         return daemon.equals("bird") ? SetupHost.birdFile(etc) : etc.resolve("keepalived/keepalived.conf");
     }
 
     /** Returns the path that holds the file's content from before setup. Empty if setup created the file. */
     private Optional<Path> original(Path file) {
-        return record.copies().getOrDefault(file, Optional.of(file));
+        return record.backups().getOrDefault(file, Optional.of(file));
     }
 
     public List<String> plan() {
         List<String> lines = new ArrayList<>();
-        before.forEach(command -> lines.add("  " + command));
-        existingStaleState().forEach(file -> lines.add("  rename " + file + " to " + SetupHost.freeCopyName(file)));
-        record.copies()
-                .forEach((file, copy) -> lines.add(
-                        copy.map(kept -> "  restore " + file + " from " + kept).orElse("  remove " + file)));
-        after.forEach(command -> lines.add("  " + command));
+        preCommands.forEach(command -> lines.add("  " + command));
+        existingStaleState().forEach(file -> lines.add("  rename " + file + " to " + SetupHost.freeBackupPath(file)));
+        record.backups()
+                .forEach((file, backup) -> lines.add(
+                        backup.map(path -> "  restore " + file + " from " + path).orElse("  remove " + file)));
+        postCommands.forEach(command -> lines.add("  " + command));
         lines.add(
                 "Connections through this host end, unless a peer with Weir takes them over. The current files are kept with the suffix .old, or .old.2 and so on.");
         record.program()
@@ -145,10 +145,10 @@ public final class SetupUndo {
         if (record.program().equals(Optional.of("nginx"))) {
             lines.add("If you took the stream block out of nginx's file, put it back, then: systemctl reload nginx");
         }
-        Path keepalived = fileOf("keepalived");
+        Path keepalived = configOf("keepalived");
         // The undo does not touch a keepalived.conf that the operator wrote. keepalived can thus still move the VIPs
         // here, because Weir reports ready even if the undo has removed all its proxies.
-        if (!record.copies().containsKey(keepalived) && tracksWeir(keepalived)) {
+        if (!record.backups().containsKey(keepalived) && tracksWeir(keepalived)) {
             lines.add("warning: setup did not write " + keepalived
                     + ", so this host can still take the VIPs after the undo."
                     + " Unless the restored configuration serves them, run: systemctl disable --now keepalived");
@@ -173,19 +173,19 @@ public final class SetupUndo {
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
         if (runsCommands) {
-            before.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
+            preCommands.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
             for (Path file : existingStaleState()) {
                 restore(file, Optional.empty());
                 out.println("renamed " + file);
             }
         }
-        record.copies().forEach((file, copy) -> {
-            restore(file, copy);
+        record.backups().forEach((file, backup) -> {
+            restore(file, backup);
             record.remove(file);
-            out.println((copy.isPresent() ? "restored " : "removed ") + file);
+            out.println((backup.isPresent() ? "restored " : "removed ") + file);
         });
         if (runsCommands) {
-            after.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
+            postCommands.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
         } else {
             out.println("No command was run and no stored state was renamed, because --etc is not /etc.");
         }
@@ -202,19 +202,19 @@ public final class SetupUndo {
      * Restores a file by renaming its backup, which keeps the owner and permissions. Do not copy instead: a non-root
      * user such as "bird" could swap the file for a symlink, and root would then overwrite the link's destination.
      */
-    private static void restore(Path file, Optional<Path> copy) {
+    private static void restore(Path file, Optional<Path> backup) {
         try {
             if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-                Files.move(file, SetupHost.freeCopyName(file), StandardCopyOption.ATOMIC_MOVE);
+                Files.move(file, SetupHost.freeBackupPath(file), StandardCopyOption.ATOMIC_MOVE);
             }
-            if (copy.isPresent()) {
-                Files.move(copy.get(), file, StandardCopyOption.ATOMIC_MOVE);
+            if (backup.isPresent()) {
+                Files.move(backup.get(), file, StandardCopyOption.ATOMIC_MOVE);
             }
-        } catch (IOException failed) {
+        } catch (IOException e) {
             throw CommandFailure.failed(
-                    "cannot restore " + file + " (" + failed.getMessage()
+                    "cannot restore " + file + " (" + e.getMessage()
                             + "), and services may be stopped: run the command again as root",
-                    failed);
+                    e);
         }
     }
 }

@@ -33,8 +33,8 @@ public final class Switchover {
     public Switchover(CommandServices services, Import imported, Path etc) {
         try {
             this.vrrp = imported.vrrp(etc.resolve("keepalived/keepalived.conf"), host(services));
-        } catch (Import.UnreadableException unreadable) {
-            throw new CommandFailure(ExitCode.USAGE, unreadable.problems());
+        } catch (Import.UnreadableException e) {
+            throw new CommandFailure(ExitCode.USAGE, e.problems());
         }
         this.vrrpAddresses = vrrp.map(VrrpFile::addresses).orElse(List.of());
         this.imported = imported;
@@ -45,8 +45,8 @@ public final class Switchover {
     public static Import read(CommandServices services, Path file, Optional<Dialect> dialect) {
         try {
             return Import.of(file, dialect, host(services));
-        } catch (Import.UnreadableException unreadable) {
-            throw new CommandFailure(ExitCode.USAGE, unreadable.problems());
+        } catch (Import.UnreadableException e) {
+            throw new CommandFailure(ExitCode.USAGE, e.problems());
         }
     }
 
@@ -60,20 +60,20 @@ public final class Switchover {
      */
     public List<String> checkSources(List<IpAddress> sources, Optional<IpAddress> peer) {
         sources.forEach(source -> requireMovable(source, peer));
-        List<IpAddress> taken = sources.stream()
+        List<IpAddress> inUse = sources.stream()
                 .filter(source -> !vrrpAddresses.contains(source))
-                .filter(network::isTaken)
+                .filter(network::isUsedElsewhere)
                 .toList();
         int port = Cluster.DEFAULT.bindPort();
         // Reject a source address that is in use on another host. Skip this check if the peer already runs Weir,
         // because the peer may hold the address as the VRRP master.
-        if (!taken.isEmpty()
-                && !(peer.isPresent() && network.accepts(new Endpoint(peer.get(), Optional.empty(), port)))) {
-            throw CommandFailure.usage("--source-address: another host already has " + taken.getFirst()
+        if (!inUse.isEmpty()
+                && !(peer.isPresent() && network.canConnect(new Endpoint(peer.get(), Optional.empty(), port)))) {
+            throw CommandFailure.usage("--source-address: another host already has " + inUse.getFirst()
                     + ": name a free address. If the peer already uses the address as Weir's source address, make TCP port "
                     + port + " of the --peer reachable");
         }
-        return taken.stream().map(SourceWarnings::taken).toList();
+        return inUse.stream().map(SourceWarnings::alreadyInUse).toList();
     }
 
     /**
@@ -95,10 +95,10 @@ public final class Switchover {
         if (isShared) {
             settings.put("revisions", "true");
         }
-        peer.ifPresent(other -> settings.put(
+        peer.ifPresent(address -> settings.put(
                 "cluster",
                 "{:enabled true :bind-address :auto :seeds [%s] :keyring-file \"/etc/weir/keyring\"}"
-                        .formatted(seeds(other))));
+                        .formatted(seeds(address))));
         boolean sharesVips = peer.isPresent() && isShared && vrrp.isPresent();
         List<IpAddress> fixed = sharesVips ? fixedAddresses(peer.get()) : List.of();
         SetupFiles files = files(imported.configuration(settings), Optional.empty(), fixed);
@@ -113,15 +113,15 @@ public final class Switchover {
      * <p>Exception: a single host without keepalived never fails over, so it may use any of its own addresses.
      */
     private void requireMovable(IpAddress source, Optional<IpAddress> peer) {
-        if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.holds(source))) {
+        if (vrrpAddresses.contains(source) || (vrrp.isEmpty() && peer.isEmpty() && network.hasAddress(source))) {
             return;
         }
         CommandFailure.refuseIf(
                 vrrpAddresses.isEmpty() || vrrp.flatMap(VrrpFile::notifyFifo).isEmpty(),
                 "--source-address: nothing would add " + source
                         + " to this host: add it to a virtual_ipaddress block in keepalived.conf first");
-        List<Network.Held> subnets = network.addresses().stream()
-                .filter(held -> held.isNeighbour(source))
+        List<Network.IfAddress> subnets = network.addresses().stream()
+                .filter(held -> held.isOnLink(source))
                 .toList();
         CommandFailure.refuseIf(
                 subnets.isEmpty()
@@ -133,10 +133,10 @@ public final class Switchover {
 
     /** Returns this host's addresses. Omits keepalived's VIPs, and also omits the address used to reach the peer. */
     private List<IpAddress> fixedAddresses(IpAddress peer) {
-        Optional<IpAddress> inCluster = network.addressTowards(peer, vrrpAddresses);
+        Optional<IpAddress> clusterIp = network.sourceFor(peer, vrrpAddresses);
         return network.addresses().stream()
-                .map(Network.Held::address)
-                .filter(address -> !vrrpAddresses.contains(address) && !inCluster.equals(Optional.of(address)))
+                .map(Network.IfAddress::address)
+                .filter(address -> !vrrpAddresses.contains(address) && !clusterIp.equals(Optional.of(address)))
                 .toList();
     }
 
@@ -152,11 +152,11 @@ public final class Switchover {
 
     /** Lists both this host and its peer as cluster seeds, because the peer later gets a copy of this configuration. */
     private String seeds(IpAddress peer) {
-        Optional<IpAddress> own = network.addressTowards(peer, vrrpAddresses);
+        Optional<IpAddress> local = network.sourceFor(peer, vrrpAddresses);
         CommandFailure.refuseIf(
-                network.holds(peer),
+                network.hasAddress(peer),
                 peer + " is an address of this host: --peer is the other load balancer's own address");
-        return Stream.concat(own.stream(), Stream.of(peer))
+        return Stream.concat(local.stream(), Stream.of(peer))
                 .sorted()
                 .map(node -> "\"%s:%d\"".formatted(node.beforePort(), Cluster.DEFAULT.bindPort()))
                 .collect(Collectors.joining(" "));
@@ -181,10 +181,10 @@ public final class Switchover {
                 + imported.dialect().program() + ". 'weir history current' prints them.");
     }
 
-    private List<String> steps(String... aboutPeer) {
+    private List<String> steps(String... peerSteps) {
         List<String> steps = new ArrayList<>(List.of(""));
         vrrp.ifPresent(file -> steps.addAll(file.notes()));
-        steps.addAll(List.of(aboutPeer));
+        steps.addAll(List.of(peerSteps));
         steps.addAll(List.of(
                 "This host's firewall will not see the clients of these services: move its rules for them to :allow or :deny.",
                 "To switch over (in a pair, start with the backup). Connections through "

@@ -3,7 +3,7 @@ package io.weir.cluster.facts;
 import io.weir.model.HealthCheck;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
-import io.weir.policy.CheckShare;
+import io.weir.policy.CheckerSelection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -31,7 +31,7 @@ final class CheckAssignment {
 
     private final Map<NodeId, Long> peerFingerprints = new TreeMap<>();
 
-    private Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
+    private Map<ProxyTarget, Set<NodeId>> remoteCheckers = Map.of();
 
     CheckAssignment(NodeId self, OptionalInt checkers, Runnable onReassigned) {
         this.self = self;
@@ -46,17 +46,17 @@ final class CheckAssignment {
     }
 
     /** Returns whether {@link #fingerprint} changed. */
-    boolean setChecks(Map<ProxyTarget, HealthCheck> all) {
-        checks = Map.copyOf(all);
+    boolean setChecks(Map<ProxyTarget, HealthCheck> newChecks) {
+        checks = Map.copyOf(newChecks);
         return updateFingerprint();
     }
 
     private boolean updateFingerprint() {
         long before = fingerprint;
-        long all = checks.entrySet().stream()
+        long combined = checks.entrySet().stream()
                 .mapToLong(entry -> fingerprint(entry.getKey(), entry.getValue()))
-                .reduce(0, (one, other) -> one ^ other);
-        long updated = (all ^ checks.size()) * 31 + checkers.orElse(0);
+                .reduce(0, (a, b) -> a ^ b);
+        long updated = (combined ^ checks.size()) * 31 + checkers.orElse(0);
         long nonZero = updated == NOT_SHARED ? 1 : updated;
         fingerprint = checkers.isEmpty() || checks.isEmpty() ? NOT_SHARED : nonZero;
         reassign();
@@ -92,17 +92,17 @@ final class CheckAssignment {
 
     private void reassign() {
         Set<NodeId> nodes = nodesWithSameChecks();
-        Map<ProxyTarget, Set<NodeId>> others = new HashMap<>();
+        Map<ProxyTarget, Set<NodeId>> remote = new HashMap<>();
         if (nodes.size() > checkers.orElse(Integer.MAX_VALUE)) {
             for (ProxyTarget target : checks.keySet()) {
-                Set<NodeId> chosen = CheckShare.checkers(target, nodes, checkers.getAsInt());
+                Set<NodeId> chosen = CheckerSelection.checkers(target, nodes, checkers.getAsInt());
                 if (!chosen.contains(self)) {
-                    others.put(target, chosen);
+                    remote.put(target, chosen);
                 }
             }
         }
-        if (!others.equals(elsewhere)) {
-            elsewhere = Map.copyOf(others);
+        if (!remote.equals(remoteCheckers)) {
+            remoteCheckers = Map.copyOf(remote);
             onReassigned.run();
         }
     }
@@ -130,8 +130,8 @@ final class CheckAssignment {
         return allChecks.plus(check.timeout()).toMillis();
     }
 
-    Map<ProxyTarget, Set<NodeId>> elsewhere() {
-        return elsewhere;
+    Map<ProxyTarget, Set<NodeId>> remoteCheckers() {
+        return remoteCheckers;
     }
 
     /** Whether the peer runs health checks for the target. Returns true if that is unknown. */
@@ -140,6 +140,6 @@ final class CheckAssignment {
         return !checks.containsKey(target)
                 || !nodes.contains(peer)
                 || nodes.size() <= checkers.orElse(Integer.MAX_VALUE)
-                || CheckShare.checkers(target, nodes, checkers.getAsInt()).contains(peer);
+                || CheckerSelection.checkers(target, nodes, checkers.getAsInt()).contains(peer);
     }
 }

@@ -75,7 +75,7 @@ final class CurrentDecisions {
             if (decision instanceof Decision.Drained drained) {
                 add.accept(target, new SharedFact.Drain(oldest, LocalDecisions.timeout(drained), Optional.empty()));
             } else if (decision instanceof Decision.Opened opened) {
-                add.accept(target, new SharedFact.Circuit(1, true, true, FactWriter.shortened(opened.why()), oldest));
+                add.accept(target, new SharedFact.Circuit(1, true, true, FactWriter.truncate(opened.why()), oldest));
             }
         }
         return facts;

@@ -32,12 +32,12 @@ public final class DrainWait {
 
     /** Each node's number of open connections to a draining target. */
     private static final class Counts {
-        private final HybridTime drain;
+        private final HybridTime drainStart;
         private final Map<NodeId, Long> peers = new TreeMap<>();
-        private Optional<Count> own = Optional.empty();
+        private Optional<Count> local = Optional.empty();
 
-        Counts(HybridTime drain) {
-            this.drain = drain;
+        Counts(HybridTime drainStart) {
+            this.drainStart = drainStart;
         }
     }
 
@@ -48,7 +48,7 @@ public final class DrainWait {
     private final Map<ProxyTarget, Counts> targets = new TreeMap<>();
 
     /** For each live peer, whether it takes part in cluster-wide drains. */
-    private final Map<NodeId, Boolean> living = new TreeMap<>();
+    private final Map<NodeId, Boolean> livePeers = new TreeMap<>();
 
     /** For each peer that died or left, the time until which drains keep waiting for its connections. */
     private final Map<NodeId, Long> departed = new TreeMap<>();
@@ -64,8 +64,8 @@ public final class DrainWait {
         this.listener = listener;
     }
 
-    void share(boolean drains) {
-        isShared = drains;
+    void setSharing(boolean enabled) {
+        isShared = enabled;
         if (!isShared) {
             departed.clear();
         }
@@ -76,12 +76,12 @@ public final class DrainWait {
      * Sets how often the nodes count their connections. After a peer dies, drains wait at least two such intervals.
      * This gives other nodes time to take over the peer's connections and include them in their counts.
      */
-    public void drainCountInterval(Duration interval) {
+    public void setCountInterval(Duration interval) {
         holdMs = Math.max(MIN_HOLD_MS, 2 * interval.toMillis());
     }
 
-    public void unclaimedFlows(Predicate<NodeId> held) {
-        hasUnclaimedFlows = held;
+    public void setUnclaimedFlowsTest(Predicate<NodeId> predicate) {
+        hasUnclaimedFlows = predicate;
     }
 
     /** Restores the drains after a restart. Peers may still have connections, so drains give them time to rejoin. */
@@ -91,40 +91,40 @@ public final class DrainWait {
             peers.forEach(peer -> departed.put(peer, now + holdMs));
         }
         for (var drain : conditions.drains().entrySet()) {
-            counted(Map.of(drain.getKey(), drain.getValue().course().current()));
+            publishCounts(Map.of(drain.getKey(), drain.getValue().course().current()));
         }
     }
 
     /** Adds a peer. Drains wait for the peer's connections too, unless the peer has drain sharing turned off. */
-    void up(NodeId id) {
-        living.put(id, true);
+    void peerUp(NodeId id) {
+        livePeers.put(id, true);
         departed.remove(id);
         forget(id);
         reportParticipants();
-        repeat(id);
+        resend(id);
     }
 
-    void shares(NodeId id, boolean drains) {
-        living.replace(id, drains);
+    void setPeerSharing(NodeId id, boolean enabled) {
+        livePeers.replace(id, enabled);
         reportParticipants();
     }
 
-    void died(NodeId id, long now) {
-        gone(id, now + holdMs);
+    void peerDied(NodeId id, long now) {
+        removePeer(id, now + holdMs);
     }
 
     /**
      * Handles a peer's clean shutdown. The peer's connections may still be open, so drains must wait until other nodes
-     * have taken them over. The takeover starts {@link Replication#ABSENCE} after the shutdown.
+     * have taken them over. The takeover starts {@link Replication#LEAVE_GRACE} after the shutdown.
      */
-    void left(NodeId id, long now) {
-        gone(id, now + Replication.ABSENCE.toMillis() + holdMs);
+    void peerLeft(NodeId id, long now) {
+        removePeer(id, now + Replication.LEAVE_GRACE.toMillis() + holdMs);
     }
 
-    private void gone(NodeId id, long until) {
-        boolean tookPart = Boolean.TRUE.equals(living.remove(id));
+    private void removePeer(NodeId id, long deadline) {
+        boolean tookPart = Boolean.TRUE.equals(livePeers.remove(id));
         if (tookPart && isShared && flowsAreTakenOver) {
-            departed.put(id, until);
+            departed.put(id, deadline);
         } else {
             forget(id);
         }
@@ -132,9 +132,9 @@ public final class DrainWait {
     }
 
     void tick(long now) {
-        departed.replaceAll((id, until) -> hasUnclaimedFlows.test(id) ? Math.max(until, now + holdMs) : until);
+        departed.replaceAll((id, deadline) -> hasUnclaimedFlows.test(id) ? Math.max(deadline, now + holdMs) : deadline);
         Set<NodeId> waitedFor = new TreeSet<>(departed.keySet());
-        departed.values().removeIf(until -> now >= until);
+        departed.values().removeIf(deadline -> now >= deadline);
         waitedFor.stream().filter(id -> !departed.containsKey(id)).forEach(this::forget);
         reportParticipants();
     }
@@ -147,42 +147,42 @@ public final class DrainWait {
         });
     }
 
-    void follow(ProxyTarget target, Drain drain, boolean isConfigured) {
+    void track(ProxyTarget target, Drain drain, boolean isConfigured) {
         Counts counts = targets.get(target);
         if (!drain.isDrained()) {
             targets.remove(target);
-        } else if (counts == null || !counts.drain.equals(drain.began())) {
-            targets.put(target, new Counts(drain.began()));
+        } else if (counts == null || !counts.drainStart.equals(drain.startedAt())) {
+            targets.put(target, new Counts(drain.startedAt()));
         }
         if (!isConfigured) {
-            counted(Map.of(target, 0L));
+            publishCounts(Map.of(target, 0L));
         }
     }
 
-    public void counted(Map<ProxyTarget, Long> remaining) {
+    public void publishCounts(Map<ProxyTarget, Long> remaining) {
         List<Count> counts = new ArrayList<>();
         new TreeMap<>(remaining)
                 .forEach((target, connections) ->
-                        setOwnCount(target, connections).ifPresent(counts::add));
+                        setLocalCount(target, connections).ifPresent(counts::add));
         if (isShared) {
-            living.keySet().forEach(peer -> network.sendAll(peer, FactWriter.counts(counts)));
+            livePeers.keySet().forEach(peer -> network.sendAll(peer, FactWriter.counts(counts)));
         }
     }
 
-    private Optional<Count> setOwnCount(ProxyTarget target, long connections) {
+    private Optional<Count> setLocalCount(ProxyTarget target, long connections) {
         Counts counts = targets.get(target);
         if (counts == null) {
             return Optional.empty();
         }
-        counts.own = Optional.of(new Count(target, counts.drain, connections));
-        return counts.own;
+        counts.local = Optional.of(new Count(target, counts.drainStart, connections));
+        return counts.local;
     }
 
     void received(NodeId from, List<Count> counts) {
         for (Count count : counts) {
             Counts known = targets.get(count.target());
             if (known != null
-                    && known.drain.equals(count.drain())
+                    && known.drainStart.equals(count.drainStart())
                     && !Objects.equals(known.peers.put(from, count.connections()), count.connections())) {
                 reportDrainCounts(count.target());
             }
@@ -190,22 +190,22 @@ public final class DrainWait {
     }
 
     /** Resends this node's connection counts to all peers, in case earlier messages were lost. */
-    void repeat(Predicate<ProxyTarget> isKnown, Predicate<ProxyTarget> isConfigured) {
+    void resend(Predicate<ProxyTarget> isKnown, Predicate<ProxyTarget> isConfigured) {
         targets.keySet().removeIf(isKnown.negate());
-        targets.keySet().stream().filter(isConfigured.negate()).forEach(target -> setOwnCount(target, 0));
-        living.keySet().forEach(this::repeat);
+        targets.keySet().stream().filter(isConfigured.negate()).forEach(target -> setLocalCount(target, 0));
+        livePeers.keySet().forEach(this::resend);
     }
 
-    private void repeat(NodeId peer) {
-        List<Count> own =
-                targets.values().stream().flatMap(counts -> counts.own.stream()).toList();
-        network.sendAll(peer, FactWriter.counts(own));
+    private void resend(NodeId peer) {
+        List<Count> local =
+                targets.values().stream().flatMap(counts -> counts.local.stream()).toList();
+        network.sendAll(peer, FactWriter.counts(local));
     }
 
     void reportDrainCounts(ProxyTarget target) {
         Counts counts = targets.get(target);
         if (isShared && counts != null) {
-            listener.drainCounts(target, counts.drain, Map.copyOf(counts.peers));
+            listener.drainCounts(target, counts.drainStart, Map.copyOf(counts.peers));
         }
     }
 
@@ -213,8 +213,8 @@ public final class DrainWait {
         Set<NodeId> current = new TreeSet<>();
         if (isShared) {
             current.addAll(departed.keySet());
-            living.keySet().stream()
-                    .filter(id -> living.getOrDefault(id, false))
+            livePeers.keySet().stream()
+                    .filter(id -> livePeers.getOrDefault(id, false))
                     .forEach(current::add);
         }
         if (!current.equals(participants)) {

@@ -1,7 +1,7 @@
 package io.weir.cluster.facts;
 
 import io.weir.engine.facts.ClusterUpdate;
-import io.weir.engine.facts.ClusterUpdate.PeersCounted;
+import io.weir.engine.facts.ClusterUpdate.PeerCounts;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HybridTime;
@@ -20,14 +20,14 @@ public record EngineFactListener(
         NodeId self, Function<NodeId, String> names, Consumer<ClusterUpdate> engine, Supplier<LocalChecks> checks) {
 
     /** Passes the targets' cluster-wide state, such as health, to the engine. The same state may be passed twice. */
-    void learned(Map<FactKey, SharedFact> facts) {
+    void apply(Map<FactKey, SharedFact> facts) {
         Map<ProxyTarget, SharedFact.Health> health = new HashMap<>();
         Map<ProxyTarget, SharedFact.Circuit> circuits = new HashMap<>();
         Map<ProxyTarget, SharedFact.Drain> drains = new HashMap<>();
         Map<ProxyTarget, SharedFact.Forced> forced = new HashMap<>();
         facts.forEach((key, fact) -> {
             switch (fact) {
-                case SharedFact.Health found -> health.put(key.target(), found);
+                case SharedFact.Health result -> health.put(key.target(), result);
                 case SharedFact.Circuit circuit -> circuits.put(key.target(), circuit);
                 case SharedFact.Drain drain -> drains.put(key.target(), drain);
                 case SharedFact.Forced override -> forced.put(key.target(), override);
@@ -43,20 +43,20 @@ public record EngineFactListener(
     }
 
     /** Reports each peer's open connections to a draining target. The start time identifies the drain. */
-    void drainCounts(ProxyTarget target, HybridTime drain, Map<NodeId, Long> connections) {
-        engine.accept(ClusterUpdate.ofCounts(self, target, new PeersCounted(drain, connections)));
+    void drainCounts(ProxyTarget target, HybridTime drainStart, Map<NodeId, Long> connections) {
+        engine.accept(ClusterUpdate.ofCounts(self, target, new PeerCounts(drainStart, connections)));
     }
 
-    void checkAnew(Set<ProxyTarget> targets) {
-        checks.get().checkAnew(targets);
+    void recheck(Set<ProxyTarget> targets) {
+        checks.get().recheck(targets);
     }
 
     /** Called when sharing is turned off for these kinds of state. The engine then discards the peers' values. */
-    void unshared(Set<Kind> kinds) {
+    void sharingDisabled(Set<Kind> kinds) {
         engine.accept(ClusterUpdate.without(self, kinds));
     }
 
-    void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-        checks.get().checkedElsewhere(targets);
+    void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {
+        checks.get().setRemoteCheckers(targets);
     }
 }

@@ -10,14 +10,14 @@ final class FactCounters {
     long received;
     long changed;
     long exchanges;
-    long agreed;
-    long ahead;
+    long completedSyncs;
+    long futureDated;
     private long malformed;
     private long otherVersion;
 
     /** Returns false if the frame is malformed. */
     boolean read(byte[] frame, Consumer<FactFrame> handler) {
-        if (FactReader.isOfAnotherVersion(frame)) {
+        if (FactReader.hasUnknownVersion(frame)) {
             otherVersion++;
             return true;
         }
@@ -32,8 +32,8 @@ final class FactCounters {
         return true;
     }
 
-    FactCounts counts(long known, long noRoom) {
+    FactCounts counts(long known, long overflows) {
         return new FactCounts(
-                known, sent, received, changed, exchanges, agreed, ahead, malformed, otherVersion, noRoom, 0);
+                known, sent, received, changed, exchanges, completedSyncs, futureDated, malformed, otherVersion, overflows, 0);
     }
 }

@@ -44,7 +44,7 @@ public final class FactExchange {
     private final FactPeers peers;
     private final FactCounters counters = new FactCounters();
     private Set<Kind> shared;
-    private long nextExchange;
+    private long nextExchangeMs;
 
     private long repeatFailuresAt = Long.MAX_VALUE;
 
@@ -67,18 +67,18 @@ public final class FactExchange {
         this.trust = new HealthTrust(sync, peers, store, local, listener);
         this.conflicts = new HealthConflicts(store, local, trust);
         this.drains = new DrainWait(sync.drain(), sync.conntrack(), network, listener);
-        this.nextExchange = start.now() + random.nextLong(this.interval);
-        peers.start(start.now());
+        this.nextExchangeMs = start.nowMs() + random.nextLong(this.interval);
+        peers.start(start.nowMs());
     }
 
     private FactFrame.Digest digest(long now) {
-        long checks = trust.assignment.fingerprint();
-        return new FactFrame.Digest(store.digest(), shared, checks, store.unconfirmed(now));
+        long checksHash = trust.assignment.fingerprint();
+        return new FactFrame.Digest(store.digest(), shared, checksHash, store.unconfirmed(now));
     }
 
     /**
      * Restores the saved target state after a restart. Call this before any other method. The state takes effect when
-     * {@link #configured} is first called. If a peer has newer state, the peer's state wins.
+     * {@link #setTargets} is first called. If a peer has newer state, the peer's state wins.
      *
      * @param draining the peers that unfinished drains must wait for
      */
@@ -87,13 +87,13 @@ public final class FactExchange {
         Map<FactKey, SharedFact> facts = CurrentDecisions.asOldestFacts(conditions, local.self);
         facts.putAll(stored);
         facts.keySet().removeIf(key -> !shared.contains(key.kind()));
-        store.configured(facts.keySet().stream().map(FactKey::target).collect(Collectors.toSet()), clock.now());
+        store.setTargets(facts.keySet().stream().map(FactKey::target).collect(Collectors.toSet()), clock.nowMs());
         facts.forEach((key, fact) -> {
-            store.put(key, fact, 0, clock.now());
-            follow(key, fact);
+            store.put(key, fact, 0, clock.nowMs());
+            trackDrain(key, fact);
         });
-        store.configured(Set.of(), clock.now());
-        drains.restore(draining, conditions, clock.now());
+        store.setTargets(Set.of(), clock.nowMs());
+        drains.restore(draining, conditions, clock.nowMs());
     }
 
     /** Returns the target state to save across a restart. Health is left out, because the targets are checked again. */
@@ -101,50 +101,50 @@ public final class FactExchange {
         return store.facts(key -> key.kind() != Kind.HEALTH && shared.contains(key.kind()));
     }
 
-    public void configured(Set<ProxyTarget> targets, ClockReading clock) {
-        Map<FactKey, SharedFact> joined = store.configured(targets, clock.now());
-        decided(local.withdrawn(target -> !targets.contains(target)), clock);
-        learned(joined);
+    public void setTargets(Set<ProxyTarget> targets, ClockReading clock) {
+        Map<FactKey, SharedFact> newlyRelevant = store.setTargets(targets, clock.nowMs());
+        onDecisions(local.withdrawals(target -> !targets.contains(target)), clock);
+        applyLocally(newlyRelevant);
     }
 
     /** Starts the timeout for finding peers. When it expires, this node becomes ready even if it is alone. */
     public void start(ClockReading clock) {
-        peers.start(clock.now());
+        peers.start(clock.nowMs());
     }
 
-    public void decided(List<Decision> decisions, ClockReading clock) {
+    public void onDecisions(List<Decision> decisions, ClockReading clock) {
         Set<FactKey> keys = new TreeSet<>();
         Map<FactKey, SharedFact> current = new TreeMap<>();
         for (Decision decision : decisions) {
             FactKey key = new FactKey(decision.target(), decision.kind());
             if (shared.contains(key.kind())) {
-                local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wall())
+                local.toFact(decision, store.get(key), trust::isTrusted, reportsHealthy(), clock.wallMs())
                         .filter(fact -> trust.mayShare(decision) && tryPut(key, fact, clock))
                         .ifPresent(_ -> keys.add(key));
                 store.get(key).ifPresent(fact -> current.put(key, fact));
             }
         }
         publish(keys, clock);
-        learned(current); // apply the cluster's state, which may differ from what this node decided
+        applyLocally(current); // apply the cluster's state, which may differ from what this node decided
     }
 
     /** Shares the operator's health overrides with the peers. An empty Optional removes a target's override. */
-    public void forced(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
+    public void onOverrides(Map<ProxyTarget, Optional<Boolean>> overrides, ClockReading clock) {
         if (!shared.contains(Kind.FORCED)) {
             return;
         }
         Map<FactKey, SharedFact> facts = new TreeMap<>();
         new TreeMap<>(overrides).forEach((target, healthy) -> {
             FactKey key = new FactKey(target, Kind.FORCED);
-            facts.put(key, local.stampForced(healthy, store.get(key), clock.wall()));
+            facts.put(key, local.stampForced(healthy, store.get(key), clock.wallMs()));
         });
         facts.entrySet().removeIf(entry -> !tryPut(entry.getKey(), entry.getValue(), clock));
         publish(facts.keySet(), clock);
-        learned(facts); // apply them on this node too, after any older updates that are still queued
+        applyLocally(facts); // apply them on this node too, after any older updates that are still queued
     }
 
     private boolean tryPut(FactKey key, SharedFact fact, ClockReading clock) {
-        return store.put(key, fact, 0, clock.now()) != FactStore.Outcome.NO_ROOM;
+        return store.put(key, fact, 0, clock.nowMs()) != FactStore.Outcome.NO_ROOM;
     }
 
     /**
@@ -157,34 +157,34 @@ public final class FactExchange {
         if (!shared.contains(key.kind())) {
             return false;
         }
-        boolean stored = tryPut(key, local.stampManual(decision, store.get(key), clock.wall()), clock);
+        boolean stored = tryPut(key, local.stampManual(decision, store.get(key), clock.wallMs()), clock);
         if (stored) {
             publish(Set.of(key), clock);
-            learned(Map.of(key, store.get(key).orElseThrow()));
+            applyLocally(Map.of(key, store.get(key).orElseThrow()));
         }
         return stored;
     }
 
     private void publish(Set<FactKey> keys, ClockReading clock) {
-        keys.forEach(key -> follow(key, store.get(key).orElseThrow()));
-        peers.spread(keys, clock.now());
+        keys.forEach(key -> trackDrain(key, store.get(key).orElseThrow()));
+        peers.publish(keys, clock.nowMs());
     }
 
     public DrainWait drains() {
         return drains;
     }
 
-    public void checks(Map<ProxyTarget, HealthCheck> all, ClockReading clock) {
-        sendChecks(trust.assignment.setChecks(all), clock);
+    public void setChecks(Map<ProxyTarget, HealthCheck> byTarget, ClockReading clock) {
+        sendChecks(trust.assignment.setChecks(byTarget), clock);
     }
 
     /**
      * Sets which kinds of target state this node shares with its peers, such as health or drains. If a kind is turned
      * off, its shared state is discarded.
      *
-     * @param own supplies this node's target state. It is called after sharing starts, so that no change is missed
+     * @param localState supplies this node's target state. It is called after sharing starts, so that no change is missed
      */
-    public void share(Sync sync, Supplier<Conditions> own, ClockReading clock) {
+    public void setSharing(Sync sync, Supplier<Conditions> localState, ClockReading clock) {
         Set<Kind> before = shared;
         shared = sharedKinds(sync);
         Set<Kind> added = kinds(kind -> shared.contains(kind) && !before.contains(kind));
@@ -192,25 +192,25 @@ public final class FactExchange {
         boolean checksChanged = trust.configure(sync);
         if (!shared.equals(before)) {
             if (!removed.isEmpty()) {
-                listener.unshared(removed);
+                listener.sharingDisabled(removed);
             }
             if (removed.contains(Kind.HEALTH)) {
                 trust.stopSharing();
             }
-            drains.share(sync.drain());
+            drains.setSharing(sync.drain());
             exchangeWithAll(clock);
         }
         sendChecks(checksChanged, clock);
         if (added.contains(Kind.HEALTH)) {
-            repeatFailuresAt = clock.now() + REPEAT_FAILURES_MS;
+            repeatFailuresAt = clock.nowMs() + REPEAT_FAILURES_MS;
         }
         if (!added.isEmpty()) {
-            Conditions conditions = own.get();
-            decided(CurrentDecisions.unreported(conditions, added, store), clock);
+            Conditions conditions = localState.get();
+            onDecisions(CurrentDecisions.unreported(conditions, added, store), clock);
             if (added.contains(Kind.FORCED)) {
-                conditions.forced().forEach((target, healthy) -> forced(Map.of(target, Optional.of(healthy)), clock));
+                conditions.forced().forEach((target, healthy) -> onOverrides(Map.of(target, Optional.of(healthy)), clock));
             }
-            learned(store.configuredFacts(key -> added.contains(key.kind())));
+            applyLocally(store.configuredFacts(key -> added.contains(key.kind())));
         }
     }
 
@@ -222,13 +222,13 @@ public final class FactExchange {
         });
     }
 
-    private static Set<Kind> kinds(Predicate<Kind> which) {
-        return Stream.of(Kind.values()).filter(which).collect(Collectors.toSet());
+    private static Set<Kind> kinds(Predicate<Kind> filter) {
+        return Stream.of(Kind.values()).filter(filter).collect(Collectors.toSet());
     }
 
     private void sendChecks(boolean checksChanged, ClockReading clock) {
         if (checksChanged) {
-            peers.announceChecks(clock.now());
+            peers.announceChecks(clock.nowMs());
         }
         reportHealthy(clock);
     }
@@ -240,56 +240,56 @@ public final class FactExchange {
 
     private void reportHealthy(ClockReading clock) {
         if (reportsHealthy()) {
-            decided(local.unreported(store), clock);
+            onDecisions(local.unreported(store), clock);
         }
     }
 
-    public void up(NodeId id, ClockReading clock) {
-        peers.up(id);
+    public void peerUp(NodeId id, ClockReading clock) {
+        peers.add(id);
         trust.forget(id);
-        peers.ask(id, clock.now());
-        drains.up(id);
+        peers.requestSync(id, clock.nowMs());
+        drains.peerUp(id);
     }
 
-    public void died(NodeId id, ClockReading clock) {
-        drains.died(id, clock.now());
-        peers.gone(id);
-        trust.gone(id);
+    public void peerDied(NodeId id, ClockReading clock) {
+        drains.peerDied(id, clock.nowMs());
+        peers.remove(id);
+        trust.removePeer(id);
     }
 
-    public void left(NodeId id, ClockReading clock) {
-        drains.left(id, clock.now());
-        peers.gone(id);
-        trust.gone(id);
+    public void peerLeft(NodeId id, ClockReading clock) {
+        drains.peerLeft(id, clock.nowMs());
+        peers.remove(id);
+        trust.removePeer(id);
     }
 
     /** Call this several times a second. */
     public void tick(ClockReading clock) {
-        peers.askSilent(clock.now());
-        drains.tick(clock.now());
-        conflicts.tick(clock.now()).ifPresent(peers::toAll);
-        if (clock.now() >= nextExchange) {
-            nextExchange = clock.now() + interval;
-            store.sweep(clock.now());
-            peers.askAny(random, clock.now());
-            drains.repeat(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
+        peers.retrySyncs(clock.nowMs());
+        drains.tick(clock.nowMs());
+        conflicts.tick(clock.nowMs()).ifPresent(peers::sendToAll);
+        if (clock.nowMs() >= nextExchangeMs) {
+            nextExchangeMs = clock.nowMs() + interval;
+            store.sweep(clock.nowMs());
+            peers.syncRandomPeer(random, clock.nowMs());
+            drains.resend(target -> store.get(new FactKey(target, Kind.DRAIN)).isPresent(), store::isConfigured);
             // Resend all state to the engine, which may have missed updates during a configuration change.
-            learned(store.configuredFacts(_ -> true));
+            applyLocally(store.configuredFacts(_ -> true));
         }
-        if (clock.now() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
+        if (clock.nowMs() >= repeatFailuresAt && peers.unsynced().isEmpty()) {
             // Health sharing was enabled on this node a moment ago. Peers that did not know this yet have ignored the
             // node's reports of failed checks. By now they all know, so resend the reports.
             repeatFailuresAt = Long.MAX_VALUE;
-            decided(conflicts.overruledFailures(), clock);
+            onDecisions(conflicts.overruledFailures(), clock);
         }
         if (!peers.isReady()) {
-            peers.updateReady(clock.now());
+            peers.updateReady(clock.nowMs());
             reportHealthy(clock);
         }
     }
 
     public void exchangeWithAll(ClockReading clock) {
-        peers.resynchronize(clock.now());
+        peers.resynchronize(clock.nowMs());
     }
 
     public Set<NodeId> peers() {
@@ -297,10 +297,10 @@ public final class FactExchange {
     }
 
     /** Returns false if the frame is malformed. */
-    public boolean gossiped(byte[] frame, ClockReading clock) {
+    public boolean onGossip(byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (content instanceof FactFrame.Facts facts) {
-                merge(facts.all(), clock);
+                merge(facts.entries(), clock);
             }
         });
     }
@@ -309,61 +309,61 @@ public final class FactExchange {
      * Handles a peer's frame, and returns false if it is malformed. Ignores peers that have not joined yet; they will
      * retry.
      */
-    public boolean received(NodeId from, byte[] frame, ClockReading clock) {
+    public boolean onFrame(NodeId from, byte[] frame, ClockReading clock) {
         return counters.read(frame, content -> {
             if (peers.isUp(from)) {
-                received(from, content, clock);
+                onFrame(from, content, clock);
             }
         });
     }
 
-    private void received(NodeId from, FactFrame read, ClockReading clock) {
-        switch (read) {
-            case FactFrame.Facts facts -> merge(facts.all(), clock);
+    private void onFrame(NodeId from, FactFrame frame, ClockReading clock) {
+        switch (frame) {
+            case FactFrame.Facts facts -> merge(facts.entries(), clock);
             case FactFrame.Digest digest -> {
-                drains.shares(from, digest.kinds().contains(Kind.DRAIN));
-                trust.peerReported(from, digest.checks(), digest.kinds().contains(Kind.HEALTH));
-                peers.answer(from, digest, clock.now());
+                drains.setPeerSharing(from, digest.kinds().contains(Kind.DRAIN));
+                trust.peerReported(from, digest.checksHash(), digest.kinds().contains(Kind.HEALTH));
+                peers.respond(from, digest, clock.nowMs());
             }
-            case FactFrame.Wanted wanted -> peers.answer(from, wanted, clock.now());
-            case FactFrame.Done done -> peers.answered(from, done.checks() == trust.assignment.fingerprint());
-            case FactFrame.Results results -> conflicts.received(from, results.all(), clock.now());
+            case FactFrame.BucketRequest request -> peers.respond(from, request, clock.nowMs());
+            case FactFrame.Done done -> peers.onSyncDone(from, done.checksHash() == trust.assignment.fingerprint());
+            case FactFrame.Results results -> conflicts.onResults(from, results.entries(), clock.nowMs());
             case FactFrame.Counts counts -> drains.received(from, counts.counts());
         }
     }
 
-    private void merge(List<AgedFact> all, ClockReading clock) {
+    private void merge(List<AgedFact> facts, ClockReading clock) {
         Map<FactKey, SharedFact> changed = new TreeMap<>();
-        for (AgedFact aged : all) {
+        for (AgedFact aged : facts) {
             counters.received++;
-            counters.ahead += HybridClock.isAhead(aged.fact().at(), clock.wall()) ? 1 : 0;
-            local.advanceClock(aged.fact().at(), clock.wall());
-            if (store.put(aged.key(), aged.fact(), aged.ageMs(), clock.now()) == FactStore.Outcome.CHANGED) {
+            counters.futureDated += HybridClock.isAhead(aged.fact().at(), clock.wallMs()) ? 1 : 0;
+            local.advanceClock(aged.fact().at(), clock.wallMs());
+            if (store.put(aged.key(), aged.fact(), aged.ageMs(), clock.nowMs()) == FactStore.Outcome.CHANGED) {
                 SharedFact fact = store.get(aged.key()).orElseThrow();
                 changed.put(aged.key(), fact);
-                follow(aged.key(), fact);
+                trackDrain(aged.key(), fact);
             }
         }
         counters.changed += changed.size();
         changed.keySet().removeIf(key -> !store.isConfigured(key.target()));
-        learned(changed);
-        trust.changed(changed);
-        decided(local.contradictions(changed), clock);
+        applyLocally(changed);
+        trust.onChanged(changed);
+        onDecisions(local.contradictions(changed), clock);
     }
 
-    private void follow(FactKey key, SharedFact fact) {
+    private void trackDrain(FactKey key, SharedFact fact) {
         if (fact instanceof SharedFact.Drain drain) {
-            drains.follow(key.target(), drain, store.isConfigured(key.target()));
+            drains.track(key.target(), drain, store.isConfigured(key.target()));
         }
     }
 
-    private void learned(Map<FactKey, SharedFact> facts) {
-        Map<FactKey, SharedFact> wanted = new TreeMap<>(facts);
-        wanted.keySet().removeIf(key -> !shared.contains(key.kind()) || !store.isConfigured(key.target()));
-        if (!wanted.isEmpty()) {
-            listener.learned(wanted);
+    private void applyLocally(Map<FactKey, SharedFact> facts) {
+        Map<FactKey, SharedFact> relevant = new TreeMap<>(facts);
+        relevant.keySet().removeIf(key -> !shared.contains(key.kind()) || !store.isConfigured(key.target()));
+        if (!relevant.isEmpty()) {
+            listener.apply(relevant);
         }
-        wanted.keySet().stream()
+        relevant.keySet().stream()
                 .filter(key -> key.kind() == Kind.DRAIN)
                 .forEach(key -> drains.reportDrainCounts(key.target()));
     }
@@ -393,6 +393,6 @@ public final class FactExchange {
     }
 
     public FactCounts counts() {
-        return counters.counts(store.size(), store.noRoom);
+        return counters.counts(store.size(), store.overflows);
     }
 }

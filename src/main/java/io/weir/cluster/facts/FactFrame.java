@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  */
 sealed interface FactFrame {
 
-    record Facts(List<AgedFact> all) implements FactFrame {}
+    record Facts(List<AgedFact> entries) implements FactFrame {}
 
     /**
      * A target's health, circuit or drain state. The state expires some time after all nodes have removed the target.
@@ -36,12 +36,12 @@ sealed interface FactFrame {
      * Asks a peer to synchronize the state of the targets, such as their health and drains.
      *
      * @param kinds the kinds of state that the sender shares
-     * @param checks a hash of the sender's health check settings. Nodes with equal hashes divide the checks among
+     * @param checksHash a hash of the sender's health check settings. Nodes with equal hashes divide the checks among
      *     themselves. 0 if the sender runs all checks itself
      * @param unconfirmed entries that are about to expire on the sender. To keep an entry alive, a peer that still uses
      *     the entry's target sends the entry back
      */
-    record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checks, List<FactKey> unconfirmed)
+    record Digest(Buckets buckets, Set<SharedFact.Kind> kinds, long checksHash, List<FactKey> unconfirmed)
             implements FactFrame {
         public Digest {
             // Omit FORCED (health overrides): earlier Weir versions do not know this kind and would reject the message.
@@ -55,21 +55,21 @@ sealed interface FactFrame {
     }
 
     /** Asks the peer for the target state in certain hash buckets. Bit n of the mask selects bucket n. */
-    record Wanted(long buckets) implements FactFrame {}
+    record BucketRequest(long buckets) implements FactFrame {}
 
     /**
      * Ends the response to a synchronization request ({@link Digest}).
      *
-     * @param checks the hash of the requester's health check configuration, copied from the request. If that
+     * @param checksHash the hash of the requester's health check configuration, copied from the request. If that
      *     configuration has changed in the meantime, the requester synchronizes again
      */
-    record Done(long checks) implements FactFrame {}
+    record Done(long checksHash) implements FactFrame {}
 
     /** Carries the sender's health check results that contradict the cluster's shared health state. */
-    record Results(List<Decision.Checked> all) implements FactFrame {}
+    record Results(List<Decision.Checked> entries) implements FactFrame {}
 
     record Counts(List<Count> counts) implements FactFrame {}
 
     /** The number of connections to a drained target. The start time identifies the drain. */
-    record Count(ProxyTarget target, HybridTime drain, long connections) {}
+    record Count(ProxyTarget target, HybridTime drainStart, long connections) {}
 }

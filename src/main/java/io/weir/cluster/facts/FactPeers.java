@@ -30,8 +30,8 @@ final class FactPeers {
 
     private static final class Peer {
         private boolean synced; // this node has fetched the peer's target state
-        private boolean informed; // the peer knows this node's current health check configuration
-        private long askedAt;
+        private boolean knowsChecks; // the peer knows this node's current health check configuration
+        private long requestedAt;
     }
 
     private final FactNetwork network;
@@ -63,11 +63,11 @@ final class FactPeers {
         return ready;
     }
 
-    void up(NodeId id) {
+    void add(NodeId id) {
         peers.put(id, new Peer());
     }
 
-    void gone(NodeId id) {
+    void remove(NodeId id) {
         peers.remove(id);
     }
 
@@ -79,10 +79,10 @@ final class FactPeers {
         return new TreeSet<>(peers.keySet());
     }
 
-    void answered(NodeId id, boolean isInformed) {
+    void onSyncDone(NodeId id, boolean knowsChecks) {
         peer(id).synced = true;
-        peer(id).informed |= isInformed;
-        counters.agreed++;
+        peer(id).knowsChecks |= knowsChecks;
+        counters.completedSyncs++;
     }
 
     Set<NodeId> unsynced() {
@@ -95,65 +95,65 @@ final class FactPeers {
         return Objects.requireNonNull(peers.get(id));
     }
 
-    void spread(Set<FactKey> keys, long now) {
+    void publish(Set<FactKey> keys, long now) {
         List<AgedFact> facts = keys.stream().map(key -> store.aged(key, now)).toList();
         counters.sent += facts.size();
         for (byte[] frame : FactWriter.facts(facts, MAX_GOSSIP_BYTES)) {
             network.gossip(frame);
             if (peers.size() <= DIRECT_SEND_LIMIT) {
-                toAll(frame);
+                sendToAll(frame);
             }
         }
     }
 
-    void toAll(byte[] frame) {
+    void sendToAll(byte[] frame) {
         all().forEach(peer -> network.send(peer, frame));
     }
 
     void resynchronize(long now) {
         peers.values().forEach(peer -> peer.synced = false);
-        all().forEach(peer -> ask(peer, now));
+        all().forEach(peer -> requestSync(peer, now));
     }
 
     void announceChecks(long now) {
-        peers.values().forEach(peer -> peer.informed = false);
-        all().forEach(peer -> ask(peer, now));
+        peers.values().forEach(peer -> peer.knowsChecks = false);
+        all().forEach(peer -> requestSync(peer, now));
     }
 
-    void askSilent(long now) {
+    void retrySyncs(long now) {
         peers.forEach((id, peer) -> {
-            if (!(peer.synced && peer.informed) && now - peer.askedAt >= SYNC_RETRY_MS) {
-                ask(id, now);
+            if (!(peer.synced && peer.knowsChecks) && now - peer.requestedAt >= SYNC_RETRY_MS) {
+                requestSync(id, now);
             }
         });
     }
 
-    void askAny(RandomGenerator random, long now) {
+    void syncRandomPeer(RandomGenerator random, long now) {
         if (!peers.isEmpty()) {
-            ask(List.copyOf(peers.keySet()).get(random.nextInt(peers.size())), now);
+            requestSync(List.copyOf(peers.keySet()).get(random.nextInt(peers.size())), now);
         }
     }
 
     /** Sends the hashes of this node's target state to a peer, which responds with the entries that differ. */
-    void ask(NodeId id, long now) {
-        peer(id).askedAt = now;
+    void requestSync(NodeId id, long now) {
+        peer(id).requestedAt = now;
         counters.exchanges++;
         network.send(id, FactWriter.digest(digestAt.apply(now)));
     }
 
-    void answer(NodeId peer, FactFrame.Digest digest, long now) {
+    void respond(NodeId peer, FactFrame.Digest digest, long now) {
         long difference = store.digest().difference(digest.buckets());
-        List<AgedFact> facts = new ArrayList<>(store.in(difference, now));
+        List<AgedFact> facts = new ArrayList<>(store.inBuckets(difference, now));
         digest.unconfirmed().forEach(key -> store.confirmed(key, now).ifPresent(facts::add));
         List<byte[]> frames = new ArrayList<>(FactWriter.facts(facts, FactWriter.MAX_FRAME_BYTES));
         if (difference != 0) {
-            frames.add(FactWriter.wanted(difference));
+            frames.add(FactWriter.bucketRequest(difference));
         }
-        frames.add(FactWriter.done(digest.checks()));
+        frames.add(FactWriter.done(digest.checksHash()));
         network.sendAll(peer, frames);
     }
 
-    void answer(NodeId peer, FactFrame.Wanted wanted, long now) {
-        network.sendAll(peer, FactWriter.facts(store.in(wanted.buckets(), now), FactWriter.MAX_FRAME_BYTES));
+    void respond(NodeId peer, FactFrame.BucketRequest request, long now) {
+        network.sendAll(peer, FactWriter.facts(store.inBuckets(request.buckets(), now), FactWriter.MAX_FRAME_BYTES));
     }
 }

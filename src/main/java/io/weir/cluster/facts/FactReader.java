@@ -25,7 +25,7 @@ record FactReader(ByteBuffer in) {
 
     private static final SharedFact.Kind[] KINDS = SharedFact.Kind.values();
 
-    static boolean isOfAnotherVersion(byte[] frame) {
+    static boolean hasUnknownVersion(byte[] frame) {
         return frame.length > 0 && !isKnown(frame[0]);
     }
 
@@ -44,7 +44,7 @@ record FactReader(ByteBuffer in) {
             case FactWriter.FACTS -> new FactFrame.Facts(Frames.list(in, _ -> agedFact()));
             case FactWriter.DIGEST ->
                 new FactFrame.Digest(buckets(), kinds(), in.getLong(), Frames.list(in, _ -> key()));
-            case FactWriter.WANTED -> new FactFrame.Wanted(in.getLong());
+            case FactWriter.BUCKET_REQUEST -> new FactFrame.BucketRequest(in.getLong());
             case FactWriter.DONE -> new FactFrame.Done(in.getLong());
             case FactWriter.COUNTS -> new FactFrame.Counts(Frames.list(in, _ -> count()));
             case FactWriter.RESULTS -> new FactFrame.Results(Frames.list(in, _ -> result()));
@@ -66,10 +66,10 @@ record FactReader(ByteBuffer in) {
     }
 
     private AgedFact agedFact() {
-        int age = in.getInt();
-        require(age >= 0, "invalid age");
+        int ageMs = in.getInt();
+        require(ageMs >= 0, "invalid age");
         FactKey key = key();
-        return new AgedFact(key, fact(key.kind()), age);
+        return new AgedFact(key, fact(key.kind()), ageMs);
     }
 
     private FactKey key() {
@@ -100,11 +100,11 @@ record FactReader(ByteBuffer in) {
                 yield new SharedFact.Circuit(epoch, (flags & 1) != 0, (flags & 2) != 0, line(), time());
             }
             case DRAIN -> {
-                HybridTime began = time();
-                long timeout = in.getLong();
-                require(timeout >= 0 && timeout <= LocalDecisions.MAX_TIMEOUT.toMillis(), "invalid timeout");
-                Optional<HybridTime> undone = Frames.flags(in, 1) == 1 ? Optional.of(time()) : Optional.empty();
-                yield new SharedFact.Drain(began, Duration.ofMillis(timeout), undone);
+                HybridTime start = time();
+                long timeoutMs = in.getLong();
+                require(timeoutMs >= 0 && timeoutMs <= LocalDecisions.MAX_TIMEOUT.toMillis(), "invalid timeout");
+                Optional<HybridTime> cancelled = Frames.flags(in, 1) == 1 ? Optional.of(time()) : Optional.empty();
+                yield new SharedFact.Drain(start, Duration.ofMillis(timeoutMs), cancelled);
             }
             case FORCED -> {
                 int flags = Frames.flags(in, 3);

@@ -56,7 +56,7 @@ final class FactStore {
     private Set<ProxyTarget> configured = Set.of();
     private int unconfigured;
 
-    long noRoom;
+    long overflows;
 
     /** @param interval how often this node synchronizes with a peer. An entry is stale after 6 intervals */
     FactStore(Duration interval) {
@@ -86,28 +86,28 @@ final class FactStore {
                 return Outcome.TOO_OLD;
             }
             if (unconfigured >= UNCONFIGURED_LIMIT) {
-                noRoom++;
+                overflows++;
                 return Outcome.NO_ROOM;
             }
             unconfigured++;
         }
         SharedFact merged = entry == null ? fact : SharedFact.merge(entry.fact, fact);
-        boolean isNew = entry == null || !merged.equals(entry.fact);
+        boolean isChanged = entry == null || !merged.equals(entry.fact);
         if (entry == null) {
             entry = new Entry(key, merged);
             entries.put(key, entry);
         }
         entry.lastConfigured = Math.max(entry.lastConfigured, now - ageMs);
-        if (isNew) {
+        if (isChanged) {
             entry.fact = merged;
             entry.fingerprint = FactWriter.fingerprint(key, merged);
         }
-        entry.shared = age(entry, now) < staleMs();
-        return isNew ? Outcome.CHANGED : Outcome.KNOWN;
+        entry.shared = ageMs(entry, now) < staleMs();
+        return isChanged ? Outcome.CHANGED : Outcome.KNOWN;
     }
 
     /** Sets the configured targets. Returns any shared state that is already stored for the newly added targets. */
-    Map<FactKey, SharedFact> configured(Set<ProxyTarget> targets, long now) {
+    Map<FactKey, SharedFact> setTargets(Set<ProxyTarget> targets, long now) {
         Set<ProxyTarget> before = configured;
         configured = Set.copyOf(targets);
         unconfigured = 0;
@@ -127,12 +127,12 @@ final class FactStore {
     }
 
     void sweep(long now) {
-        for (Iterator<Entry> all = entries.values().iterator(); all.hasNext(); ) {
-            Entry entry = all.next();
-            long age = age(entry, now);
-            entry.shared = age < staleMs();
-            if (age >= 2 * staleMs()) {
-                all.remove();
+        for (Iterator<Entry> iterator = entries.values().iterator(); iterator.hasNext(); ) {
+            Entry entry = iterator.next();
+            long ageMs = ageMs(entry, now);
+            entry.shared = ageMs < staleMs();
+            if (ageMs >= 2 * staleMs()) {
+                iterator.remove();
                 unconfigured--;
             }
         }
@@ -141,7 +141,7 @@ final class FactStore {
     /** Lists the entries that will soon expire, unless a peer confirms that their targets are still configured. */
     List<FactKey> unconfirmed(long now) {
         return entries.values().stream()
-                .filter(entry -> age(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)
+                .filter(entry -> ageMs(entry, now) >= CONFIRM_AFTER_INTERVALS * interval)
                 .map(entry -> entry.key)
                 .limit(CONFIRM_LIMIT)
                 .toList();
@@ -149,7 +149,7 @@ final class FactStore {
 
     Optional<AgedFact> confirmed(FactKey key, long now) {
         return Optional.ofNullable(entries.get(key))
-                .filter(entry -> age(entry, now) < CONFIRM_AFTER_INTERVALS * interval)
+                .filter(entry -> ageMs(entry, now) < CONFIRM_AFTER_INTERVALS * interval)
                 .map(entry -> aged(entry, now));
     }
 
@@ -161,25 +161,25 @@ final class FactStore {
         return new Buckets(buckets);
     }
 
-    List<AgedFact> in(long bucketMask, long now) {
+    List<AgedFact> inBuckets(long bucketMask, long now) {
         return entries.values().stream()
                 .filter(entry -> entry.shared && (bucketMask >>> entry.bucket & 1) != 0)
                 .map(entry -> aged(entry, now))
                 .toList();
     }
 
-    Map<FactKey, SharedFact> configuredFacts(Predicate<FactKey> wanted) {
-        return facts(key -> wanted.test(key) && isConfigured(key.target()));
+    Map<FactKey, SharedFact> configuredFacts(Predicate<FactKey> filter) {
+        return facts(key -> filter.test(key) && isConfigured(key.target()));
     }
 
-    Map<FactKey, SharedFact> facts(Predicate<FactKey> wanted) {
-        Map<FactKey, SharedFact> found = new TreeMap<>();
+    Map<FactKey, SharedFact> facts(Predicate<FactKey> filter) {
+        Map<FactKey, SharedFact> result = new TreeMap<>();
         entries.forEach((key, entry) -> {
-            if (wanted.test(key)) {
-                found.put(key, entry.fact);
+            if (filter.test(key)) {
+                result.put(key, entry.fact);
             }
         });
-        return found;
+        return result;
     }
 
     AgedFact aged(FactKey key, long now) {
@@ -187,10 +187,10 @@ final class FactStore {
     }
 
     private AgedFact aged(Entry entry, long now) {
-        return new AgedFact(entry.key, entry.fact, age(entry, now));
+        return new AgedFact(entry.key, entry.fact, ageMs(entry, now));
     }
 
-    private long age(Entry entry, long now) {
+    private long ageMs(Entry entry, long now) {
         return isConfigured(entry.key.target()) ? 0 : Math.max(0, now - entry.lastConfigured);
     }
 }

@@ -38,7 +38,7 @@ record FactWriter(ByteBuffer out) {
 
     static final int FACTS = 1;
     static final int DIGEST = 2;
-    static final int WANTED = 3;
+    static final int BUCKET_REQUEST = 3;
     static final int DONE = 4;
     static final int COUNTS = 5;
     static final int RESULTS = 6;
@@ -48,7 +48,7 @@ record FactWriter(ByteBuffer out) {
     /** Enough for the largest entry: 64-byte names, an address, two timestamps and an error text. */
     private static final int MAX_ENTRY_BYTES = 800;
 
-    private static final int HEAD = 4;
+    private static final int HEADER_BYTES = 4;
     private static final Pattern CONTROL_OR_LONE_SURROGATE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
 
     private FactWriter(int capacity) {
@@ -64,7 +64,7 @@ record FactWriter(ByteBuffer out) {
         return frames;
     }
 
-    /** @param results at least one and at most {@link HealthConflicts#LIMIT} results */
+    /** @param results at least one and at most {@link HealthConflicts#MAX_RESULTS} results */
     static byte[] results(List<Decision.Checked> results) {
         return withExtendedVersion(
                 list(RESULTS, results, MAX_FRAME_BYTES, FactWriter::result).getFirst());
@@ -81,26 +81,26 @@ record FactWriter(ByteBuffer out) {
 
     static byte[] digest(FactFrame.Digest digest) {
         int keyBytes = MAX_ENTRY_BYTES * digest.unconfirmed().size();
-        FactWriter writer = head(DIGEST, HEAD + 1 + Long.BYTES * (Buckets.COUNT + 1) + keyBytes);
+        FactWriter writer = header(DIGEST, HEADER_BYTES + 1 + Long.BYTES * (Buckets.COUNT + 1) + keyBytes);
         digest.buckets().fingerprints().forEach(writer.out::putLong);
         int kinds =
                 digest.kinds().stream().mapToInt(kind -> 1 << kind.ordinal()).sum();
-        writer.out.put((byte) kinds).putLong(digest.checks());
+        writer.out.put((byte) kinds).putLong(digest.checksHash());
         writer.out.putShort((short) digest.unconfirmed().size());
         digest.unconfirmed().forEach(writer::key);
         return writer.bytes();
     }
 
-    static byte[] wanted(long buckets) {
-        return withLong(WANTED, buckets);
+    static byte[] bucketRequest(long buckets) {
+        return withLong(BUCKET_REQUEST, buckets);
     }
 
-    static byte[] done(long checks) {
-        return withLong(DONE, checks);
+    static byte[] done(long checksHash) {
+        return withLong(DONE, checksHash);
     }
 
     private static byte[] withLong(int type, long value) {
-        return head(type, 2 + Long.BYTES).out.putLong(value).array();
+        return header(type, 2 + Long.BYTES).out.putLong(value).array();
     }
 
     /** Hashes the wire format, so that all nodes compute the same hash. */
@@ -120,20 +120,20 @@ record FactWriter(ByteBuffer out) {
     private static <M> List<byte[]> list(int type, List<M> entries, int maxBytes, BiConsumer<FactWriter, M> write) {
         List<byte[]> frames = new ArrayList<>();
         for (int next = 0; next < entries.size(); ) {
-            int capacity = Math.min(maxBytes, HEAD + MAX_ENTRY_BYTES * (entries.size() - next));
-            FactWriter writer = head(type, capacity + MAX_ENTRY_BYTES);
+            int capacity = Math.min(maxBytes, HEADER_BYTES + MAX_ENTRY_BYTES * (entries.size() - next));
+            FactWriter writer = header(type, capacity + MAX_ENTRY_BYTES);
             writer.out.putShort((short) 0);
             int first = next;
             while (next < entries.size() && writer.out.position() < maxBytes - MAX_ENTRY_BYTES) {
                 write.accept(writer, entries.get(next++));
             }
-            writer.out.putShort(HEAD - 2, (short) (next - first));
+            writer.out.putShort(HEADER_BYTES - 2, (short) (next - first));
             frames.add(writer.bytes());
         }
         return frames;
     }
 
-    private static FactWriter head(int type, int capacity) {
+    private static FactWriter header(int type, int capacity) {
         FactWriter writer = new FactWriter(capacity);
         writer.out.put((byte) BASE_VERSION).put((byte) type);
         return writer;
@@ -166,21 +166,21 @@ record FactWriter(ByteBuffer out) {
     private void fact(SharedFact fact) {
         switch (fact) {
             case SharedFact.Health health -> {
-                flags(health.healthy(), health.upheld(), health.byHand());
+                flags(health.healthy(), health.verified(), health.manual());
                 Frames.putText(out, health.error());
                 time(health.at());
             }
             case SharedFact.Circuit circuit -> {
                 out.putLong(circuit.epoch());
                 flags(circuit.open(), circuit.held());
-                Frames.putText(out, circuit.why());
+                Frames.putText(out, circuit.reason());
                 time(circuit.at());
             }
             case SharedFact.Drain drain -> {
-                time(drain.began());
+                time(drain.startedAt());
                 out.putLong(drain.timeout().toMillis());
-                flags(drain.undone().isPresent());
-                drain.undone().ifPresent(this::time);
+                flags(drain.cancelled().isPresent());
+                drain.cancelled().ifPresent(this::time);
             }
             case SharedFact.Forced forced -> {
                 flags(forced.healthy().isPresent(), forced.healthy().orElse(false));
@@ -192,12 +192,12 @@ record FactWriter(ByteBuffer out) {
     private void result(Decision.Checked result) {
         target(result.target());
         flags(result.healthy());
-        Frames.putText(out, shortened(result.error()));
+        Frames.putText(out, truncate(result.error()));
     }
 
     private void count(Count count) {
         target(count.target());
-        time(count.drain());
+        time(count.drainStart());
         out.putLong(count.connections());
     }
 
@@ -218,7 +218,7 @@ record FactWriter(ByteBuffer out) {
      * Truncates a text to one line that fits in a frame. The sender must use the truncated text locally too, so that
      * all nodes have the same text.
      */
-    static String shortened(String text) {
+    static String truncate(String text) {
         String line = CONTROL_OR_LONE_SURROGATE.matcher(text).replaceAll(" ");
         while (line.getBytes(StandardCharsets.UTF_8).length > MAX_TEXT_BYTES) {
             line = line.substring(0, line.offsetByCodePoints(line.length(), -1));

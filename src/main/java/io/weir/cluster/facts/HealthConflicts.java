@@ -20,12 +20,12 @@ import java.util.stream.Stream;
 final class HealthConflicts {
 
     /** The maximum number of check results per message, chosen to fit into one frame. */
-    static final int LIMIT = 64;
+    static final int MAX_RESULTS = 64;
 
     private static final long INTERVAL_MS = 1_000;
     private static final long LIFETIME_MS = 3 * INTERVAL_MS;
 
-    private record PeerReport(List<Decision.Checked> results, long at) {}
+    private record PeerReport(List<Decision.Checked> results, long receivedAt) {}
 
     private final FactStore store;
     private final LocalDecisions local;
@@ -33,10 +33,10 @@ final class HealthConflicts {
     private final Map<NodeId, PeerReport> reports = new TreeMap<>();
 
     /** For each target, the time at which this node's check result began to contradict the cluster's shared result. */
-    private Map<ProxyTarget, Long> since = Map.of();
+    private Map<ProxyTarget, Long> conflictSince = Map.of();
 
-    private List<Decision.Checked> own = List.of();
-    private long nextAt = Long.MIN_VALUE;
+    private List<Decision.Checked> localConflicts = List.of();
+    private long nextReportAt = Long.MIN_VALUE;
 
     HealthConflicts(FactStore store, LocalDecisions local, HealthTrust trust) {
         this.store = store;
@@ -45,22 +45,22 @@ final class HealthConflicts {
     }
 
     Optional<byte[]> tick(long now) {
-        if (now < nextAt) {
+        if (now < nextReportAt) {
             return Optional.empty();
         }
-        nextAt = now + INTERVAL_MS;
-        reports.values().removeIf(last -> now - last.at() > LIFETIME_MS);
+        nextReportAt = now + INTERVAL_MS;
+        reports.values().removeIf(report -> now - report.receivedAt() > LIFETIME_MS);
         List<Decision.Checked> differing = conflictingResults().toList();
-        Map<ProxyTarget, Long> before = since;
-        since = new HashMap<>();
-        differing.forEach(result -> since.put(result.target(), before.getOrDefault(result.target(), now)));
-        own = differing.stream()
+        Map<ProxyTarget, Long> before = conflictSince;
+        conflictSince = new HashMap<>();
+        differing.forEach(result -> conflictSince.put(result.target(), before.getOrDefault(result.target(), now)));
+        localConflicts = differing.stream()
                 .filter(result -> result.healthy()
-                        || now - since.getOrDefault(result.target(), now)
+                        || now - conflictSince.getOrDefault(result.target(), now)
                                 > trust.assignment.recoveryMs(result.target()))
-                .limit(LIMIT)
+                .limit(MAX_RESULTS)
                 .toList();
-        return own.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(own));
+        return localConflicts.isEmpty() ? Optional.empty() : Optional.of(FactWriter.results(localConflicts));
     }
 
     List<Decision> overruledFailures() {
@@ -74,26 +74,26 @@ final class HealthConflicts {
     private Optional<SharedFact.Health> conflictingFact(Decision.Checked result) {
         return store.get(new FactKey(result.target(), SharedFact.Kind.HEALTH))
                 .map(SharedFact.Health.class::cast)
-                .filter(fact -> fact.healthy() != result.healthy() && !fact.byHand());
+                .filter(fact -> fact.healthy() != result.healthy() && !fact.manual());
     }
 
-    void received(NodeId peer, List<Decision.Checked> results, long now) {
+    void onResults(NodeId peer, List<Decision.Checked> results, long now) {
         reports.put(peer, new PeerReport(results, now));
     }
 
     List<Disagreement> disagreements() {
-        Map<ProxyTarget, Disagreement> all = new TreeMap<>();
-        reports.forEach((peer, last) -> last.results()
-                .forEach(there -> local.result(there.target())
-                        .filter(here -> here.healthy() != there.healthy())
-                        .ifPresent(here -> all.put(here.target(), new Disagreement(here, peer, there)))));
-        for (Decision.Checked here : own) {
-            SharedFact.Health fact = conflictingFact(here).orElse(null);
-            if (fact != null && trust.isTrusted(fact, here.target())) {
-                Decision.Checked there = new Decision.Checked(here.target(), fact.healthy(), fact.error());
-                all.put(here.target(), new Disagreement(here, fact.node(), there));
+        Map<ProxyTarget, Disagreement> byTarget = new TreeMap<>();
+        reports.forEach((peer, report) -> report.results()
+                .forEach(theirs -> local.result(theirs.target())
+                        .filter(ours -> ours.healthy() != theirs.healthy())
+                        .ifPresent(ours -> byTarget.put(ours.target(), new Disagreement(ours, peer, theirs)))));
+        for (Decision.Checked ours : localConflicts) {
+            SharedFact.Health fact = conflictingFact(ours).orElse(null);
+            if (fact != null && trust.isTrusted(fact, ours.target())) {
+                Decision.Checked theirs = new Decision.Checked(ours.target(), fact.healthy(), fact.error());
+                byTarget.put(ours.target(), new Disagreement(ours, fact.node(), theirs));
             }
         }
-        return List.copyOf(all.values());
+        return List.copyOf(byTarget.values());
     }
 }

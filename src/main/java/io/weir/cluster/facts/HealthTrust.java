@@ -34,7 +34,7 @@ final class HealthTrust {
     private final Set<NodeId> peersNotSharingHealth = new TreeSet<>();
 
     HealthTrust(Sync sync, FactPeers peers, FactStore store, LocalDecisions local, EngineFactListener listener) {
-        this.assignment = new CheckAssignment(local.self, sync.checkers(), this::reassigned);
+        this.assignment = new CheckAssignment(local.self, sync.checkers(), this::onReassigned);
         this.isHealthShared = sync.health();
         this.peers = peers;
         this.store = store;
@@ -53,7 +53,7 @@ final class HealthTrust {
         assignment.forget(peer);
     }
 
-    void gone(NodeId peer) {
+    void removePeer(NodeId peer) {
         forget(peer);
         recheckAllUntrusted();
     }
@@ -64,8 +64,8 @@ final class HealthTrust {
         Map<FactKey, SharedFact> released = store.configuredFacts(key -> key.kind() == Kind.FORCED);
         released.values().removeIf(fact -> fact.node().equals(local.self));
         released.replaceAll((_, fact) -> new SharedFact.Forced(Optional.empty(), fact.at()));
-        listener.learned(released);
-        listener.checkAnew(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
+        listener.apply(released);
+        listener.recheck(store.configuredFacts(key -> key.kind() == Kind.HEALTH).keySet().stream()
                 .map(FactKey::target)
                 .collect(Collectors.toSet()));
     }
@@ -79,17 +79,17 @@ final class HealthTrust {
         }
     }
 
-    private void reassigned() {
-        listener.checkedElsewhere(assignment.elsewhere());
+    private void onReassigned() {
+        listener.setRemoteCheckers(assignment.remoteCheckers());
         recheckAllUntrusted();
     }
 
     boolean mayShare(Decision decision) {
-        return !(decision instanceof Decision.Checked && assignment.elsewhere().containsKey(decision.target()));
+        return !(decision instanceof Decision.Checked && assignment.remoteCheckers().containsKey(decision.target()));
     }
 
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {
-        return fact.byHand()
+        return fact.manual()
                 || peers.isUp(fact.node())
                         && !peersNotSharingHealth.contains(fact.node())
                         && assignment.mayCheck(fact.node(), target);
@@ -99,9 +99,9 @@ final class HealthTrust {
      * When a peer reports a target as failed, discards this node's earlier "healthy" result for that target. Only a new
      * health check may contradict the peer.
      */
-    void changed(Map<FactKey, SharedFact> facts) {
+    void onChanged(Map<FactKey, SharedFact> facts) {
         recheckUntrusted(facts);
-        local.forgetHealthy(failures(facts, (health, _) -> !health.byHand()));
+        local.forgetHealthy(failures(facts, (health, _) -> !health.manual()));
     }
 
     private void recheckAllUntrusted() {
@@ -114,15 +114,15 @@ final class HealthTrust {
         }
         Set<ProxyTarget> targets = local.forgetHealthy(failures(facts, (health, target) -> !isTrusted(health, target)));
         if (!targets.isEmpty()) {
-            listener.checkAnew(targets);
+            listener.recheck(targets);
         }
     }
 
     private static Set<ProxyTarget> failures(
-            Map<FactKey, SharedFact> facts, BiPredicate<SharedFact.Health, ProxyTarget> which) {
+            Map<FactKey, SharedFact> facts, BiPredicate<SharedFact.Health, ProxyTarget> filter) {
         Set<ProxyTarget> unhealthy = new TreeSet<>();
         facts.forEach((key, fact) -> {
-            if (fact instanceof SharedFact.Health health && !health.healthy() && which.test(health, key.target())) {
+            if (fact instanceof SharedFact.Health health && !health.healthy() && filter.test(health, key.target())) {
                 unhealthy.add(key.target());
             }
         });

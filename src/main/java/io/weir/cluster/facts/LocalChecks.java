@@ -11,8 +11,8 @@ public interface LocalChecks {
     LocalChecks NONE = new LocalChecks() {};
 
     /** Checks these targets now, because the peers' reports on their health are no longer valid. */
-    default void checkAnew(Set<ProxyTarget> targets) {}
+    default void recheck(Set<ProxyTarget> targets) {}
 
     /** Stops checking these targets locally, because the given peers check them. */
-    default void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {}
+    default void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {}
 }

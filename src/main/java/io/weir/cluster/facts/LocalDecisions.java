@@ -35,19 +35,19 @@ final class LocalDecisions {
     final NodeId self;
     private HybridClock clock;
 
-    private final Map<ProxyTarget, Decision.Checked> ownChecks = new HashMap<>();
+    private final Map<ProxyTarget, Decision.Checked> lastResults = new HashMap<>();
 
     LocalDecisions(NodeId self) {
         this.self = self;
         this.clock = HybridClock.of(self);
     }
 
-    void advanceClock(HybridTime time, long wall) {
-        clock = clock.heard(time, wall);
+    void advanceClock(HybridTime time, long wallMs) {
+        clock = clock.observe(time, wallMs);
     }
 
-    List<Decision> withdrawn(Predicate<ProxyTarget> gone) {
-        return results(result -> gone.test(result.target()))
+    List<Decision> withdrawals(Predicate<ProxyTarget> isRemoved) {
+        return results(result -> isRemoved.test(result.target()))
                 .<Decision>map(result -> new Decision.Unchecked(result.target()))
                 .toList();
     }
@@ -63,25 +63,25 @@ final class LocalDecisions {
             Optional<SharedFact> current,
             BiPredicate<Health, ProxyTarget> isTrusted,
             boolean reportsHealthy,
-            long wall) {
+            long wallMs) {
         if (decision instanceof Decision.Checked checked && checked.healthy() && current.isEmpty()) {
-            ownChecks.put(checked.target(), checked);
+            lastResults.put(checked.target(), checked);
             // No node has reported on this target yet. Report it as healthy, but let any failed check override that.
-            return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wall))) : Optional.empty();
+            return reportsHealthy ? Optional.of(new Health(true, "", false, tick(current, wallMs))) : Optional.empty();
         }
         SharedFact known = current.orElse(null);
         Health failure = known instanceof Health health && !health.healthy() ? health : null;
         boolean changesState = switch (decision) {
             case Decision.Checked checked -> recordCheck(checked, failure, isTrusted);
             case Decision.Unchecked unchecked -> {
-                ownChecks.remove(unchecked.target());
+                lastResults.remove(unchecked.target());
                 yield failure != null && !isTrusted.test(failure, unchecked.target());
             }
             case Decision.Closed _ -> known instanceof Circuit circuit && circuit.open();
             case Decision.Undrained _ -> known instanceof Drain drain && drain.isDrained();
             case Decision.Opened _, Decision.Drained _ -> true;
         };
-        return changesState ? Optional.of(stamp(decision, current, wall)) : Optional.empty();
+        return changesState ? Optional.of(stamp(decision, current, wallMs)) : Optional.empty();
     }
 
     /**
@@ -94,14 +94,14 @@ final class LocalDecisions {
      */
     private boolean recordCheck(
             Decision.Checked checked, @Nullable Health failure, BiPredicate<Health, ProxyTarget> isTrusted) {
-        Decision.Checked before = ownChecks.put(checked.target(), checked);
+        Decision.Checked before = lastResults.put(checked.target(), checked);
         if (failure == null) {
             return !checked.healthy();
         }
         if (checked.healthy()) {
             return !isTrusted.test(failure, checked.target()) || before != null && !before.healthy();
         }
-        return !failure.node().equals(self) || !failure.error().equals(FactWriter.shortened(checked.error()));
+        return !failure.node().equals(self) || !failure.error().equals(FactWriter.truncate(checked.error()));
     }
 
     List<Decision> unreported(FactStore store) {
@@ -111,51 +111,51 @@ final class LocalDecisions {
     }
 
     void clear() {
-        ownChecks.clear();
+        lastResults.clear();
     }
 
     Optional<Decision.Checked> result(ProxyTarget target) {
-        return Optional.ofNullable(ownChecks.get(target));
+        return Optional.ofNullable(lastResults.get(target));
     }
 
     Stream<Decision.Checked> results(Predicate<Decision.Checked> filter) {
-        return ownChecks.values().stream().filter(filter).sorted(Comparator.comparing(Decision.Checked::target));
+        return lastResults.values().stream().filter(filter).sorted(Comparator.comparing(Decision.Checked::target));
     }
 
-    SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wall) {
-        return new SharedFact.Forced(healthy, tick(current, wall));
+    SharedFact stampForced(Optional<Boolean> healthy, Optional<SharedFact> current, long wallMs) {
+        return new SharedFact.Forced(healthy, tick(current, wallMs));
     }
 
-    private HybridTime tick(Optional<SharedFact> current, long wall) {
-        clock = clock.ticked(wall);
+    private HybridTime tick(Optional<SharedFact> current, long wallMs) {
+        clock = clock.tick(wallMs);
         return clock.after(current.map(SharedFact::at));
     }
 
-    private SharedFact stamp(Decision decision, Optional<SharedFact> current, long wall) {
-        HybridTime at = tick(current, wall);
+    private SharedFact stamp(Decision decision, Optional<SharedFact> current, long wallMs) {
+        HybridTime at = tick(current, wallMs);
         return switch (decision) {
-            case Decision.Checked checked -> new Health(checked.healthy(), FactWriter.shortened(checked.error()), at);
+            case Decision.Checked checked -> new Health(checked.healthy(), FactWriter.truncate(checked.error()), at);
             case Decision.Unchecked _ -> new Health(true, "", false, at);
             case Decision.Opened opened ->
-                new Circuit(epoch(current, 1), true, opened.held(), FactWriter.shortened(opened.why()), at);
+                new Circuit(epoch(current, 1), true, opened.held(), FactWriter.truncate(opened.why()), at);
             case Decision.Closed _ -> new Circuit(1 + epoch(current, 0), false, false, "", at);
             case Decision.Drained drained ->
-                new Drain(at, timeout(drained), current.map(Drain.class::cast).flatMap(Drain::undone));
+                new Drain(at, timeout(drained), current.map(Drain.class::cast).flatMap(Drain::cancelled));
             case Decision.Undrained _ -> {
                 Optional<Drain> known = current.map(Drain.class::cast);
-                HybridTime began = known.map(Drain::began).orElse(at);
+                HybridTime began = known.map(Drain::startedAt).orElse(at);
                 yield new Drain(began, known.map(Drain::timeout).orElse(Duration.ZERO), Optional.of(began));
             }
         };
     }
 
-    SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wall) {
-        SharedFact fact = stamp(decision, current, wall);
-        return fact instanceof Health health && health.upheld() ? health.saidByHand() : fact;
+    SharedFact stampManual(Decision decision, Optional<SharedFact> current, long wallMs) {
+        SharedFact fact = stamp(decision, current, wallMs);
+        return fact instanceof Health health && health.verified() ? health.asManual() : fact;
     }
 
-    private static long epoch(Optional<SharedFact> current, long otherwise) {
-        return current.map(Circuit.class::cast).map(Circuit::epoch).orElse(otherwise);
+    private static long epoch(Optional<SharedFact> current, long fallback) {
+        return current.map(Circuit.class::cast).map(Circuit::epoch).orElse(fallback);
     }
 
     static Duration timeout(Decision.Drained drained) {
@@ -169,8 +169,8 @@ final class LocalDecisions {
     Set<ProxyTarget> forgetHealthy(Set<ProxyTarget> unhealthy) {
         Set<ProxyTarget> discarded = new HashSet<>(unhealthy);
         discarded.removeIf(target ->
-                !ownChecks.containsKey(target) || !ownChecks.get(target).healthy());
-        ownChecks.keySet().removeAll(discarded);
+                !lastResults.containsKey(target) || !lastResults.get(target).healthy());
+        lastResults.keySet().removeAll(discarded);
         return discarded;
     }
 
@@ -181,8 +181,8 @@ final class LocalDecisions {
     List<Decision> contradictions(Map<FactKey, SharedFact> facts) {
         List<Decision> contradictions = new ArrayList<>();
         facts.forEach((key, fact) -> {
-            Decision.Checked result = ownChecks.get(key.target());
-            if (fact instanceof Health health && !health.upheld() && result != null && !result.healthy()) {
+            Decision.Checked result = lastResults.get(key.target());
+            if (fact instanceof Health health && !health.verified() && result != null && !result.healthy()) {
                 contradictions.add(result);
             }
         });

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 record AcceptedConnection(SocketChannel channel, Session session, LinkContext context, CountDownLatch ended) {
 
     private static final Logger LOG = LoggerFactory.getLogger(AcceptedConnection.class);
-    private static final long LAST_FRAME_SECONDS = 10;
+    private static final long CLOSE_WAIT_SEC = 10;
 
     AcceptedConnection(SocketChannel channel, Session session, LinkContext context) {
         this(channel, session, context, new CountDownLatch(1));
@@ -21,22 +21,22 @@ record AcceptedConnection(SocketChannel channel, Session session, LinkContext co
 
     void serve() {
         try {
-            int limit = session.kind().frameBytes();
+            int limit = session.kind().maxFrameBytes();
             Optional<EncryptedFrame> frame;
             while ((frame = session.reader().next(limit)).isPresent()) {
                 handle(frame.get());
             }
         } catch (RefusedLinkException refused) {
-            context.refusals().add(refused.refusal(), name());
-        } catch (IOException broken) {
-            LOG.debug("cluster: the {} link of {} broke: {}", session.kind(), name(), broken.getMessage());
+            context.refusals().add(refused.refusal(), peerName());
+        } catch (IOException e) {
+            LOG.debug("cluster: the {} link of {} broke: {}", session.kind(), peerName(), e.getMessage());
         } catch (IllegalArgumentException malformed) {
-            LOG.debug("cluster: a frame from {} is malformed", name(), malformed);
-            context.refusals().add(LinkRefusal.MALFORMED, name());
+            LOG.debug("cluster: a frame from {} is malformed", peerName(), malformed);
+            context.refusals().add(LinkRefusal.MALFORMED, peerName());
         } catch (RuntimeException bug) {
-            LOG.error("cluster: failed to handle a frame from {}", name(), bug);
+            LOG.error("cluster: failed to handle a frame from {}", peerName(), bug);
         } finally {
-            end();
+            close();
             ended.countDown();
         }
     }
@@ -45,9 +45,9 @@ record AcceptedConnection(SocketChannel channel, Session session, LinkContext co
         switch (frame.type()) {
             case DATA -> {
                 if (context.handler().accepts(session.kind(), session.peer())) {
-                    context.handler().frame(session.kind(), session.peer(), frame.content());
+                    context.handler().onFrame(session.kind(), session.peer(), frame.content());
                 } else {
-                    context.refusals().add(LinkRefusal.UNWANTED, name());
+                    context.refusals().add(LinkRefusal.UNWANTED, peerName());
                 }
             }
             case ASK -> session.writer().send(EncryptedFrame.ANSWER);
@@ -55,19 +55,19 @@ record AcceptedConnection(SocketChannel channel, Session session, LinkContext co
         }
     }
 
-    private String name() {
+    private String peerName() {
         return session.peer().describe();
     }
 
-    void end() {
+    void close() {
         Dialer.closeQuietly(channel);
     }
 
-    void endAndWait() {
-        end();
+    void closeAndWait() {
+        close();
         Interrupts.await(() -> {
-            if (!ended.await(LAST_FRAME_SECONDS, TimeUnit.SECONDS)) {
-                LOG.warn("cluster: a frame from {} is still being handled after {} s", name(), LAST_FRAME_SECONDS);
+            if (!ended.await(CLOSE_WAIT_SEC, TimeUnit.SECONDS)) {
+                LOG.warn("cluster: a frame from {} is still being handled after {} s", peerName(), CLOSE_WAIT_SEC);
             }
         });
     }

@@ -28,18 +28,18 @@ final class Acceptor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Acceptor.class);
     private static final long HANDSHAKE_TIMEOUT_MILLIS = 3000;
-    private static final long NO_DESCRIPTORS_MILLIS = 100;
+    private static final long ACCEPT_RETRY_MILLIS = 100;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
     private final ServerSocketChannel server;
     private final LinkContext context;
     private final RecentNonces nonces = new RecentNonces();
     final Invitations invitations = new Invitations();
-    private final Map<Slot, AcceptedConnection> connections = new ConcurrentHashMap<>();
-    private volatile Optional<Thread> accepting = Optional.empty();
+    private final Map<LinkKey, AcceptedConnection> connections = new ConcurrentHashMap<>();
+    private volatile Optional<Thread> acceptThread = Optional.empty();
 
     /** Each peer process may have only one incoming connection of each {@link LinkKind}. */
-    private record Slot(UUID boot, LinkKind kind) {}
+    private record LinkKey(UUID bootId, LinkKind kind) {}
 
     Acceptor(ServerSocketChannel server, LinkContext context) {
         this.server = server;
@@ -47,25 +47,25 @@ final class Acceptor implements AutoCloseable {
     }
 
     void open() {
-        accepting = Optional.of(Thread.ofVirtual().name("weir-acceptor").start(this::run));
+        acceptThread = Optional.of(Thread.ofVirtual().name("weir-acceptor").start(this::run));
     }
 
     private void run() {
-        queued().forEach(channel -> receive(channel, true));
+        acceptBacklog().forEach(channel -> register(channel, true));
         while (server.isOpen()) {
             try {
-                receive(server.accept(), false);
+                register(server.accept(), false);
             } catch (ClosedChannelException closed) {
                 return;
             } catch (IOException noDescriptors) {
                 LOG.warn("cluster: cannot accept a connection: {}", noDescriptors.getMessage());
-                Interrupts.await(() -> Thread.sleep(NO_DESCRIPTORS_MILLIS));
+                Interrupts.await(() -> Thread.sleep(ACCEPT_RETRY_MILLIS));
             }
         }
     }
 
     /** Accepts the connections that arrived while this node was starting. Some may already be closed. */
-    private List<SocketChannel> queued() {
+    private List<SocketChannel> acceptBacklog() {
         List<SocketChannel> queued = new ArrayList<>();
         try {
             server.configureBlocking(false);
@@ -77,38 +77,38 @@ final class Acceptor implements AutoCloseable {
             } finally {
                 server.configureBlocking(true);
             }
-        } catch (IOException failed) {
-            LOG.debug("cluster: cannot accept the connections in the backlog: {}", failed.getMessage());
+        } catch (IOException e) {
+            LOG.debug("cluster: cannot accept the connections in the backlog: {}", e.getMessage());
         }
         return queued;
     }
 
     /** Registers a connection before starting its thread, so that pending handshakes stay in arrival order. */
-    private void receive(SocketChannel channel, boolean fromBacklog) {
+    private void register(SocketChannel channel, boolean fromBacklog) {
         InetAddress from = channel.socket().getInetAddress();
-        PendingHandshakes.Caller caller = context.pending().enter(from, () -> Dialer.closeQuietly(channel));
-        Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, caller, fromBacklog));
+        PendingHandshakes.Client client = context.pending().add(from, () -> Dialer.closeQuietly(channel));
+        Thread.ofVirtual().name("weir-caller").start(() -> handle(channel, client, fromBacklog));
     }
 
-    private void handle(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
+    private void handle(SocketChannel channel, PendingHandshakes.Client client, boolean fromBacklog) {
         try {
-            shakeHands(channel, caller, fromBacklog).ifPresent(session -> serve(channel, session));
+            handshake(channel, client, fromBacklog).ifPresent(session -> serve(channel, session));
         } finally {
             Dialer.closeQuietly(channel);
         }
     }
 
-    private Optional<Session> shakeHands(SocketChannel channel, PendingHandshakes.Caller caller, boolean fromBacklog) {
-        String from = caller.address.getHostAddress();
+    private Optional<Session> handshake(SocketChannel channel, PendingHandshakes.Client client, boolean fromBacklog) {
+        String from = client.address.getHostAddress();
         ScheduledFuture<?> deadline = context.timer()
-                .schedule(() -> caller.reject(LinkRefusal.TIMED_OUT), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                .schedule(() -> client.reject(LinkRefusal.TIMED_OUT), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         try {
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             channel.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
             Session session = context.handshake(invitations.keys())
-                    .answer(
+                    .accept(
                             nonces,
-                            () -> context.pending().prove(caller),
+                            () -> context.pending().markVerified(client),
                             new BufferedInputStream(channel.socket().getInputStream(), Dialer.BUFFER_BYTES),
                             new BufferedOutputStream(channel.socket().getOutputStream(), Dialer.BUFFER_BYTES));
             if (!context.security().get().hasKeyOf(session)) {
@@ -117,13 +117,13 @@ final class Acceptor implements AutoCloseable {
                 }
                 return Optional.empty();
             }
-            return Optional.of(context.admit(session, caller.address));
+            return Optional.of(context.admit(session, client.address));
         } catch (DeclinedLinkException declined) {
             LOG.debug("cluster: no connection with {}: {}", from, declined.getMessage());
-        } catch (IOException broken) {
+        } catch (IOException e) {
             LinkRefusal cause =
-                    broken instanceof RefusedLinkException refused ? refused.refusal() : LinkRefusal.TRUNCATED;
-            LinkRefusal refusal = caller.rejection().orElse(cause);
+                    e instanceof RefusedLinkException refused ? refused.refusal() : LinkRefusal.TRUNCATED;
+            LinkRefusal refusal = client.rejection().orElse(cause);
             if (fromBacklog && refusal == LinkRefusal.TRUNCATED) {
                 LOG.debug("cluster: {} connected before this node was ready, and disconnected", from);
             } else {
@@ -131,31 +131,31 @@ final class Acceptor implements AutoCloseable {
             }
         } finally {
             deadline.cancel(false);
-            context.pending().leave(caller);
+            context.pending().remove(client);
         }
         return Optional.empty();
     }
 
     private void serve(SocketChannel channel, Session session) {
-        Slot slot = new Slot(session.peer().boot(), session.kind());
+        LinkKey key = new LinkKey(session.peer().bootId(), session.kind());
         AcceptedConnection incoming = new AcceptedConnection(channel, session, context);
-        Optional.ofNullable(connections.put(slot, incoming)).ifPresent(AcceptedConnection::endAndWait);
+        Optional.ofNullable(connections.put(key, incoming)).ifPresent(AcceptedConnection::closeAndWait);
         // Removing a cluster key closes the registered connections that use it. This connection was registered only
         // just now, so check that its key was not removed during the handshake.
         if (!context.security().get().allows(session)) {
-            incoming.end();
+            incoming.close();
         }
         try {
             incoming.serve();
         } finally {
-            connections.remove(slot, incoming);
+            connections.remove(key, incoming);
         }
     }
 
     void closeIf(Predicate<Session> isUnwanted) {
         connections.values().stream()
                 .filter(incoming -> isUnwanted.test(incoming.session()))
-                .forEach(AcceptedConnection::end);
+                .forEach(AcceptedConnection::close);
     }
 
     Stream<Session> sessions() {
@@ -166,7 +166,7 @@ final class Acceptor implements AutoCloseable {
     @Override
     public void close() {
         Dialer.closeQuietly(server);
-        connections.values().forEach(AcceptedConnection::end);
-        accepting.ifPresent(thread -> Interrupts.await(() -> thread.join(CLOSE_TIMEOUT)));
+        connections.values().forEach(AcceptedConnection::close);
+        acceptThread.ifPresent(thread -> Interrupts.await(() -> thread.join(CLOSE_TIMEOUT)));
     }
 }

@@ -17,18 +17,18 @@ final class ClusterKey {
 
     private static final String HKDF = "HKDF-SHA256";
     private static final String HMAC = "HmacSHA256";
-    private static final byte[] NAME = ascii("weir key name");
-    private static final byte[] TAGS = ascii("weir link tags");
-    private static final byte[] NOTHING = new byte[0];
+    private static final byte[] ID_LABEL = ascii("weir key name");
+    private static final byte[] HMAC_LABEL = ascii("weir link tags");
+    private static final byte[] EMPTY = new byte[0];
 
     private final SecretKey secret;
-    private final SecretKey tags;
+    private final SecretKey hmacKey;
     private final long id;
 
     ClusterKey(byte[] secret) {
         this.secret = new SecretKeySpec(secret, "Generic");
-        this.id = ByteBuffer.wrap(derive(NOTHING, NOTHING, NAME).getEncoded()).getLong();
-        this.tags = derive(NOTHING, NOTHING, TAGS);
+        this.id = ByteBuffer.wrap(derive(EMPTY, EMPTY, ID_LABEL).getEncoded()).getLong();
+        this.hmacKey = derive(EMPTY, EMPTY, HMAC_LABEL);
     }
 
     long id() {
@@ -54,7 +54,7 @@ final class ClusterKey {
     byte[] tag(byte[] purpose, byte[] hash) {
         try {
             Mac mac = Mac.getInstance(HMAC);
-            mac.init(tags);
+            mac.init(hmacKey);
             mac.update(purpose);
             return mac.doFinal(hash);
         } catch (GeneralSecurityException e) {

@@ -15,17 +15,17 @@ final class DialedConnection implements AutoCloseable {
     private final SocketChannel channel;
     private final Session session;
     private final LinkRefusals refusals;
-    private final Thread answers;
+    private final Thread replyReader;
 
     private boolean hasWrittenData;
     private volatile boolean awaitsKeepalive;
-    private volatile long askedAt = System.nanoTime();
+    private volatile long keepaliveSentAt = System.nanoTime();
 
     DialedConnection(SocketChannel channel, Session session, LinkRefusals refusals) {
         this.channel = channel;
         this.session = session;
         this.refusals = refusals;
-        this.answers = Thread.ofVirtual().name("weir-link-answers").start(this::readAnswers);
+        this.replyReader = Thread.ofVirtual().name("weir-link-answers").start(this::readReplies);
     }
 
     Session session() {
@@ -41,32 +41,32 @@ final class DialedConnection implements AutoCloseable {
         long now = System.nanoTime();
         if (hasWrittenData
                 && !awaitsKeepalive
-                && now - askedAt >= TimeUnit.MILLISECONDS.toNanos(keepaliveIntervalMillis)) {
+                && now - keepaliveSentAt >= TimeUnit.MILLISECONDS.toNanos(keepaliveIntervalMillis)) {
             session.writer().write(EncryptedFrame.ASK);
-            askedAt = now;
+            keepaliveSentAt = now;
             awaitsKeepalive = true;
             hasWrittenData = false;
         }
         session.writer().flush();
-        if (!answers.isAlive()) {
+        if (!replyReader.isAlive()) {
             throw new IOException("the peer has closed the connection");
         }
     }
 
-    boolean isSilent(long millis) {
-        return awaitsKeepalive && System.nanoTime() - askedAt > TimeUnit.MILLISECONDS.toNanos(millis);
+    boolean isUnresponsive(long timeoutMillis) {
+        return awaitsKeepalive && System.nanoTime() - keepaliveSentAt > TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     }
 
     /** Shuts down the output and waits until the peer has read everything. */
-    void finish(long millis) throws IOException, InterruptedException {
+    void finish(long timeoutMillis) throws IOException, InterruptedException {
         session.writer().flush();
         channel.shutdownOutput();
-        if (!answers.join(Duration.ofMillis(millis))) {
+        if (!replyReader.join(Duration.ofMillis(timeoutMillis))) {
             throw new IOException("the peer did not read all data");
         }
     }
 
-    private void readAnswers() {
+    private void readReplies() {
         try {
             Optional<EncryptedFrame> frame;
             while ((frame = session.reader().next(0)).isPresent()) {
@@ -76,7 +76,7 @@ final class DialedConnection implements AutoCloseable {
         } catch (RefusedLinkException refused) {
             refusals.add(refused.refusal(), session.peer().describe());
             close();
-        } catch (IOException broken) {
+        } catch (IOException e) {
             close();
         }
     }

@@ -1,6 +1,6 @@
 package io.weir.cluster.link;
 
-import io.weir.cluster.link.LinkHandler.Answer;
+import io.weir.cluster.link.LinkHandler.DialResult;
 import io.weir.model.IpAddress;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
@@ -30,8 +30,8 @@ record Dialer(IpAddress bind, LinkContext context) {
         return name.map(known -> known + " at ").orElse("") + destination.address();
     }
 
-    /** @param onAccepted called when the TCP connection is established, before the handshake */
-    DialedConnection dial(DialTarget destination, LinkKind kind, Runnable onAccepted) throws IOException {
+    /** @param onConnected called when the TCP connection is established, before the handshake */
+    DialedConnection dial(DialTarget destination, LinkKind kind, Runnable onConnected) throws IOException {
         PeerAddress address = destination.address();
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {
@@ -42,10 +42,10 @@ record Dialer(IpAddress bind, LinkContext context) {
                 context.timer().schedule(() -> closeQuietly(channel), HANDSHAKE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         try {
             connect(channel.socket(), bind, remote);
-            onAccepted.run();
+            onConnected.run();
             channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
             Handshake handshake = context.handshake(List.of());
-            Session session = handshake.call(
+            Session session = handshake.connect(
                     kind,
                     peer -> {
                         requireIntendedPeer(destination, peer);
@@ -65,9 +65,9 @@ record Dialer(IpAddress bind, LinkContext context) {
                 context.refusals().add(refused.refusal(), "the node at " + address);
             }
             throw refused;
-        } catch (IOException | RuntimeException failed) {
+        } catch (IOException | RuntimeException error) {
             closeQuietly(channel);
-            throw failed;
+            throw error;
         } finally {
             deadline.cancel(false);
         }
@@ -81,12 +81,12 @@ record Dialer(IpAddress bind, LinkContext context) {
         socket.connect(remote, HANDSHAKE_TIMEOUT_MILLIS);
     }
 
-    private void requireIntendedPeer(DialTarget dialed, Identity answering) throws IOException {
-        Answer answer = dialed.node()
-                .map(node -> node.equals(answering.node()) ? Answer.WANTED : Answer.WRONG_NODE)
-                .orElseGet(() -> context.handler().answered(dialed.address(), answering));
-        String peer = answering.describe();
-        switch (answer) {
+    private void requireIntendedPeer(DialTarget dialed, Identity identity) throws IOException {
+        DialResult verdict = dialed.node()
+                .map(node -> node.equals(identity.node()) ? DialResult.WANTED : DialResult.WRONG_NODE)
+                .orElseGet(() -> context.handler().checkDialed(dialed.address(), identity));
+        String peer = identity.describe();
+        switch (verdict) {
             case WANTED -> {}
             case MEMBER_ELSEWHERE ->
                 throw new DeclinedLinkException("the address belongs to " + peer + ", which is already a member");
@@ -99,17 +99,17 @@ record Dialer(IpAddress bind, LinkContext context) {
     }
 
     /** Whether either node rejected the handshake. A timeout does not count. */
-    static boolean isRejection(IOException failed) {
-        return failed instanceof DeclinedLinkException
-                || (failed instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);
+    static boolean isRejection(IOException error) {
+        return error instanceof DeclinedLinkException
+                || (error instanceof RefusedLinkException refused && refused.refusal() != LinkRefusal.TRUNCATED);
     }
 
-    static String describe(IOException failed) {
-        return switch (failed) {
+    static String describe(IOException error) {
+        return switch (error) {
             case ConnectException refused ->
                 String.valueOf(refused.getMessage()).toLowerCase(Locale.ROOT);
             case ClosedChannelException _ -> "no answer in " + HANDSHAKE_TIMEOUT_MILLIS + " ms";
-            default -> failed.getMessage() == null ? failed.toString() : failed.getMessage();
+            default -> error.getMessage() == null ? error.toString() : error.getMessage();
         };
     }
 

@@ -13,9 +13,9 @@ final class EncryptedFrameReader {
 
     private final InputStream in;
     private final Optional<SessionCipher> cipher;
-    private final byte[] head = new byte[Integer.BYTES];
-    private byte[] sealed = new byte[1024];
-    private byte[] opened = new byte[1024];
+    private final byte[] header = new byte[Integer.BYTES];
+    private byte[] received = new byte[1024];
+    private byte[] plaintext = new byte[1024];
 
     EncryptedFrameReader(InputStream in, Optional<SessionCipher> cipher) {
         this.in = in;
@@ -23,31 +23,31 @@ final class EncryptedFrameReader {
     }
 
     /** Reads a frame of at most {@code maxBytes} of content. Returns empty if the stream ends between two frames. */
-    Optional<EncryptedFrame> next(int limit) throws IOException {
-        int read = in.readNBytes(head, 0, head.length);
+    Optional<EncryptedFrame> next(int maxBytes) throws IOException {
+        int read = in.readNBytes(header, 0, header.length);
         if (read == 0) {
             return Optional.empty();
         }
-        LinkRefusal.TRUNCATED.throwIf(read < head.length);
+        LinkRefusal.TRUNCATED.throwIf(read < header.length);
         int overhead = 1 + (cipher.isPresent() ? SessionCipher.TAG_BYTES : 0);
-        int length = ByteBuffer.wrap(head).getInt();
+        int length = ByteBuffer.wrap(header).getInt();
         LinkRefusal.MALFORMED.throwIf(length < overhead);
-        LinkRefusal.OVERSIZED.throwIf(length - overhead > limit);
-        if (sealed.length < length) {
-            sealed = new byte[length];
-            opened = new byte[length];
+        LinkRefusal.OVERSIZED.throwIf(length - overhead > maxBytes);
+        if (received.length < length) {
+            received = new byte[length];
+            plaintext = new byte[length];
         }
-        LinkRefusal.TRUNCATED.throwIf(in.readNBytes(sealed, 0, length) < length);
-        return Optional.of(cipher.isPresent() ? open(cipher.get(), length) : EncryptedFrame.read(sealed, length));
+        LinkRefusal.TRUNCATED.throwIf(in.readNBytes(received, 0, length) < length);
+        return Optional.of(cipher.isPresent() ? decrypt(cipher.get(), length) : EncryptedFrame.read(received, length));
     }
 
-    private EncryptedFrame open(SessionCipher key, int length) throws RefusedLinkException {
-        int plain = key.open(sealed, length, opened);
-        if (plain >= 0) {
-            return EncryptedFrame.read(opened, plain);
+    private EncryptedFrame decrypt(SessionCipher key, int length) throws RefusedLinkException {
+        int plainLength = key.open(received, length, plaintext);
+        if (plainLength >= 0) {
+            return EncryptedFrame.read(plaintext, plainLength);
         }
         LinkRefusal.WRONG_KEY.throwIf(key.frames() == 0);
         throw new RefusedLinkException(
-                key.isReplay(sealed, length, REPLAY_WINDOW) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
+                key.isReplay(received, length, REPLAY_WINDOW) ? LinkRefusal.REPLAYED : LinkRefusal.FORGED);
     }
 }

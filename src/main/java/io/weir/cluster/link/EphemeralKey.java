@@ -49,8 +49,8 @@ final class EphemeralKey {
      * @throws RefusedLinkException if the peer's public key is invalid. The key must be less than the curve's prime,
      *     2^255 - 19. It must not be a point of small order, because the secret would then be zero
      */
-    byte[] agree(byte[] other) throws RefusedLinkException {
-        BigInteger coordinate = new BigInteger(1, reversed(other));
+    byte[] agree(byte[] peerKey) throws RefusedLinkException {
+        BigInteger coordinate = new BigInteger(1, reversed(peerKey));
         LinkRefusal.MALFORMED.throwIf(coordinate.compareTo(PRIME) >= 0);
         try {
             PublicKey key = KeyFactory.getInstance(X25519)

@@ -37,8 +37,8 @@ record Handshake(
     private static final int MAX_IDENTITY_BYTES = 1024;
 
     /** Supplies the identity that this node sends to a peer. Throws if the peer is not the expected node. */
-    interface Introduction {
-        Identity to(Identity answering) throws IOException;
+    interface IdentityProvider {
+        Identity forPeer(Identity peer) throws IOException;
     }
 
     Handshake(Identity self, Keyring keyring, boolean requireForwardSecrecy, SecureRandom random) {
@@ -50,48 +50,48 @@ record Handshake(
      *
      * @throws RefusedLinkException if the peer fails the handshake, or the two nodes share no key
      */
-    Session call(LinkKind kind, Introduction introduction, InputStream in, OutputStream out) throws IOException {
+    Session connect(LinkKind kind, IdentityProvider provider, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.of(kind, keyring, random);
         out.write(hello.bytes());
         out.flush();
         Reply reply = Reply.read(in);
-        Optional<ClusterKey> key = keyring.byId(reply.key());
+        Optional<ClusterKey> key = keyring.byId(reply.keyId());
         LinkRefusal.UNKNOWN_VERSION.throwIf(reply.verdict() == Reply.Verdict.TOO_OLD);
         LinkRefusal.NO_KEY.throwIf(reply.verdict() != Reply.Verdict.ACCEPTED || key.isEmpty() && !keyring.isEmpty());
-        boolean exchangesKeys = reply.version() > Hello.FIRST;
+        boolean exchangesKeys = reply.version() > Hello.V1;
         LinkRefusal.NO_FORWARD_SECRECY.throwIf(requireForwardSecrecy && !exchangesKeys);
         LinkRefusal.NO_KEY.throwIf(exchangesKeys && key.isEmpty());
         Transcript transcript = new Transcript(hello, reply);
         SessionKeys keys = exchangesKeys
-                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).call()
+                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).connect()
                 : SessionKeys.of(key, transcript);
-        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCalled());
-        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCaller());
+        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.server());
+        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.client());
         Identity peer = identity(reader.next(MAX_IDENTITY_BYTES));
-        Identity own = introduction.to(peer); // throws for an unexpected peer, which must not learn our identity
-        writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, own.bytes()));
-        return new Session(kind, peer, reply.key(), keys.forwardSecret(), reader, writer);
+        Identity local = provider.forPeer(peer); // throws for an unexpected peer, which must not learn our identity
+        writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, local.bytes()));
+        return new Session(kind, peer, reply.keyId(), keys.forwardSecret(), reader, writer);
     }
 
     /**
      * Runs the handshake on the side that accepted the connection.
      *
      * @param nonces the nonces of earlier callers, to detect replays
-     * @param proved called during the key exchange, as soon as the caller has proved that it has the key
+     * @param onVerified called during the key exchange, as soon as the caller has proved that it has the key
      * @throws RefusedLinkException if the caller fails the handshake
      * @throws DeclinedLinkException if the caller has the key but meant to reach a different node
      */
-    Session answer(RecentNonces nonces, Runnable proved, InputStream in, OutputStream out) throws IOException {
+    Session accept(RecentNonces nonces, Runnable onVerified, InputStream in, OutputStream out) throws IOException {
         Hello hello = Hello.read(in);
         LinkRefusal.REPLAYED.throwIf(!nonces.isNew(hello.nonce()));
         Optional<ClusterKey> key =
-                hello.keys().stream().flatMap(id -> keyring.byId(id).stream()).findFirst();
-        if (key.isEmpty() && !(keyring.isEmpty() && hello.keys().isEmpty())) {
-            throw refused(Reply.noKey(), LinkRefusal.NO_KEY, out);
+                hello.keyIds().stream().flatMap(id -> keyring.byId(id).stream()).findFirst();
+        if (key.isEmpty() && !(keyring.isEmpty() && hello.keyIds().isEmpty())) {
+            throw refuse(Reply.noKey(), LinkRefusal.NO_KEY, out);
         }
-        byte version = key.isPresent() ? hello.version() : Hello.FIRST;
-        if (requireForwardSecrecy && version == Hello.FIRST) {
-            throw refused(Reply.tooOld(), LinkRefusal.NO_FORWARD_SECRECY, out);
+        byte version = key.isPresent() ? hello.version() : Hello.V1;
+        if (requireForwardSecrecy && version == Hello.V1) {
+            throw refuse(Reply.tooOld(), LinkRefusal.NO_FORWARD_SECRECY, out);
         }
         byte[] nonce = new byte[Hello.NONCE_BYTES];
         random.nextBytes(nonce);
@@ -99,20 +99,20 @@ record Handshake(
                 version, Reply.Verdict.ACCEPTED, key.map(ClusterKey::id).orElse(0L), nonce);
         out.write(reply.bytes());
         Transcript transcript = new Transcript(hello, reply);
-        SessionKeys keys = version > Hello.FIRST
-                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).answer(proved)
+        SessionKeys keys = version > Hello.V1
+                ? new KeyExchange(key.orElseThrow(), transcript, ephemeralKeys, in, out).accept(onVerified)
                 : SessionKeys.of(key, transcript);
-        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.byCaller());
-        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.byCalled());
+        EncryptedFrameReader reader = new EncryptedFrameReader(in, keys.client());
+        EncryptedFrameWriter writer = new EncryptedFrameWriter(out, keys.server());
         writer.send(new EncryptedFrame(EncryptedFrame.Type.IDENTITY, self.bytes()));
         Optional<EncryptedFrame> frame = reader.next(MAX_IDENTITY_BYTES);
-        if (frame.isEmpty() && hello.version() > Hello.FIRST) { // the caller authenticated, and then hung up
+        if (frame.isEmpty() && hello.version() > Hello.V1) { // the caller authenticated, and then hung up
             throw new DeclinedLinkException("the caller wanted another node");
         }
-        return new Session(hello.kind(), identity(frame), reply.key(), keys.forwardSecret(), reader, writer);
+        return new Session(hello.kind(), identity(frame), reply.keyId(), keys.forwardSecret(), reader, writer);
     }
 
-    private static RefusedLinkException refused(Reply reply, LinkRefusal refusal, OutputStream out) throws IOException {
+    private static RefusedLinkException refuse(Reply reply, LinkRefusal refusal, OutputStream out) throws IOException {
         out.write(reply.bytes());
         out.flush();
         return new RefusedLinkException(refusal);

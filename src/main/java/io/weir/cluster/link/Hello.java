@@ -16,27 +16,27 @@ import java.util.stream.IntStream;
  * <p>The nonce ends with the text "version" and one byte: the sender's protocol version. The version is hidden there
  * because old nodes would reject a new field. The receiver answers with the newest version that both support.
  */
-record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
+record Hello(LinkKind kind, byte[] nonce, List<Long> keyIds) {
 
     static final byte[] MAGIC = ClusterKey.ascii("WEIR");
     static final int NONCE_BYTES = 32;
 
-    static final byte FIRST = 1;
+    static final byte V1 = 1;
 
     /** Version 2 added {@link KeyExchange forward secrecy}. */
-    static final byte NEWEST = 2;
+    static final byte MAX_VERSION = 2;
 
-    private static final byte[] MARK = ClusterKey.ascii("version");
+    private static final byte[] MARKER = ClusterKey.ascii("version");
 
     private static final int FIXED_BYTES = MAGIC.length + 3 + NONCE_BYTES;
 
     static Hello of(LinkKind kind, Keyring keyring, SecureRandom random) {
-        byte[] unique = new byte[NONCE_BYTES - MARK.length - 1];
-        random.nextBytes(unique);
+        byte[] randomPart = new byte[NONCE_BYTES - MARKER.length - 1];
+        random.nextBytes(randomPart);
         byte[] nonce = ByteBuffer.allocate(NONCE_BYTES)
-                .put(unique)
-                .put(MARK)
-                .put(NEWEST)
+                .put(randomPart)
+                .put(MARKER)
+                .put(MAX_VERSION)
                 .array();
         return new Hello(
                 kind, nonce, keyring.keys().stream().map(ClusterKey::id).toList());
@@ -44,31 +44,31 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
 
     /** The newest version that both nodes support. */
     byte version() {
-        int mark = NONCE_BYTES - MARK.length - 1;
-        boolean isMarked = Arrays.equals(nonce, mark, NONCE_BYTES - 1, MARK, 0, MARK.length);
-        int offered = isMarked ? Byte.toUnsignedInt(nonce[NONCE_BYTES - 1]) : FIRST;
-        return (byte) Math.clamp(offered, FIRST, NEWEST);
+        int offset = NONCE_BYTES - MARKER.length - 1;
+        boolean isMarked = Arrays.equals(nonce, offset, NONCE_BYTES - 1, MARKER, 0, MARKER.length);
+        int offered = isMarked ? Byte.toUnsignedInt(nonce[NONCE_BYTES - 1]) : V1;
+        return (byte) Math.clamp(offered, V1, MAX_VERSION);
     }
 
     byte[] bytes() {
-        ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + Long.BYTES * keys.size());
-        bytes.put(MAGIC).put(FIRST).put((byte) kind.ordinal());
-        bytes.put((byte) keys.size()).put(nonce);
-        keys.forEach(bytes::putLong);
+        ByteBuffer bytes = ByteBuffer.allocate(FIXED_BYTES + Long.BYTES * keyIds.size());
+        bytes.put(MAGIC).put(V1).put((byte) kind.ordinal());
+        bytes.put((byte) keyIds.size()).put(nonce);
+        keyIds.forEach(bytes::putLong);
         return bytes.array();
     }
 
     static Hello read(InputStream in) throws IOException {
-        LinkRefusal.UNKNOWN_VERSION.throwIf(readVersion(exactly(in, MAGIC.length + 1)) != FIRST);
-        ByteBuffer rest = exactly(in, FIXED_BYTES - MAGIC.length - 1);
+        LinkRefusal.UNKNOWN_VERSION.throwIf(readVersion(readFully(in, MAGIC.length + 1)) != V1);
+        ByteBuffer rest = readFully(in, FIXED_BYTES - MAGIC.length - 1);
         LinkKind kind = constant(LinkKind.values(), rest.get());
         int count = Byte.toUnsignedInt(rest.get());
         LinkRefusal.MALFORMED.throwIf(count > Keyring.MAX_KEYS);
         byte[] nonce = new byte[NONCE_BYTES];
         rest.get(nonce);
-        ByteBuffer ids = exactly(in, Long.BYTES * count);
-        List<Long> keys = IntStream.range(0, count).mapToObj(_ -> ids.getLong()).toList();
-        return new Hello(kind, nonce, keys);
+        ByteBuffer ids = readFully(in, Long.BYTES * count);
+        List<Long> keyIds = IntStream.range(0, count).mapToObj(_ -> ids.getLong()).toList();
+        return new Hello(kind, nonce, keyIds);
     }
 
     static byte readVersion(ByteBuffer bytes) throws RefusedLinkException {
@@ -83,7 +83,7 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keys) {
         return values[ordinal];
     }
 
-    static ByteBuffer exactly(InputStream in, int bytes) throws IOException {
+    static ByteBuffer readFully(InputStream in, int bytes) throws IOException {
         byte[] read = in.readNBytes(bytes);
         LinkRefusal.TRUNCATED.throwIf(read.length < bytes);
         return ByteBuffer.wrap(read);

@@ -23,18 +23,18 @@ import java.util.regex.Pattern;
  * <p>{@link #bytes} defines the wire format. Two flag bytes hold the capabilities; older versions may omit them. The
  * receiver ignores trailing bytes, so that later versions can add fields.
  *
- * @param boot a random id that changes whenever the node's process restarts
- * @param age the node's uptime. A start time would be unreliable, because the hosts' clocks differ
+ * @param bootId a random id that changes whenever the node's process restarts
+ * @param uptime the node's uptime. A start time would be unreliable, because the hosts' clocks differ
  * @param hostName the name to show if the node's id is auto-generated; empty if the name is unsafe to print
- * @param standing the node's readiness for a failover, at the time of the handshake
+ * @param readiness the node's readiness for a failover, at the time of the handshake
  */
 public record Identity(
         NodeId node,
-        UUID boot,
+        UUID bootId,
         PeerAddress address,
-        Duration age,
+        Duration uptime,
         Optional<String> hostName,
-        Standing standing,
+        Readiness readiness,
         Set<Capability> capabilities) {
 
     /** A kind of replicated data that a node can decode. Bit values above 0xff are sent in the second flag byte. */
@@ -56,35 +56,35 @@ public record Identity(
     /**
      * A node's readiness for a VIP failover.
      *
-     * @param isOut whether the node is unable to take a VIP
-     * @param owners the {@link #mark name hashes} of the peers that have replicated flows to the node
+     * @param isUnready whether the node is unable to take a VIP
+     * @param owners the {@link #nameHash name hashes} of the peers that have replicated flows to the node
      * @param incomplete the name hashes of the live peers that have not finished replicating their flows to it
      */
-    public record Standing(boolean isOut, List<Integer> owners, List<Integer> incomplete) {
+    public record Readiness(boolean isUnready, List<Integer> owners, List<Integer> incomplete) {
 
-        public static final Standing UNKNOWN = new Standing(false, List.of(), List.of());
+        public static final Readiness UNKNOWN = new Readiness(false, List.of(), List.of());
 
         /** The maximum length of each peer list. Older Weir versions reject a handshake message that is too large. */
-        private static final int MAX_MARKS = 64;
+        private static final int MAX_HASHES = 64;
 
-        public Standing {
-            owners = owners.stream().limit(MAX_MARKS).toList();
-            incomplete = incomplete.stream().limit(MAX_MARKS).toList();
+        public Readiness {
+            owners = owners.stream().limit(MAX_HASHES).toList();
+            incomplete = incomplete.stream().limit(MAX_HASHES).toList();
         }
 
-        private boolean hasMarks() {
+        private boolean hasHashes() {
             return !owners.isEmpty() || !incomplete.isEmpty();
         }
 
-        public static int mark(NodeId node) {
+        public static int nameHash(NodeId node) {
             return node.name().hashCode();
         }
     }
 
     // Bits of the encoded identity's first flag byte. That byte also holds the Capability bits.
-    private static final int NAMED = 2;
-    private static final int OUT = 16;
-    private static final int MARKS = 32;
+    private static final int HAS_NAME = 2;
+    private static final int UNREADY = 16;
+    private static final int HAS_HASHES = 32;
 
     private static final Pattern HOST_NAME = Pattern.compile(Proxy.NAME_PATTERN);
 
@@ -92,13 +92,13 @@ public record Identity(
         hostName = hostName.filter(HOST_NAME.asMatchPredicate());
     }
 
-    public Identity(NodeId node, UUID boot, PeerAddress address, Duration age) {
-        this(node, boot, address, age, Optional.empty(), Standing.UNKNOWN);
+    public Identity(NodeId node, UUID bootId, PeerAddress address, Duration uptime) {
+        this(node, bootId, address, uptime, Optional.empty(), Readiness.UNKNOWN);
     }
 
     public Identity(
-            NodeId node, UUID boot, PeerAddress address, Duration age, Optional<String> hostName, Standing standing) {
-        this(node, boot, address, age, hostName, standing, Set.of(Capability.values()));
+            NodeId node, UUID bootId, PeerAddress address, Duration uptime, Optional<String> hostName, Readiness readiness) {
+        this(node, bootId, address, uptime, hostName, readiness, Set.of(Capability.values()));
     }
 
     public boolean has(Capability capability) {
@@ -109,7 +109,7 @@ public record Identity(
      * Whether the node accepts {@link LinkKind#CONFIG} links. There is no capability flag for this feature, so test
      * {@code PERSISTENCE} instead: every Weir version that sets that flag also accepts these links.
      */
-    public boolean takesConfigLinks() {
+    public boolean acceptsConfigLinks() {
         return has(Capability.PERSISTENCE);
     }
 
@@ -124,25 +124,25 @@ public record Identity(
     byte[] bytes() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeLong(boot.getMostSignificantBits());
-            out.writeLong(boot.getLeastSignificantBits());
+            out.writeLong(bootId.getMostSignificantBits());
+            out.writeLong(bootId.getLeastSignificantBits());
             out.writeUTF(node.name());
             out.writeUTF(address.host());
             out.writeShort(address.port());
-            out.writeLong(age.toMillis());
-            int flags = capabilities.stream().mapToInt(each -> each.bit).sum()
-                    | (hostName.isPresent() ? NAMED : 0)
-                    | (standing.isOut() ? OUT : 0)
-                    | (standing.hasMarks() ? MARKS : 0);
+            out.writeLong(uptime.toMillis());
+            int flags = capabilities.stream().mapToInt(cap -> cap.bit).sum()
+                    | (hostName.isPresent() ? HAS_NAME : 0)
+                    | (readiness.isUnready() ? UNREADY : 0)
+                    | (readiness.hasHashes() ? HAS_HASHES : 0);
             if (has(Capability.SPLICING) || hostName.isPresent()) {
                 out.writeByte(flags);
             }
             if (hostName.isPresent()) {
                 out.writeUTF(hostName.get());
             }
-            if (standing.hasMarks()) {
-                write(out, standing.owners());
-                write(out, standing.incomplete());
+            if (readiness.hasHashes()) {
+                write(out, readiness.owners());
+                write(out, readiness.incomplete());
             }
             if (flags > 0xff) {
                 out.writeByte(flags >> 8);
@@ -153,36 +153,36 @@ public record Identity(
         return bytes.toByteArray();
     }
 
-    private static void write(DataOutputStream out, List<Integer> marks) throws IOException {
-        out.writeByte(marks.size());
-        for (int mark : marks) {
-            out.writeInt(mark);
+    private static void write(DataOutputStream out, List<Integer> hashes) throws IOException {
+        out.writeByte(hashes.size());
+        for (int hash : hashes) {
+            out.writeInt(hash);
         }
     }
 
-    private static List<Integer> marks(DataInputStream in) throws IOException {
-        List<Integer> marks = new ArrayList<>();
-        for (int left = in.readUnsignedByte(); left > 0; left--) {
-            marks.add(in.readInt());
+    private static List<Integer> readHashes(DataInputStream in) throws IOException {
+        List<Integer> hashes = new ArrayList<>();
+        for (int remaining = in.readUnsignedByte(); remaining > 0; remaining--) {
+            hashes.add(in.readInt());
         }
-        return marks;
+        return hashes;
     }
 
     static Identity of(byte[] bytes) throws RefusedLinkException {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
-            UUID boot = new UUID(in.readLong(), in.readLong());
+            UUID bootId = new UUID(in.readLong(), in.readLong());
             NodeId node = new NodeId(in.readUTF());
             PeerAddress address = new PeerAddress(in.readUTF(), in.readUnsignedShort());
-            Duration age = Duration.ofMillis(Math.max(0, in.readLong()));
+            Duration uptime = Duration.ofMillis(Math.max(0, in.readLong()));
             int flags = in.available() > 0 ? in.readUnsignedByte() : 0;
-            Optional<String> hostName = (flags & NAMED) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
-            boolean hasMarks = (flags & MARKS) != 0;
-            Standing standing = new Standing(
-                    (flags & OUT) != 0, hasMarks ? marks(in) : List.of(), hasMarks ? marks(in) : List.of());
+            Optional<String> hostName = (flags & HAS_NAME) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
+            boolean hasHashes = (flags & HAS_HASHES) != 0;
+            Readiness readiness = new Readiness(
+                    (flags & UNREADY) != 0, hasHashes ? readHashes(in) : List.of(), hasHashes ? readHashes(in) : List.of());
             int allFlags = flags | (in.available() > 0 ? in.readUnsignedByte() << 8 : 0);
             Set<Capability> capabilities = EnumSet.allOf(Capability.class);
-            capabilities.removeIf(each -> (allFlags & each.bit) == 0);
-            return new Identity(node, boot, address, age, hostName, standing, Set.copyOf(capabilities));
+            capabilities.removeIf(cap -> (allFlags & cap.bit) == 0);
+            return new Identity(node, bootId, address, uptime, hostName, readiness, Set.copyOf(capabilities));
         } catch (IOException | IllegalArgumentException malformed) {
             throw new RefusedLinkException(LinkRefusal.MALFORMED);
         }

@@ -18,28 +18,28 @@ public final class Invitations {
 
     public static final Duration LIFETIME = Duration.ofMinutes(10);
 
-    private record Invitation(ClusterKey key, long createdAt, byte[] welcome) {}
+    private record Invitation(ClusterKey key, long createdAt, byte[] payload) {}
 
-    private final Map<Long, Invitation> open = new ConcurrentHashMap<>();
+    private final Map<Long, Invitation> pending = new ConcurrentHashMap<>();
 
     /** Creates a one-time token. A new node uses it to fetch the given message (keyring and configuration). */
-    public String offer(byte[] welcome) {
+    public String issue(byte[] payload) {
         byte[] secret = new byte[ClusterKey.BYTES];
         new SecureRandom().nextBytes(secret);
         ClusterKey key = new ClusterKey(secret);
-        open.put(key.id(), new Invitation(key, System.nanoTime(), welcome));
+        pending.put(key.id(), new Invitation(key, System.nanoTime(), payload));
         return HexFormat.of().formatHex(secret);
     }
 
     List<ClusterKey> keys() {
-        open.values().removeIf(invitation -> System.nanoTime() - invitation.createdAt() > LIFETIME.toNanos());
-        return open.values().stream().map(Invitation::key).toList();
+        pending.values().removeIf(invitation -> System.nanoTime() - invitation.createdAt() > LIFETIME.toNanos());
+        return pending.values().stream().map(Invitation::key).toList();
     }
 
     boolean redeem(Session session) throws IOException {
-        Invitation invitation = session.forwardSecret() ? open.remove(session.key()) : null;
+        Invitation invitation = session.forwardSecret() ? pending.remove(session.keyId()) : null;
         if (invitation != null) {
-            session.writer().send(EncryptedFrame.data(invitation.welcome()));
+            session.writer().send(EncryptedFrame.data(invitation.payload()));
         }
         return invitation != null;
     }
@@ -58,20 +58,20 @@ public final class Invitations {
         Socket socket = new Socket();
         try (socket) {
             socket.connect(address.resolve(), Dialer.HANDSHAKE_TIMEOUT_MILLIS);
-            return TestHandshake.shakeHands(socket, address, security)
+            return TestHandshake.handshake(socket, address, security)
                     .reader()
-                    .next(LinkKind.CONFIG.frameBytes())
+                    .next(LinkKind.CONFIG.maxFrameBytes())
                     .orElseThrow(() -> new RefusedLinkException(LinkRefusal.TRUNCATED))
                     .content();
         } catch (RefusedLinkException refused) {
             throw new IllegalStateException(describe(address, refused.refusal()), refused);
-        } catch (IOException failed) {
+        } catch (IOException e) {
             throw new IllegalStateException(
                     socket.isConnected()
                             ? describe(address, LinkRefusal.TIMED_OUT)
-                            : "cannot reach " + address + " (" + Dialer.describe(failed)
+                            : "cannot reach " + address + " (" + Dialer.describe(e)
                                     + "): start weir there, and let its TCP port through firewalls",
-                    failed);
+                    e);
         }
     }
 
@@ -84,7 +84,7 @@ public final class Invitations {
             case TRUNCATED, TIMED_OUT ->
                 "the handshake with " + address
                         + " timed out or was interrupted: run the command again, and check the load of both hosts";
-            default -> address + " " + refusal.words() + ": use the address that 'weir cluster invite' prints";
+            default -> address + " " + refusal.message() + ": use the address that 'weir cluster invite' prints";
         };
     }
 }

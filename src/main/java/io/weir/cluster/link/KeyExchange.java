@@ -23,37 +23,37 @@ import java.util.function.Supplier;
  * messages. Both private keys are discarded after the handshake, so recorded sessions cannot be decrypted later.
  */
 record KeyExchange(
-        ClusterKey shared,
+        ClusterKey clusterKey,
         Transcript transcript,
         Supplier<EphemeralKey> ephemeralKeys,
         InputStream in,
         OutputStream out) {
 
-    private static final byte[] GREETING = ClusterKey.ascii("weir link greeting");
-    private static final byte[] BY_CALLER = ClusterKey.ascii("weir link key of caller");
-    private static final byte[] BY_CALLED = ClusterKey.ascii("weir link key of called");
+    private static final byte[] GREETING_LABEL = ClusterKey.ascii("weir link greeting");
+    private static final byte[] CLIENT_LABEL = ClusterKey.ascii("weir link key of caller");
+    private static final byte[] SERVER_LABEL = ClusterKey.ascii("weir link key of called");
 
-    SessionKeys call() throws IOException {
-        readTag(GREETING);
-        EphemeralKey own = ephemeralKeys.get();
-        write(own.publicKey(), BY_CALLER);
+    SessionKeys connect() throws IOException {
+        readTag(GREETING_LABEL);
+        EphemeralKey localKey = ephemeralKeys.get();
+        write(localKey.publicKey(), CLIENT_LABEL);
         out.flush();
-        return SessionKeys.derive(shared, own.agree(readKey(BY_CALLED)), transcript);
+        return SessionKeys.derive(clusterKey, localKey.agree(readKey(SERVER_LABEL)), transcript);
     }
 
     /**
      * Runs the exchange on the side that accepted the connection. The last message is written but not flushed.
      *
-     * @param proved called when the connecting node has proved that it has the shared key
+     * @param onVerified called when the connecting node has proved that it has the shared key
      */
-    SessionKeys answer(Runnable proved) throws IOException {
-        writeTag(GREETING);
+    SessionKeys accept(Runnable onVerified) throws IOException {
+        writeTag(GREETING_LABEL);
         out.flush();
-        byte[] callers = readKey(BY_CALLER);
-        proved.run();
-        EphemeralKey own = ephemeralKeys.get();
-        write(own.publicKey(), BY_CALLED);
-        return SessionKeys.derive(shared, own.agree(callers), transcript);
+        byte[] clientKey = readKey(CLIENT_LABEL);
+        onVerified.run();
+        EphemeralKey localKey = ephemeralKeys.get();
+        write(localKey.publicKey(), SERVER_LABEL);
+        return SessionKeys.derive(clusterKey, localKey.agree(clientKey), transcript);
     }
 
     private void write(byte[] publicKey, byte[] purpose) throws IOException {
@@ -63,21 +63,21 @@ record KeyExchange(
     }
 
     private void writeTag(byte[] purpose) throws IOException {
-        byte[] tag = shared.tag(purpose, transcript.hash());
+        byte[] tag = clusterKey.tag(purpose, transcript.hash());
         out.write(tag);
         transcript.add(tag);
     }
 
     private byte[] readKey(byte[] purpose) throws IOException {
-        byte[] publicKey = Hello.exactly(in, EphemeralKey.BYTES).array();
+        byte[] publicKey = Hello.readFully(in, EphemeralKey.BYTES).array();
         transcript.add(publicKey);
         readTag(purpose);
         return publicKey;
     }
 
     private void readTag(byte[] purpose) throws IOException {
-        byte[] tag = Hello.exactly(in, ClusterKey.TAG_BYTES).array();
-        LinkRefusal.WRONG_KEY.throwIf(!MessageDigest.isEqual(tag, shared.tag(purpose, transcript.hash())));
+        byte[] tag = Hello.readFully(in, ClusterKey.TAG_BYTES).array();
+        LinkRefusal.WRONG_KEY.throwIf(!MessageDigest.isEqual(tag, clusterKey.tag(purpose, transcript.hash())));
         transcript.add(tag);
     }
 }

@@ -78,10 +78,10 @@ public final class Keyring {
             if (line.isEmpty()) {
                 continue;
             }
-            String place = origin + ", line " + (i + 1) + ": ";
-            ClusterKey key = key(line).orElseThrow(() -> new UnusableFileException(place + "no key; " + KEY_FORMAT));
+            String prefix = origin + ", line " + (i + 1) + ": ";
+            ClusterKey key = parseKey(line).orElseThrow(() -> new UnusableFileException(prefix + "no key; " + KEY_FORMAT));
             if (keys.stream().anyMatch(other -> other.id() == key.id())) {
-                throw new UnusableFileException(place + "duplicate key; remove it");
+                throw new UnusableFileException(prefix + "duplicate key; remove it");
             }
             keys.add(key);
         }
@@ -96,7 +96,7 @@ public final class Keyring {
     }
 
     /** Parses a hex or Base64 key; empty if invalid. Does not throw, because an exception could leak the key. */
-    private static Optional<ClusterKey> key(String line) {
+    private static Optional<ClusterKey> parseKey(String line) {
         try {
             byte[] bytes = line.length() == 64
                     ? HexFormat.of().parseHex(line)
@@ -112,9 +112,9 @@ public final class Keyring {
     }
 
     /** Returns the key ids, which are safe to log. */
-    public Optional<String> names() {
+    public Optional<String> ids() {
         return Optional.of(keys.stream().map(ClusterKey::name).collect(Collectors.joining(", ")))
-                .filter(names -> !names.isEmpty());
+                .filter(ids -> !ids.isEmpty());
     }
 
     boolean isEmpty() {
@@ -125,8 +125,8 @@ public final class Keyring {
         return keys;
     }
 
-    Keyring with(List<ClusterKey> more) {
-        return new Keyring(Stream.concat(keys.stream(), more.stream()).toList());
+    Keyring with(List<ClusterKey> extra) {
+        return new Keyring(Stream.concat(keys.stream(), extra.stream()).toList());
     }
 
     Optional<ClusterKey> byId(long id) {

@@ -24,7 +24,7 @@ record LinkContext(
 
     /** Accepts an authenticated peer, and remembers its address. */
     Session admit(Session session, InetAddress from) throws IOException {
-        if (session.peer().boot().equals(self.get().boot())) {
+        if (session.peer().bootId().equals(self.get().bootId())) {
             throw new DeclinedLinkException("the address belongs to this node");
         }
         pending.addPeer(from);

@@ -10,7 +10,7 @@ public interface LinkHandler {
      *
      * @throws IllegalArgumentException if the frame is malformed. The error is counted, and the connection is closed
      */
-    void frame(LinkKind kind, Identity peer, byte[] frame);
+    void onFrame(LinkKind kind, Identity peer, byte[] frame);
 
     /** Whether to accept a frame from this peer. A refused frame is counted and dropped. */
     default boolean accepts(LinkKind kind, Identity peer) {
@@ -22,7 +22,7 @@ public interface LinkHandler {
     }
 
     /** Which node an outgoing connection reached. The connection is kept only for {@code WANTED}. */
-    enum Answer {
+    enum DialResult {
         WANTED,
         /**
          * This node reached a known member at an address that the member does not advertise, such as a VIP. Links use
@@ -34,8 +34,8 @@ public interface LinkHandler {
     }
 
     /** Decides whether to keep a connection that this node opened without knowing which node would answer. */
-    default Answer answered(PeerAddress dialed, Identity answering) {
-        return Answer.WANTED;
+    default DialResult checkDialed(PeerAddress dialed, Identity peer) {
+        return DialResult.WANTED;
     }
 
     /** Whether to keep a connection, incoming or outgoing. Called when the authenticated peer has sent its identity. */

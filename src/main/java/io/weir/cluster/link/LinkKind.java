@@ -12,19 +12,19 @@ public enum LinkKind {
     /** Carries the health, circuit breaker and drain state of targets. */
     FACTS(1 << 20, 4 << 20),
     FLOWS(64 << 10, 4 << 20),
-    /** Carries whole configurations. Older Weir versions reject such links; see {@link Identity#takesConfigLinks}. */
+    /** Carries whole configurations. Older Weir versions reject such links; see {@link Identity#acceptsConfigLinks}. */
     CONFIG(Revision.MAX_ENCODED_BYTES, 2 * Revision.MAX_ENCODED_BYTES);
 
-    private final int frameBytes;
+    private final int maxFrameBytes;
     private final int queueBytes;
 
-    LinkKind(int frameBytes, int queueBytes) {
-        this.frameBytes = frameBytes;
+    LinkKind(int maxFrameBytes, int queueBytes) {
+        this.maxFrameBytes = maxFrameBytes;
         this.queueBytes = queueBytes;
     }
 
-    public int frameBytes() {
-        return frameBytes;
+    public int maxFrameBytes() {
+        return maxFrameBytes;
     }
 
     public int queueBytes() {

@@ -22,15 +22,15 @@ public enum LinkRefusal {
     /** The connection was closed during its handshake, to make space for newer connections. */
     CROWDED("was still in its handshake when too many other callers arrived");
 
-    private final String words;
+    private final String message;
     private final String advice;
 
-    LinkRefusal(String words) {
-        this(words, "");
+    LinkRefusal(String message) {
+        this(message, "");
     }
 
-    LinkRefusal(String words, String advice) {
-        this.words = words;
+    LinkRefusal(String message, String advice) {
+        this.message = message;
         this.advice = advice;
     }
 
@@ -44,8 +44,8 @@ public enum LinkRefusal {
         }
     }
 
-    String words() {
-        return words;
+    String message() {
+        return message;
     }
 
     String advice() {

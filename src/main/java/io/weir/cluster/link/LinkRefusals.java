@@ -12,24 +12,24 @@ import org.slf4j.LoggerFactory;
 final class LinkRefusals {
 
     private static final Logger LOG = LoggerFactory.getLogger(LinkRefusals.class);
-    private static final Duration PAUSE = Duration.ofMinutes(1);
+    private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
-    private record Tally(AtomicLong count, LogPause pause) {}
+    private record Counter(AtomicLong count, LogPause throttle) {}
 
-    private final List<Tally> tallies = Stream.of(LinkRefusal.values())
-            .map(_ -> new Tally(new AtomicLong(), new LogPause(PAUSE, System::nanoTime)))
+    private final List<Counter> counters = Stream.of(LinkRefusal.values())
+            .map(_ -> new Counter(new AtomicLong(), new LogPause(LOG_INTERVAL, System::nanoTime)))
             .toList();
 
     public long count(LinkRefusal refusal) {
-        return tallies.get(refusal.ordinal()).count().get();
+        return counters.get(refusal.ordinal()).count().get();
     }
 
     void add(LinkRefusal refusal, String peer) {
-        Tally tally = tallies.get(refusal.ordinal());
-        tally.count().incrementAndGet();
-        tally.pause().write(more -> {
+        Counter counter = counters.get(refusal.ordinal());
+        counter.count().incrementAndGet();
+        counter.throttle().write(suffix -> {
             String advice = refusal.advice().isEmpty() ? "" : ": " + refusal.advice();
-            LOG.warn("cluster: {} {} and is refused ({}){}{}", peer, refusal.words(), refusal.label(), advice, more);
+            LOG.warn("cluster: {} {} and is refused ({}){}{}", peer, refusal.message(), refusal.label(), advice, suffix);
         });
     }
 }

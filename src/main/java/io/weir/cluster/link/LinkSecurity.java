@@ -9,11 +9,11 @@ public record LinkSecurity(Keyring keyring, boolean requireForwardSecrecy) {
 
     /** Whether the keyring has the session's key. Always true for an unencrypted session (key id 0). */
     boolean hasKeyOf(Session session) {
-        return session.key() == 0 || keyring.byId(session.key()).isPresent();
+        return session.keyId() == 0 || keyring.byId(session.keyId()).isPresent();
     }
 
     boolean isSameAs(LinkSecurity other) {
         return requireForwardSecrecy == other.requireForwardSecrecy
-                && keyring.names().equals(other.keyring.names());
+                && keyring.ids().equals(other.keyring.ids());
     }
 }

@@ -41,11 +41,11 @@ public final class Links implements AutoCloseable {
     private final ServerSocketChannel server;
     private final Acceptor acceptor;
     private final Dialer dialer;
-    private final Map<Route, OutgoingLink> onDemand = new ConcurrentHashMap<>();
-    private final List<OutgoingLink> kept = new CopyOnWriteArrayList<>();
+    private final Map<LinkKey, OutgoingLink> onDemand = new ConcurrentHashMap<>();
+    private final List<OutgoingLink> persistent = new CopyOnWriteArrayList<>();
     private volatile boolean closed;
 
-    private record Route(DialTarget destination, LinkKind kind) {}
+    private record LinkKey(DialTarget destination, LinkKind kind) {}
 
     /**
      * Opens the listening port. Connections are accepted only after {@link #start} is called.
@@ -85,9 +85,9 @@ public final class Links implements AutoCloseable {
             server.setOption(StandardSocketOptions.SO_REUSEADDR, true);
             server.bind(new InetSocketAddress(bind.toInetAddress(), port), BACKLOG);
             return server;
-        } catch (IOException failed) {
+        } catch (IOException e) {
             server.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -96,23 +96,23 @@ public final class Links implements AutoCloseable {
     }
 
     public boolean send(DialTarget destination, LinkKind kind, byte[] frame) {
-        Route route = new Route(destination, kind);
-        return !closed && onDemand.computeIfAbsent(route, this::connectOnDemand).offer(frame);
+        LinkKey key = new LinkKey(destination, kind);
+        return !closed && onDemand.computeIfAbsent(key, this::connectOnDemand).offer(frame);
     }
 
-    private OutgoingLink connectOnDemand(Route route) {
-        return new OutgoingLink(route.destination, route.kind, false, dialer, new OutgoingLink.Listener() {});
+    private OutgoingLink connectOnDemand(LinkKey key) {
+        return new OutgoingLink(key.destination, key.kind, false, dialer, new OutgoingLink.Listener() {});
     }
 
     /** Opens a link that reconnects until {@link #release} is called. */
-    public OutgoingLink keep(DialTarget destination, LinkKind kind, OutgoingLink.Listener listener) {
+    public OutgoingLink openPersistent(DialTarget destination, LinkKind kind, OutgoingLink.Listener listener) {
         OutgoingLink link = new OutgoingLink(destination, kind, true, dialer, listener);
-        kept.add(link);
+        persistent.add(link);
         return link;
     }
 
     public void release(OutgoingLink link) {
-        kept.remove(link);
+        persistent.remove(link);
         link.close();
     }
 
@@ -120,7 +120,7 @@ public final class Links implements AutoCloseable {
      * Changes the keys and security requirements. Outgoing connections are reopened, and incoming connections that are
      * no longer allowed are closed. Queued frames are lost only if the peer does not meet the new requirements.
      */
-    public void use(LinkSecurity next) {
+    public void setSecurity(LinkSecurity next) {
         LinkSecurity old = security.getAndSet(next);
         if (!next.isSameAs(old)) {
             outgoingLinks().forEach(OutgoingLink::reconnect);
@@ -135,10 +135,10 @@ public final class Links implements AutoCloseable {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Closes the connections with a dead node, except the persistent links that {@link #keep} has opened. */
-    public void forget(UUID boot, PeerAddress address) {
-        acceptor.closeIf(session -> session.peer().boot().equals(boot));
-        closeOnDemand((route, _) -> route.destination().address().equals(address));
+    /** Closes the connections with a dead node, except the persistent links that {@link #openPersistent} has opened. */
+    public void forget(UUID bootId, PeerAddress address) {
+        acceptor.closeIf(session -> session.peer().bootId().equals(bootId));
+        closeOnDemand((key, _) -> key.destination().address().equals(address));
     }
 
     /** Returns why the last connection attempt failed; empty if it succeeded or there was no recent attempt. */
@@ -155,29 +155,29 @@ public final class Links implements AutoCloseable {
     }
 
     private Optional<OutgoingLink> controlLink(PeerAddress address) {
-        return Optional.ofNullable(onDemand.get(new Route(DialTarget.at(address), LinkKind.CONTROL)));
+        return Optional.ofNullable(onDemand.get(new LinkKey(DialTarget.at(address), LinkKind.CONTROL)));
     }
 
-    public long refused(LinkRefusal refusal) {
+    public long refusalCount(LinkRefusal refusal) {
         return refusals.count(refusal);
     }
 
-    int waiting() {
-        return pending.waiting();
+    int pendingCount() {
+        return pending.size();
     }
 
     private Stream<OutgoingLink> outgoingLinks() {
-        return Stream.concat(onDemand.values().stream(), kept.stream());
+        return Stream.concat(onDemand.values().stream(), persistent.stream());
     }
 
     private void maintain() {
-        outgoingLinks().forEach(OutgoingLink::closeIfSilent);
+        outgoingLinks().forEach(OutgoingLink::closeIfUnresponsive);
         closeOnDemand((_, link) -> link.isIdle(IDLE_MILLIS));
     }
 
-    private void closeOnDemand(BiPredicate<Route, OutgoingLink> isUnused) {
-        onDemand.forEach((route, link) -> {
-            if (isUnused.test(route, link) && onDemand.remove(route, link)) {
+    private void closeOnDemand(BiPredicate<LinkKey, OutgoingLink> isUnused) {
+        onDemand.forEach((key, link) -> {
+            if (isUnused.test(key, link) && onDemand.remove(key, link)) {
                 link.close();
             }
         });

@@ -15,20 +15,20 @@ import org.slf4j.LoggerFactory;
  * are lost and the link reconnects. The caller learns of the loss from {@link Listener#down} or a missing answer.
  *
  * <p>TCP would take minutes to detect a crashed peer. So while the link has traffic, it also pings the peer, at most
- * twice a second. It closes the connection if a ping is not answered within {@link #SILENCE_MILLIS}.
+ * twice a second. It closes the connection if a ping is not answered within {@link #TIMEOUT_MILLIS}.
  */
 public final class OutgoingLink implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(OutgoingLink.class);
 
-    static final long SILENCE_MILLIS = 3000;
+    static final long TIMEOUT_MILLIS = 3000;
 
     /** How long an idle link waits for a frame. The value is arbitrary, because the wait runs in a loop. */
     private static final long IDLE_WAIT_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    private static final long ASK_MILLIS = 500;
-    private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long MAX_PAUSE_MILLIS = 2000;
+    private static final long KEEPALIVE_MILLIS = 500;
+    private static final long MIN_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 2000;
 
     /** Receives changes of the connection's state, always from the same thread. */
     public interface Listener {
@@ -49,10 +49,10 @@ public final class OutgoingLink implements AutoCloseable {
     private volatile boolean reconnecting;
     private volatile boolean up;
     private volatile Optional<DialedConnection> current = Optional.empty();
-    private volatile long usedNanos = System.nanoTime();
+    private volatile long lastUsedNanos = System.nanoTime();
     private volatile Optional<String> failure = Optional.empty();
     private volatile boolean unavailable;
-    private UUID boot = new UUID(0, 0);
+    private UUID peerBootId = new UUID(0, 0);
 
     /**
      * @param persistent if true, the link stays connected and refuses frames while it is down; if false, it connects
@@ -71,11 +71,11 @@ public final class OutgoingLink implements AutoCloseable {
     }
 
     public boolean offer(byte[] frame) {
-        if (frame.length > kind.frameBytes()) {
+        if (frame.length > kind.maxFrameBytes()) {
             throw new IllegalArgumentException(
-                    "a frame of " + frame.length + " bytes; the limit for " + kind + " is " + kind.frameBytes());
+                    "a frame of " + frame.length + " bytes; the limit for " + kind + " is " + kind.maxFrameBytes());
         }
-        usedNanos = System.nanoTime();
+        lastUsedNanos = System.nanoTime();
         return !closed && (up || !persistent) && queue.offer(frame);
     }
 
@@ -97,7 +97,7 @@ public final class OutgoingLink implements AutoCloseable {
     }
 
     boolean isIdle(long millis) {
-        return queue.isEmpty() && System.nanoTime() - usedNanos > TimeUnit.MILLISECONDS.toNanos(millis);
+        return queue.isEmpty() && System.nanoTime() - lastUsedNanos > TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     /** Replaces the connection with one that uses the current keys, without losing frames. */
@@ -106,12 +106,12 @@ public final class OutgoingLink implements AutoCloseable {
         queue.wakeUp();
     }
 
-    void closeIfSilent() {
-        current.filter(outgoing -> outgoing.isSilent(SILENCE_MILLIS)).ifPresent(DialedConnection::close);
+    void closeIfUnresponsive() {
+        current.filter(outgoing -> outgoing.isUnresponsive(TIMEOUT_MILLIS)).ifPresent(DialedConnection::close);
     }
 
     private void run() {
-        long pause = FIRST_PAUSE_MILLIS;
+        long backoff = MIN_BACKOFF_MILLIS;
         try {
             while (!closed) {
                 if (!persistent && !queue.await(IDLE_WAIT_MILLIS)) {
@@ -124,12 +124,12 @@ public final class OutgoingLink implements AutoCloseable {
                     String peer = dialer.nameOf(destination);
                     LOG.error("cluster: reopening the {} link to {} after an internal error", kind, peer, bug);
                 }
-                pause = connected ? FIRST_PAUSE_MILLIS : Math.min(2 * pause, MAX_PAUSE_MILLIS);
+                backoff = connected ? MIN_BACKOFF_MILLIS : Math.min(2 * backoff, MAX_BACKOFF_MILLIS);
                 if (!closed) {
-                    Thread.sleep(persistent ? pause : FIRST_PAUSE_MILLIS);
+                    Thread.sleep(persistent ? backoff : MIN_BACKOFF_MILLIS);
                 }
             }
-        } catch (InterruptedException ended) {
+        } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
             down();
@@ -156,17 +156,17 @@ public final class OutgoingLink implements AutoCloseable {
                     failure = Optional.empty();
                     connected = true;
                     up(outgoing.session().peer());
-                    pump(outgoing);
+                    sendLoop(outgoing);
                 }
             } while (reconnecting && !closed);
-        } catch (IOException broken) {
+        } catch (IOException e) {
             if (!closed) {
-                String reason = Dialer.describe(broken);
+                String reason = Dialer.describe(e);
                 failure = Optional.of(reason);
                 // A TCP proxy in front of a dead peer accepts our connection and then closes it. So treat a close
                 // during the handshake as "unavailable". A timeout is different: the peer may just be slow.
                 boolean closedEarly = !connected && System.nanoTime() - timeoutAt < 0;
-                unavailable = !accepted.get() || closedEarly || Dialer.isRejection(broken);
+                unavailable = !accepted.get() || closedEarly || Dialer.isRejection(e);
                 LOG.debug("cluster: no {} link to {}: {}", kind, dialer.nameOf(destination), reason);
             }
         } finally {
@@ -176,26 +176,26 @@ public final class OutgoingLink implements AutoCloseable {
         return connected;
     }
 
-    private void pump(DialedConnection outgoing) throws IOException, InterruptedException {
+    private void sendLoop(DialedConnection outgoing) throws IOException, InterruptedException {
         while (!closed && !reconnecting) {
-            Optional<byte[]> frame = queue.take(ASK_MILLIS);
+            Optional<byte[]> frame = queue.take(KEEPALIVE_MILLIS);
             if (frame.isPresent()) {
                 outgoing.write(frame.get());
             }
             if (frame.isEmpty() || queue.isEmpty()) {
-                outgoing.flushWithKeepalive(ASK_MILLIS);
+                outgoing.flushWithKeepalive(KEEPALIVE_MILLIS);
             }
         }
-        outgoing.finish(SILENCE_MILLIS);
+        outgoing.finish(TIMEOUT_MILLIS);
     }
 
     private void up(Identity peer) {
-        if (up && !peer.boot().equals(boot)) {
+        if (up && !peer.bootId().equals(peerBootId)) {
             down();
         }
         if (!up) {
             up = true;
-            boot = peer.boot();
+            peerBootId = peer.bootId();
             listener.up(peer);
         }
     }

@@ -19,28 +19,28 @@ final class PendingHandshakes {
     static final int LIMIT = 64;
     static final int LIMIT_PER_ADDRESS = 8;
 
-    private static final int KNOWN_ADDRESSES = 1024;
+    private static final int MAX_KNOWN_ADDRESSES = 1024;
 
-    private final Deque<Caller> unknown = new ArrayDeque<>();
-    private final Deque<Caller> known = new ArrayDeque<>();
-    private final Set<Caller> proven = new HashSet<>();
+    private final Deque<Client> unknown = new ArrayDeque<>();
+    private final Deque<Client> known = new ArrayDeque<>();
+    private final Set<Client> verified = new HashSet<>();
     private final Set<InetAddress> peers = new LinkedHashSet<>();
 
-    static final class Caller {
+    static final class Client {
 
         final InetAddress address;
-        private final Runnable hangUp;
+        private final Runnable disconnect;
         private Optional<LinkRefusal> rejection = Optional.empty();
 
-        private Caller(InetAddress address, Runnable hangUp) {
+        private Client(InetAddress address, Runnable disconnect) {
             this.address = address;
-            this.hangUp = hangUp;
+            this.disconnect = disconnect;
         }
 
         synchronized void reject(LinkRefusal refusal) {
             if (rejection.isEmpty()) {
                 rejection = Optional.of(refusal);
-                hangUp.run();
+                disconnect.run();
             }
         }
 
@@ -49,17 +49,17 @@ final class PendingHandshakes {
         }
     }
 
-    Caller enter(InetAddress address, Runnable hangUp) {
-        Caller caller = new Caller(address, hangUp);
-        addAndEvict(caller).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
-        return caller;
+    Client add(InetAddress address, Runnable disconnect) {
+        Client client = new Client(address, disconnect);
+        addAndEvict(client).ifPresent(oldest -> oldest.reject(LinkRefusal.CROWDED));
+        return client;
     }
 
-    private synchronized Optional<Caller> addAndEvict(Caller caller) {
-        Deque<Caller> queue = peers.contains(caller.address) ? known : unknown;
-        Optional<Caller> evicted = Optional.empty();
-        List<Caller> sameAddress = queue.stream()
-                .filter(other -> other.address.equals(caller.address))
+    private synchronized Optional<Client> addAndEvict(Client client) {
+        Deque<Client> queue = peers.contains(client.address) ? known : unknown;
+        Optional<Client> evicted = Optional.empty();
+        List<Client> sameAddress = queue.stream()
+                .filter(other -> other.address.equals(client.address))
                 .toList();
         if (queue == unknown && sameAddress.size() >= LIMIT_PER_ADDRESS) {
             evicted = Optional.of(sameAddress.getFirst());
@@ -67,35 +67,35 @@ final class PendingHandshakes {
             evicted = Optional.of(queue.getFirst());
         }
         evicted.ifPresent(queue::remove);
-        queue.addLast(caller);
+        queue.addLast(client);
         return evicted;
     }
 
-    synchronized void prove(Caller caller) {
-        if (unknown.remove(caller) || known.remove(caller)) {
-            proven.add(caller);
+    synchronized void markVerified(Client client) {
+        if (unknown.remove(client) || known.remove(client)) {
+            verified.add(client);
         }
     }
 
-    synchronized void leave(Caller caller) {
-        unknown.remove(caller);
-        known.remove(caller);
-        proven.remove(caller);
+    synchronized void remove(Client client) {
+        unknown.remove(client);
+        known.remove(client);
+        verified.remove(client);
     }
 
     synchronized void addPeer(InetAddress address) {
-        if (peers.add(address) && peers.size() > KNOWN_ADDRESSES) {
+        if (peers.add(address) && peers.size() > MAX_KNOWN_ADDRESSES) {
             peers.remove(peers.iterator().next());
         }
     }
 
     synchronized void close() {
-        unknown.forEach(caller -> caller.reject(LinkRefusal.TIMED_OUT));
-        known.forEach(caller -> caller.reject(LinkRefusal.TIMED_OUT));
-        proven.forEach(caller -> caller.reject(LinkRefusal.TIMED_OUT));
+        unknown.forEach(client -> client.reject(LinkRefusal.TIMED_OUT));
+        known.forEach(client -> client.reject(LinkRefusal.TIMED_OUT));
+        verified.forEach(client -> client.reject(LinkRefusal.TIMED_OUT));
     }
 
-    synchronized int waiting() {
-        return unknown.size() + known.size() + proven.size();
+    synchronized int size() {
+        return unknown.size() + known.size() + verified.size();
     }
 }

@@ -11,15 +11,15 @@ import java.util.UUID;
  */
 final class RecentNonces {
 
-    private static final int REMEMBERED = 4096;
+    private static final int CAPACITY = 4096;
 
-    private final SequencedSet<UUID> last = new LinkedHashSet<>();
+    private final SequencedSet<UUID> nonces = new LinkedHashSet<>();
 
     synchronized boolean isNew(byte[] nonce) {
         ByteBuffer bytes = ByteBuffer.wrap(nonce);
-        boolean isNew = last.add(new UUID(bytes.getLong(), bytes.getLong()));
-        if (last.size() > REMEMBERED) {
-            last.removeFirst();
+        boolean isNew = nonces.add(new UUID(bytes.getLong(), bytes.getLong()));
+        if (nonces.size() > CAPACITY) {
+            nonces.removeFirst();
         }
         return isNew;
     }

@@ -10,7 +10,7 @@ final class RefusedLinkException extends IOException {
     private final LinkRefusal refusal;
 
     RefusedLinkException(LinkRefusal refusal) {
-        super(refusal.words());
+        super(refusal.message());
         this.refusal = refusal;
     }
 

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * The answer to {@link Hello}. It is unencrypted and contains {@code WEIR}, the version (1 byte), the result code (1),
  * the id of the chosen key (8) and a nonce (32). Connections without encryption always use version 1.
  */
-record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
+record Reply(byte version, Verdict verdict, long keyId, byte[] nonce) {
 
     /** The result code. Refusals are not authenticated, so an attacker could forge one. */
     enum Verdict {
@@ -22,11 +22,11 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
     private static final int BYTES = Hello.MAGIC.length + 2 + Long.BYTES + Hello.NONCE_BYTES;
 
     static Reply noKey() {
-        return new Reply(Hello.FIRST, Verdict.NO_KEY, 0, new byte[Hello.NONCE_BYTES]);
+        return new Reply(Hello.V1, Verdict.NO_KEY, 0, new byte[Hello.NONCE_BYTES]);
     }
 
     static Reply tooOld() {
-        return new Reply(Hello.NEWEST, Verdict.TOO_OLD, 0, new byte[Hello.NONCE_BYTES]);
+        return new Reply(Hello.MAX_VERSION, Verdict.TOO_OLD, 0, new byte[Hello.NONCE_BYTES]);
     }
 
     byte[] bytes() {
@@ -34,19 +34,19 @@ record Reply(byte version, Verdict verdict, long key, byte[] nonce) {
                 .put(Hello.MAGIC)
                 .put(version)
                 .put((byte) verdict.ordinal())
-                .putLong(key)
+                .putLong(keyId)
                 .put(nonce)
                 .array();
     }
 
     static Reply read(InputStream in) throws IOException {
-        ByteBuffer bytes = Hello.exactly(in, BYTES);
+        ByteBuffer bytes = Hello.readFully(in, BYTES);
         byte version = Hello.readVersion(bytes);
-        LinkRefusal.UNKNOWN_VERSION.throwIf(version < Hello.FIRST || version > Hello.NEWEST);
+        LinkRefusal.UNKNOWN_VERSION.throwIf(version < Hello.V1 || version > Hello.MAX_VERSION);
         Verdict verdict = Hello.constant(Verdict.values(), bytes.get());
-        long key = bytes.getLong();
+        long keyId = bytes.getLong();
         byte[] nonce = new byte[Hello.NONCE_BYTES];
         bytes.get(nonce);
-        return new Reply(version, verdict, key, nonce);
+        return new Reply(version, verdict, keyId, nonce);
     }
 }

@@ -21,7 +21,7 @@ final class SessionCipher {
      * Frames of at least this size are encrypted with libcrypto, if it is installed. A lightly loaded node sends only
      * smaller frames, and so never loads the library.
      */
-    private static final int LARGE_BYTES = 8 << 10;
+    private static final int NATIVE_MIN_BYTES = 8 << 10;
 
     private final SecretKey key;
     private final Cipher cipher;
@@ -43,17 +43,17 @@ final class SessionCipher {
 
     /** Writes the encrypted frame and its tag to {@code out} and returns their length. */
     int seal(byte type, byte[] content, byte[] out, int offset) {
-        if (content.length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
+        if (content.length >= NATIVE_MIN_BYTES && NativeGcm.INSTANCE.isPresent()) {
             out[offset] = type;
             System.arraycopy(content, 0, out, offset + 1, content.length);
-            NativeGcm gcm = NativeGcm.OF_THIS_HOST.get();
+            NativeGcm gcm = NativeGcm.INSTANCE.get();
             gcm.seal(key.getEncoded(), nonce(frames++).getIV(), out, offset, 1 + content.length);
             return 1 + content.length + TAG_BYTES;
         }
         try {
             cipher.init(Cipher.ENCRYPT_MODE, key, nonce(frames++));
-            int first = cipher.update(new byte[] {type}, 0, 1, out, offset);
-            return first + cipher.doFinal(content, 0, content.length, out, offset + first);
+            int written = cipher.update(new byte[] {type}, 0, 1, out, offset);
+            return written + cipher.doFinal(content, 0, content.length, out, offset + written);
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM encryption failed", e);
         }
@@ -61,38 +61,38 @@ final class SessionCipher {
 
     /** Decrypts the next frame into {@code out}. Returns its length, or a negative number if it is not authentic. */
     int open(byte[] sealed, int length, byte[] out) {
-        int opened = open(frames, sealed, length, out);
-        if (opened >= 0) {
+        int plainLength = open(frames, sealed, length, out);
+        if (plainLength >= 0) {
             frames++;
         }
-        return opened;
+        return plainLength;
     }
 
     boolean isReplay(byte[] sealed, int length, int window) {
         byte[] out = new byte[length];
-        for (long frame = Math.max(0, frames - window); frame < frames; frame++) {
-            if (open(frame, sealed, length, out) >= 0) {
+        for (long sequence = Math.max(0, frames - window); sequence < frames; sequence++) {
+            if (open(sequence, sealed, length, out) >= 0) {
                 return true;
             }
         }
         return false;
     }
 
-    private int open(long frame, byte[] sealed, int length, byte[] out) {
-        if (length >= LARGE_BYTES && NativeGcm.OF_THIS_HOST.isPresent()) {
-            NativeGcm gcm = NativeGcm.OF_THIS_HOST.get();
-            return gcm.open(key.getEncoded(), nonce(frame).getIV(), sealed, length, out);
+    private int open(long sequence, byte[] sealed, int length, byte[] out) {
+        if (length >= NATIVE_MIN_BYTES && NativeGcm.INSTANCE.isPresent()) {
+            NativeGcm gcm = NativeGcm.INSTANCE.get();
+            return gcm.open(key.getEncoded(), nonce(sequence).getIV(), sealed, length, out);
         }
         try {
-            cipher.init(Cipher.DECRYPT_MODE, key, nonce(frame));
+            cipher.init(Cipher.DECRYPT_MODE, key, nonce(sequence));
             return cipher.doFinal(sealed, 0, length, out, 0);
         } catch (GeneralSecurityException notAuthentic) {
             return -1;
         }
     }
 
-    private GCMParameterSpec nonce(long frame) {
-        ByteBuffer.wrap(nonce).putLong(NONCE_BYTES - Long.BYTES, frame);
+    private GCMParameterSpec nonce(long sequence) {
+        ByteBuffer.wrap(nonce).putLong(NONCE_BYTES - Long.BYTES, sequence);
         return new GCMParameterSpec(Byte.SIZE * TAG_BYTES, nonce);
     }
 }

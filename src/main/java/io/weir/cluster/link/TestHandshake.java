@@ -17,50 +17,50 @@ import java.util.UUID;
  */
 public final class TestHandshake {
 
-    private static final NodeId CALLER = new NodeId("weir-doctor");
+    private static final NodeId PROBE_ID = new NodeId("weir-doctor");
 
     private TestHandshake() {}
 
     public sealed interface Result {}
 
     /** The handshake succeeded. {@code hasFirstKey} is true if the called node knows the first key in our keyring. */
-    public record Answered(Identity node, boolean hasFirstKey) implements Result {}
+    public record Success(Identity node, boolean hasFirstKey) implements Result {}
 
-    public record Refused(LinkRefusal refusal, String why) implements Result {}
+    public record Refused(LinkRefusal refusal, String reason) implements Result {}
 
-    public record Unreachable(String why) implements Result {}
+    public record Unreachable(String reason) implements Result {}
 
     /** @param bind the source address; if unspecified, the routing table chooses one */
-    public static Result to(PeerAddress address, IpAddress bind, LinkSecurity security) {
+    public static Result probe(PeerAddress address, IpAddress bind, LinkSecurity security) {
         InetSocketAddress remote = address.resolve();
         if (remote.isUnresolved()) {
             return new Unreachable("its name has no address");
         }
         try (Socket socket = new Socket()) {
             Dialer.connect(socket, bind, remote);
-            Session session = shakeHands(socket, address, security);
+            Session session = handshake(socket, address, security);
             Keyring keyring = security.keyring();
-            return new Answered(
+            return new Success(
                     session.peer(),
-                    keyring.isEmpty() || keyring.keys().getFirst().id() == session.key());
+                    keyring.isEmpty() || keyring.keys().getFirst().id() == session.keyId());
         } catch (RefusedLinkException refused) {
             LinkRefusal refusal = refused.refusal();
             String advice =
                     refusal.advice().isEmpty() ? "see what listens on that port, and read its log" : refusal.advice();
-            return new Refused(refusal, refusal.words() + ": " + advice);
-        } catch (IOException failed) {
-            return new Unreachable(Dialer.describe(failed));
+            return new Refused(refusal, refusal.message() + ": " + advice);
+        } catch (IOException e) {
+            return new Unreachable(Dialer.describe(e));
         }
     }
 
-    static Session shakeHands(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
+    static Session handshake(Socket socket, PeerAddress address, LinkSecurity security) throws IOException {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
         // The remote node would connect back to the address that we announce. Prevent that by giving its own address.
-        Identity self = new Identity(CALLER, UUID.randomUUID(), address, Duration.ZERO);
-        Handshake.Introduction atItsAddress = node -> new Identity(CALLER, self.boot(), node.address(), self.age());
+        Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
+        Handshake.IdentityProvider provider = node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());
         var in = new BufferedInputStream(socket.getInputStream());
         var out = new BufferedOutputStream(socket.getOutputStream());
         return new Handshake(self, security.keyring(), security.requireForwardSecrecy(), new SecureRandom())
-                .call(LinkKind.CONTROL, atItsAddress, in, out);
+                .connect(LinkKind.CONTROL, provider, in, out);
     }
 }

@@ -28,14 +28,14 @@ import java.util.function.Predicate;
  */
 public final class Agreement {
 
-    private static final long STATUS_EVERY_MS = 1000;
+    private static final long STATUS_INTERVAL_MS = 1000;
     private static final long FETCH_TIMEOUT_MS = 3000;
 
     /** How long to wait for an answer from a peer that is still a live cluster member. */
     private static final long TIMEOUT_MS = 30_000;
 
     public interface Peers {
-        Set<NodeId> living();
+        Set<NodeId> live();
 
         /** Returns false if the frame is dropped. */
         boolean send(NodeId peer, ConfigFrame frame);
@@ -43,7 +43,7 @@ public final class Agreement {
         String nameOf(NodeId peer);
 
         /** Whether this node is currently unable to take over a VIP. */
-        boolean isSelfOut();
+        boolean isSelfUnready();
     }
 
     /**
@@ -52,10 +52,10 @@ public final class Agreement {
      * @param stranded each proxy's number of connections to removed targets, summed over all nodes
      * @param nodes the number of nodes that checked the revision
      * @param failures the errors of nodes that accepted the revision but failed to apply it
-     * @param silent the peers that did not report their result in time
+     * @param timedOut the peers that did not report their result in time
      */
     public record Outcome(
-            Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> silent) {}
+            Header revision, Map<String, Long> stranded, int nodes, List<String> failures, List<String> timedOut) {}
 
     /**
      * An immutable snapshot of this node's configuration revisions, for other threads.
@@ -68,7 +68,7 @@ public final class Agreement {
     public record View(
             History history,
             String running,
-            Optional<Replica.Refusal> refusal,
+            Optional<LocalRevisions.Refusal> refusal,
             Optional<Long> deadline,
             Set<NodeId> peers,
             Optional<String> behind,
@@ -83,59 +83,59 @@ public final class Agreement {
         private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
         private boolean isStored;
 
-        Proposal(ConfigFrame.Check check, Verdict own, long deadline) {
+        Proposal(ConfigFrame.Check check, Verdict localVerdict, long deadline) {
             this.check = check;
-            this.localVerdict = own;
+            this.localVerdict = localVerdict;
             this.deadline = deadline;
         }
     }
 
-    private record Promise(NodeId to, Revision revision) {}
+    private record Promise(NodeId proposer, Revision revision) {}
 
-    private final Replica replica;
+    private final LocalRevisions revisions;
     private final Peers peers;
     private final Map<NodeId, Status> statuses = new TreeMap<>();
     private final Set<String> fetching = new HashSet<>();
-    private Set<NodeId> living = Set.of();
+    private Set<NodeId> livePeers = Set.of();
     private Optional<Proposal> proposal = Optional.empty();
     private Optional<Promise> promise = Optional.empty();
     private Optional<Status> lastSent = Optional.empty();
     private long lastSentAt;
-    private long fetchingUntil;
+    private long fetchDeadline;
 
-    public Agreement(Replica replica, Peers peers) {
-        this.replica = replica;
+    public Agreement(LocalRevisions revisions, Peers peers) {
+        this.revisions = revisions;
         this.peers = peers;
     }
 
     /** Proposes a revision to the cluster. After a {@link RefusedException}, no node has applied it. */
     public CompletableFuture<Outcome> propose(Revision revision, boolean isDryRun, long now) {
-        step(now);
+        tick(now);
         ConfigFrame.Check check = new ConfigFrame.Check(revision, isDryRun);
-        Verdict own = proposal.isPresent() ? busy(revision) : examine(check);
-        if (!own.refusal().isEmpty()) {
-            return CompletableFuture.failedFuture(refused(own.refusal()));
+        Verdict verdict = proposal.isPresent() ? busy(revision) : validate(check);
+        if (!verdict.refusal().isEmpty()) {
+            return CompletableFuture.failedFuture(refused(verdict.refusal()));
         }
-        Proposal next = new Proposal(check, own, now + TIMEOUT_MS);
+        Proposal next = new Proposal(check, verdict, now + TIMEOUT_MS);
         proposal = Optional.of(next);
-        living.forEach(peer -> peers.send(peer, check));
-        step(now);
+        livePeers.forEach(peer -> peers.send(peer, check));
+        tick(now);
         return next.outcome;
     }
 
-    private Verdict examine(ConfigFrame.Check check) {
+    private Verdict validate(ConfigFrame.Check check) {
         Revision revision = check.revision();
-        String head = replica.history().head().map(Header::id).orElse("");
+        String head = revisions.history().head().map(Header::id).orElse("");
         if (!head.equals(revision.header().parent())) {
-            return new Verdict(revision.id(), overtakenBy(Revision.numberOf(head)), Map.of());
+            return new Verdict(revision.id(), supersededBy(Revision.numberOf(head)), Map.of());
         }
         boolean isProposing = proposal.isPresent() && !proposal.get().check.isDryRun() && !proposal.get().isStored;
         return (promise.isPresent() || isProposing) && !check.isDryRun()
                 ? busy(revision)
-                : replica.examine(revision, check.isDryRun());
+                : revisions.validate(revision, check.isDryRun());
     }
 
-    private static String overtakenBy(int number) {
+    private static String supersededBy(int number) {
         return "revision " + number + " was applied in the meantime: see 'weir history', and make the change again";
     }
 
@@ -143,46 +143,46 @@ public final class Agreement {
         return new Verdict(revision.id(), "another change is in progress: try again", Map.of());
     }
 
-    public void received(NodeId from, ConfigFrame frame, long now) {
+    public void onFrame(NodeId from, ConfigFrame frame, long now) {
         updatePeers();
         switch (frame) {
-            case ConfigFrame _ when !living.contains(from) -> {}
+            case ConfigFrame _ when !livePeers.contains(from) -> {}
             case Status status -> onStatus(from, status, now);
-            case ConfigFrame.Check check -> answer(from, check);
+            case ConfigFrame.Check check -> onCheck(from, check);
             case Verdict verdict ->
-                proposal.filter(own -> own.check.revision().id().equals(verdict.id()))
-                        .ifPresent(own -> own.verdicts.put(from, verdict));
-            case ConfigFrame.Want(List<String> ids) -> {
+                proposal.filter(pending -> pending.check.revision().id().equals(verdict.id()))
+                        .ifPresent(pending -> pending.verdicts.put(from, verdict));
+            case ConfigFrame.Fetch(List<String> ids) -> {
                 for (String id : ids) {
-                    Optional<Revision> revision = replica.read(id);
-                    if (revision.isPresent() && !peers.send(from, new ConfigFrame.Copy(revision.get()))) {
+                    Optional<Revision> revision = revisions.read(id);
+                    if (revision.isPresent() && !peers.send(from, new ConfigFrame.FetchReply(revision.get()))) {
                         break; // the send queue is full; the peer will ask again
                     }
                 }
             }
-            case ConfigFrame.Copy(Revision revision) -> take(revision, now);
+            case ConfigFrame.FetchReply(Revision revision) -> store(revision, now);
             default -> {} // ignore frames that are unrelated to configuration revisions
         }
-        step(now);
+        tick(now);
     }
 
     /** Votes on a peer's proposed revision. If its parent revision is unknown here, refuses or does not reply. */
-    private void answer(NodeId from, ConfigFrame.Check check) {
+    private void onCheck(NodeId from, ConfigFrame.Check check) {
         Revision revision = check.revision();
         if (promise.equals(Optional.of(new Promise(from, revision)))) {
             peers.send(from, new Verdict(revision.id(), "", Map.of()));
             return;
         }
-        promise = promise.filter(given -> !given.to().equals(from) || check.isDryRun());
+        promise = promise.filter(vote -> !vote.proposer().equals(from) || check.isDryRun());
         String parent = revision.header().parent();
-        if (parent.isEmpty() || replica.history().get(parent).isPresent()) {
-            Verdict verdict = examine(check);
+        if (parent.isEmpty() || revisions.history().get(parent).isPresent()) {
+            Verdict verdict = validate(check);
             if (verdict.refusal().isEmpty() && !check.isDryRun()) {
                 promise = Optional.of(new Promise(from, revision));
             }
             peers.send(from, verdict);
         } else {
-            replica.refusal()
+            revisions.refusal()
                     .ifPresent(refusal -> peers.send(from, new Verdict(revision.id(), refusal.text(), Map.of())));
         }
     }
@@ -190,18 +190,18 @@ public final class Agreement {
     private void onStatus(NodeId from, Status status, long now) {
         statuses.put(from, status);
         promise.map(Promise::revision)
-                .filter(revision -> status.held().contains(revision.id()))
-                .ifPresent(revision -> take(revision, now));
+                .filter(revision -> status.stored().contains(revision.id()))
+                .ifPresent(revision -> store(revision, now));
         promise = promise.filter(
-                given -> !given.to().equals(from) || given.revision().id().equals(status.proposed()));
-        proposal.filter(own -> !own.isStored && !own.verdicts.containsKey(from))
-                .ifPresent(own -> peers.send(from, own.check));
+                vote -> !vote.proposer().equals(from) || vote.revision().id().equals(status.proposed()));
+        proposal.filter(pending -> !pending.isStored && !pending.verdicts.containsKey(from))
+                .ifPresent(pending -> peers.send(from, pending.check));
         List<String> missing = missing(status);
         if (!missing.isEmpty() && !isFetching(now)) {
             fetching.clear();
             fetching.addAll(missing);
-            fetchingUntil = now + FETCH_TIMEOUT_MS;
-            peers.send(from, new ConfigFrame.Want(missing));
+            fetchDeadline = now + FETCH_TIMEOUT_MS;
+            peers.send(from, new ConfigFrame.Fetch(missing));
         }
     }
 
@@ -210,134 +210,134 @@ public final class Agreement {
      * would look like a conflict.
      */
     private List<String> missing(Status status) {
-        History history = replica.history();
-        int floor = history.floor();
-        return status.held().stream()
+        History history = revisions.history();
+        int floor = history.pruneLimit();
+        return status.stored().stream()
                 .filter(id -> history.get(id).isEmpty() && Revision.numberOf(id) > floor)
                 .sorted(Comparator.comparing(Revision::numberOf).thenComparing(id -> id))
                 .toList();
     }
 
     private boolean isFetching(long now) {
-        return !fetching.isEmpty() && now < fetchingUntil;
+        return !fetching.isEmpty() && now < fetchDeadline;
     }
 
-    private void take(Revision revision, long now) {
-        replica.addCommitted(revision, now);
+    private void store(Revision revision, long now) {
+        revisions.addCommitted(revision, now);
         fetching.remove(revision.id());
-        fetchingUntil = now + FETCH_TIMEOUT_MS;
-        promise = promise.filter(given -> !given.revision().equals(revision));
+        fetchDeadline = now + FETCH_TIMEOUT_MS;
+        promise = promise.filter(vote -> !vote.revision().equals(revision));
     }
 
     /** Call this a few times a second. */
-    public void step(long now) {
+    public void tick(long now) {
         updatePeers();
-        proposal.filter(own -> !own.isStored).ifPresent(own -> decide(own, now));
+        proposal.filter(pending -> !pending.isStored).ifPresent(pending -> decide(pending, now));
         if (!isFetching(now)) {
-            replica.follow(now);
+            revisions.applyNewest(now);
         }
-        proposal.filter(own -> own.isStored).ifPresent(own -> conclude(own, now));
+        proposal.filter(pending -> pending.isStored).ifPresent(pending -> finishIfApplied(pending, now));
         sendStatus(now);
     }
 
     private void updatePeers() {
-        Set<NodeId> present = new TreeSet<>(peers.living());
-        lastSent = lastSent.filter(_ -> living.containsAll(present));
-        living = present;
-        statuses.keySet().retainAll(living);
-        promise = promise.filter(given -> living.contains(given.to()));
+        Set<NodeId> present = new TreeSet<>(peers.live());
+        lastSent = lastSent.filter(_ -> livePeers.containsAll(present));
+        livePeers = present;
+        statuses.keySet().retainAll(livePeers);
+        promise = promise.filter(vote -> livePeers.contains(vote.proposer()));
     }
 
-    private void decide(Proposal own, long now) {
-        List<String> silent = namesExcept(own.verdicts::containsKey);
-        Optional<String> refusal = objection(own);
-        if (refusal.isEmpty() && !silent.isEmpty()) {
-            if (now < own.deadline) {
+    private void decide(Proposal pending, long now) {
+        List<String> awaited = namesExcept(pending.verdicts::containsKey);
+        Optional<String> refusal = findRefusal(pending);
+        if (refusal.isEmpty() && !awaited.isEmpty()) {
+            if (now < pending.deadline) {
                 return;
             }
-            refusal = Optional.of(String.join(", ", silent) + " is alive but does not answer: see its log, or stop it");
+            refusal = Optional.of(String.join(", ", awaited) + " is alive but does not answer: see its log, or stop it");
         }
-        if (refusal.isEmpty() && !own.check.isDryRun()) {
-            refusal = replica.add(own.check.revision(), now); // storing the revision commits it
+        if (refusal.isEmpty() && !pending.check.isDryRun()) {
+            refusal = revisions.add(pending.check.revision(), now); // storing the revision commits it
         }
         if (refusal.isPresent()) {
             proposal = Optional.empty();
-            own.outcome.completeExceptionally(refused(refusal.get()));
-        } else if (own.check.isDryRun()) {
-            finish(own, List.of(), List.of());
+            pending.outcome.completeExceptionally(refused(refusal.get()));
+        } else if (pending.check.isDryRun()) {
+            finish(pending, List.of(), List.of());
         } else {
-            own.isStored = true;
+            pending.isStored = true;
             sendStatus(now); // notify the peers first, so that all nodes apply the revision in parallel
         }
     }
 
-    private Optional<String> objection(Proposal own) {
-        for (var verdict : own.verdicts.entrySet()) {
+    private Optional<String> findRefusal(Proposal pending) {
+        for (var verdict : pending.verdicts.entrySet()) {
             String refusal = verdict.getValue().refusal();
             if (!refusal.isEmpty()) {
                 return Optional.of(peers.nameOf(verdict.getKey()) + " refuses it: " + refusal);
             }
         }
-        String parent = own.check.revision().header().parent();
-        return replica.history()
+        String parent = pending.check.revision().header().parent();
+        return revisions.history()
                 .head()
                 .filter(head -> !head.id().equals(parent))
-                .map(head -> overtakenBy(head.number()));
+                .map(head -> supersededBy(head.number()));
     }
 
-    private void conclude(Proposal own, long now) {
-        Header revision = own.check.revision().header();
-        List<String> silent = peersWithout(status ->
+    private void finishIfApplied(Proposal pending, long now) {
+        Header revision = pending.check.revision().header();
+        List<String> awaited = peersWithout(status ->
                 status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number());
-        if (silent.isEmpty() && !isFetching(now) || now >= own.deadline) {
+        if (awaited.isEmpty() && !isFetching(now) || now >= pending.deadline) {
             List<String> failures = new ArrayList<>();
-            replica.refusal()
+            revisions.refusal()
                     .filter(refusal -> refusal.id().equals(revision.id()))
                     .ifPresent(refusal -> failures.add("this node: " + refusal.reason()));
             statuses.forEach((peer, status) -> {
-                if (status.refused().equals(revision.id()) && own.verdicts.containsKey(peer)) {
+                if (status.refused().equals(revision.id()) && pending.verdicts.containsKey(peer)) {
                     failures.add(peers.nameOf(peer) + ": " + status.refusal());
                 }
             });
-            finish(own, failures, silent);
+            finish(pending, failures, awaited);
         }
     }
 
-    private void finish(Proposal own, List<String> failures, List<String> silent) {
-        Map<String, Long> stranded = new TreeMap<>(own.localVerdict.stranded());
-        for (Verdict verdict : own.verdicts.values()) {
+    private void finish(Proposal pending, List<String> failures, List<String> timedOut) {
+        Map<String, Long> stranded = new TreeMap<>(pending.localVerdict.stranded());
+        for (Verdict verdict : pending.verdicts.values()) {
             verdict.stranded().forEach((proxy, count) -> stranded.merge(proxy, count, Long::sum));
         }
         proposal = Optional.empty();
-        own.outcome.complete(
-                new Outcome(own.check.revision().header(), stranded, 1 + own.verdicts.size(), failures, silent));
+        pending.outcome.complete(
+                new Outcome(pending.check.revision().header(), stranded, 1 + pending.verdicts.size(), failures, timedOut));
     }
 
     private void sendStatus(long now) {
         Status status = new Status(
-                replica.history().all().keySet(),
-                replica.running(),
-                replica.refusal().map(Replica.Refusal::id).orElse(""),
-                replica.refusal().map(Replica.Refusal::reason).orElse(""),
-                proposal.map(own -> own.check.revision().id()).orElse(""),
-                peers.isSelfOut());
-        if (!lastSent.equals(Optional.of(status)) || now - lastSentAt >= STATUS_EVERY_MS) {
+                revisions.history().byId().keySet(),
+                revisions.running(),
+                revisions.refusal().map(LocalRevisions.Refusal::id).orElse(""),
+                revisions.refusal().map(LocalRevisions.Refusal::reason).orElse(""),
+                proposal.map(pending -> pending.check.revision().id()).orElse(""),
+                peers.isSelfUnready());
+        if (!lastSent.equals(Optional.of(status)) || now - lastSentAt >= STATUS_INTERVAL_MS) {
             lastSent = Optional.of(status);
             lastSentAt = now;
-            living.forEach(peer -> peers.send(peer, status));
+            livePeers.forEach(peer -> peers.send(peer, status));
         }
     }
 
     public View view() {
-        boolean hasRefused = replica.refusal().isPresent();
+        boolean hasRefused = revisions.refusal().isPresent();
         List<String> unfetched =
                 peersWithout(status -> hasRefused || missing(status).isEmpty());
         return new View(
-                replica.history(),
-                replica.running(),
-                replica.refusal(),
-                replica.deadline(),
-                living,
+                revisions.history(),
+                revisions.running(),
+                revisions.refusal(),
+                revisions.deadline(),
+                livePeers,
                 unfetched.stream().findFirst().map(peer -> "the revisions of " + peer + " are not fetched yet"),
                 statuses.values().stream().anyMatch(Status::canTakeOver),
                 !hasRefused && peerHasNewerRevision()); // a node that has refused a revision is stuck, not catching up
@@ -348,13 +348,13 @@ public final class Agreement {
     }
 
     private List<String> namesExcept(Predicate<NodeId> excluded) {
-        return living.stream().filter(excluded.negate()).map(peers::nameOf).toList();
+        return livePeers.stream().filter(excluded.negate()).map(peers::nameOf).toList();
     }
 
     private boolean peerHasNewerRevision() {
-        int newest = replica.history().head().map(Header::number).orElse(0);
+        int newest = revisions.history().head().map(Header::number).orElse(0);
         return statuses.values().stream()
-                .flatMap(status -> status.held().stream())
+                .flatMap(status -> status.stored().stream())
                 .anyMatch(id -> Revision.numberOf(id) > newest);
     }
 

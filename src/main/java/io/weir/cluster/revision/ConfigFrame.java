@@ -24,16 +24,16 @@ public sealed interface ConfigFrame {
     /**
      * A node's configuration status, sent every second and after each change. An absent id is sent as an empty string.
      *
-     * @param held the ids of the revisions that the node has stored
+     * @param stored the ids of the revisions that the node has stored
      * @param refused the id of a revision that the node cannot run or store
      * @param proposed the id of the node's pending proposal
-     * @param isOut true if the node cannot take over a VIP, for example because it is not ready or is leaving
+     * @param isUnready true if the node cannot take over a VIP, for example because it is not ready or is leaving
      */
-    record Status(Set<String> held, String running, String refused, String refusal, String proposed, boolean isOut)
+    record Status(Set<String> stored, String running, String refused, String refusal, String proposed, boolean isUnready)
             implements ConfigFrame {
 
         boolean canTakeOver() {
-            return refused.isEmpty() && !running.isEmpty() && !isOut;
+            return refused.isEmpty() && !running.isEmpty() && !isUnready;
         }
     }
 
@@ -48,16 +48,16 @@ public sealed interface ConfigFrame {
      */
     record Verdict(String id, String refusal, Map<String, Long> stranded) implements ConfigFrame {}
 
-    record Want(List<String> ids) implements ConfigFrame {}
+    record Fetch(List<String> ids) implements ConfigFrame {}
 
-    record Copy(Revision revision) implements ConfigFrame {}
+    record FetchReply(Revision revision) implements ConfigFrame {}
 
     /**
      * A hash of the sender's running configuration. Sent every second, even if configuration sharing is off.
      *
      * @param roles the sender's distinct VRRP roles, such as "master", for display only. Older versions omit them
      */
-    record Serves(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
+    record ConfigHash(String fingerprint, boolean hasRevisions, List<String> roles) implements ConfigFrame {}
 
     /**
      * Lets peers check whether they have discovered the same targets as the sender. A node sends this frame every
@@ -65,28 +65,28 @@ public sealed interface ConfigFrame {
      *
      * @param lists maps the hash of each SRV name or file to a hash of the targets found there
      */
-    record Discovers(Map<String, String> lists) implements ConfigFrame {}
+    record DiscoveryHashes(Map<String, String> lists) implements ConfigFrame {}
 
-    record Show() implements ConfigFrame {}
+    record TextRequest() implements ConfigFrame {}
 
-    record Served(String text) implements ConfigFrame {}
+    record TextReply(String text) implements ConfigFrame {}
 
     /** Asks a peer to remove a dead node from its member list. */
     record Forget(NodeId node) implements ConfigFrame {}
 
-    private List<String> texts() {
+    private List<String> fields() {
         return switch (this) {
-            case Status(var held, var running, var refused, var refusal, var proposed, var isOut) ->
-                List.of("status", String.join(" ", held), running, refused, refusal, proposed, String.valueOf(isOut));
-            case Check(var revision, var isDryRun) -> List.of("check", revision.stored(), String.valueOf(isDryRun));
+            case Status(var stored, var running, var refused, var refusal, var proposed, var isUnready) ->
+                List.of("status", String.join(" ", stored), running, refused, refusal, proposed, String.valueOf(isUnready));
+            case Check(var revision, var isDryRun) -> List.of("check", revision.encoded(), String.valueOf(isDryRun));
             case Verdict(var id, var refusal, var stranded) -> List.of("verdict", id, refusal, pairs(stranded));
-            case Want(var ids) -> List.of("want", String.join(" ", ids));
-            case Copy(var revision) -> List.of("copy", revision.stored());
-            case Serves(var hash, var hasRevisions, var roles) ->
+            case Fetch(var ids) -> List.of("want", String.join(" ", ids));
+            case FetchReply(var revision) -> List.of("copy", revision.encoded());
+            case ConfigHash(var hash, var hasRevisions, var roles) ->
                 List.of("serves", hash, String.valueOf(hasRevisions), String.join(" ", roles));
-            case Discovers(var lists) -> List.of("discovers", pairs(lists));
-            case Show() -> List.of("show");
-            case Served(var text) -> List.of("served", text);
+            case DiscoveryHashes(var lists) -> List.of("discovers", pairs(lists));
+            case TextRequest() -> List.of("show");
+            case TextReply(var text) -> List.of("served", text);
             case Forget(var node) -> List.of("forget", node.name());
         };
     }
@@ -96,7 +96,7 @@ public sealed interface ConfigFrame {
     }
 
     default byte[] bytes() {
-        List<byte[]> parts = texts().stream()
+        List<byte[]> parts = fields().stream()
                 .map(text -> text.getBytes(StandardCharsets.UTF_8))
                 .toList();
         ByteBuffer out = ByteBuffer.allocate(
@@ -108,37 +108,37 @@ public sealed interface ConfigFrame {
     /** Returns empty for a frame type of a later version. Throws IllegalArgumentException for a malformed frame. */
     static Optional<ConfigFrame> read(byte[] frame) {
         try {
-            List<String> texts = new ArrayList<>();
-            for (ByteBuffer in = ByteBuffer.wrap(frame); in.hasRemaining() && texts.size() < 32; ) {
+            List<String> fields = new ArrayList<>();
+            for (ByteBuffer in = ByteBuffer.wrap(frame); in.hasRemaining() && fields.size() < 32; ) {
                 int length = in.getInt();
-                texts.add(new String(frame, in.position(), length, StandardCharsets.UTF_8));
+                fields.add(new String(frame, in.position(), length, StandardCharsets.UTF_8));
                 in.position(in.position() + length);
             }
-            return Optional.ofNullable(of(texts));
-        } catch (BufferUnderflowException | IndexOutOfBoundsException cut) {
-            throw new IllegalArgumentException("truncated configuration frame", cut);
+            return Optional.ofNullable(of(fields));
+        } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
+            throw new IllegalArgumentException("truncated configuration frame", e);
         }
     }
 
-    private static @Nullable ConfigFrame of(List<String> texts) {
-        return switch (texts.get(0)) {
+    private static @Nullable ConfigFrame of(List<String> fields) {
+        return switch (fields.get(0)) {
             case "status" -> {
-                Set<String> held = Set.copyOf(words(texts.get(1)));
-                boolean isOut = Boolean.parseBoolean(texts.get(6));
-                yield new Status(held, texts.get(2), texts.get(3), texts.get(4), texts.get(5), isOut);
+                Set<String> stored = Set.copyOf(words(fields.get(1)));
+                boolean isUnready = Boolean.parseBoolean(fields.get(6));
+                yield new Status(stored, fields.get(2), fields.get(3), fields.get(4), fields.get(5), isUnready);
             }
-            case "check" -> new Check(Revision.parse(texts.get(1)), Boolean.parseBoolean(texts.get(2)));
+            case "check" -> new Check(Revision.parse(fields.get(1)), Boolean.parseBoolean(fields.get(2)));
             case "verdict" ->
-                new Verdict(texts.get(1), texts.get(2), parsePairs(texts.get(3), Long::valueOf, Long::sum));
-            case "want" -> new Want(words(texts.get(1)));
-            case "copy" -> new Copy(Revision.parse(texts.get(1)));
+                new Verdict(fields.get(1), fields.get(2), parsePairs(fields.get(3), Long::valueOf, Long::sum));
+            case "want" -> new Fetch(words(fields.get(1)));
+            case "copy" -> new FetchReply(Revision.parse(fields.get(1)));
             case "serves" ->
-                new Serves(
-                        texts.get(1), Boolean.parseBoolean(texts.get(2)), words(texts.size() > 3 ? texts.get(3) : ""));
-            case "discovers" -> new Discovers(parsePairs(texts.get(1), hash -> hash, (first, _) -> first));
-            case "show" -> new Show();
-            case "served" -> new Served(texts.get(1));
-            case "forget" -> new Forget(new NodeId(texts.get(1)));
+                new ConfigHash(
+                        fields.get(1), Boolean.parseBoolean(fields.get(2)), words(fields.size() > 3 ? fields.get(3) : ""));
+            case "discovers" -> new DiscoveryHashes(parsePairs(fields.get(1), hash -> hash, (first, _) -> first));
+            case "show" -> new TextRequest();
+            case "served" -> new TextReply(fields.get(1));
+            case "forget" -> new Forget(new NodeId(fields.get(1)));
             default -> null;
         };
     }

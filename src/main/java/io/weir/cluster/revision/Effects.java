@@ -40,12 +40,12 @@ public final class Effects {
         for (Proxy old : before.proxies()) {
             Proxy next = changed.remove(old.name());
             List<String> parts =
-                    new ArrayList<>(next == null ? List.of("takes no more connections") : moves(old, next));
-            long left = stranded.getOrDefault(old.name(), 0L);
-            if (left > 0 && next != null && next.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
-                parts.add(Plural.of(left, "connection") + " to a removed target will be reset");
-            } else if (left > 0) {
-                parts.add(Plural.of(left, "connection") + (left == 1 ? " stays" : " stay") + " on a removed target");
+                    new ArrayList<>(next == null ? List.of("takes no more connections") : describeChanges(old, next));
+            long count = stranded.getOrDefault(old.name(), 0L);
+            if (count > 0 && next != null && next.option(ProxyOption.ON_UNHEALTHY) == OnUnhealthy.RESET) {
+                parts.add(Plural.of(count, "connection") + " to a removed target will be reset");
+            } else if (count > 0) {
+                parts.add(Plural.of(count, "connection") + (count == 1 ? " stays" : " stay") + " on a removed target");
             }
             if (!parts.isEmpty()) {
                 lines.add(old.name() + ": " + String.join("; ", parts));
@@ -55,7 +55,7 @@ public final class Effects {
         return lines;
     }
 
-    private static List<String> moves(Proxy old, Proxy changed) {
+    private static List<String> describeChanges(Proxy old, Proxy changed) {
         if (old.equals(changed)) {
             return List.of();
         }
@@ -67,14 +67,14 @@ public final class Effects {
         Map<String, Group> after = groups(changed);
         Set<String> routes = new LinkedHashSet<>(after.keySet());
         routes.addAll(before.keySet());
-        for (String clients : routes) {
-            var from = shares(changed.listen(), old, before.getOrDefault(clients, old.defaultGroup()));
-            var to = shares(changed.listen(), changed, after.getOrDefault(clients, changed.defaultGroup()));
-            long percent = moved(from, to);
-            if (!from.equals(to) && (hasSource(from) || hasSource(to))) {
-                parts.add("the split of new connections" + clients + " changes");
+        for (String route : routes) {
+            var from = shares(changed.listen(), old, before.getOrDefault(route, old.defaultGroup()));
+            var to = shares(changed.listen(), changed, after.getOrDefault(route, changed.defaultGroup()));
+            long percent = movedPercent(from, to);
+            if (!from.equals(to) && (usesDiscovery(from) || usesDiscovery(to))) {
+                parts.add("the split of new connections" + route + " changes");
             } else if (percent > 0) {
-                parts.add(percent + " % of new connections" + clients + " go elsewhere");
+                parts.add(percent + " % of new connections" + route + " go elsewhere");
             }
         }
         return parts;
@@ -89,11 +89,11 @@ public final class Effects {
     }
 
     /** Whether any targets come from SRV records or a file. Their shares of the traffic cannot be predicted. */
-    private static boolean hasSource(Map<Destination, Double> shares) {
+    private static boolean usesDiscovery(Map<Destination, Double> shares) {
         return shares.keySet().stream().map(TargetSource::of).anyMatch(Optional::isPresent);
     }
 
-    private static long moved(Map<Destination, Double> before, Map<Destination, Double> after) {
+    private static long movedPercent(Map<Destination, Double> before, Map<Destination, Double> after) {
         return Math.round(100
                 * before.entrySet().stream()
                         .mapToDouble(old -> Math.max(0, old.getValue() - after.getOrDefault(old.getKey(), 0.0)))
@@ -105,14 +105,14 @@ public final class Effects {
                 listen.addresses().stream().map(IpAddress::family).toList();
         boolean anyFamily = families.isEmpty()
                 || proxy.crossesFamilies() && families.stream().anyMatch(family -> !Rules.mayServe(group, family));
-        List<Target> serving = group.targets().stream()
+        List<Target> active = group.targets().stream()
                 .filter(target -> !group.options(target).backup())
                 .filter(target -> anyFamily
                         || !(target.destination() instanceof Destination.Fixed(Endpoint endpoint))
                         || families.contains(endpoint.address().family()))
                 .toList();
-        double sum = Math.max(1, serving.stream().mapToInt(Target::weight).sum());
-        return serving.stream()
+        double sum = Math.max(1, active.stream().mapToInt(Target::weight).sum());
+        return active.stream()
                 .filter(target -> target.weight() > 0)
                 .collect(Collectors.toMap(Target::destination, target -> target.weight() / sum, Double::sum));
     }

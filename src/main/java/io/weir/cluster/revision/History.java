@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** A node's stored configuration revisions. Nodes with the same history choose the same active revision. */
-public record History(Map<String, Header> all) {
+public record History(Map<String, Header> byId) {
 
-    static final int KEPT = 200;
+    static final int MAX_KEPT = 200;
 
     /** Limits the total size of the stored revisions, which can contain large access lists. */
     private static final int MAX_TOTAL_BYTES = 128 << 20;
@@ -26,33 +26,33 @@ public record History(Map<String, Header> all) {
      * tie, an operator's revision wins over an automatic rollback. If still tied, the earlier revision wins.
      */
     private static final Comparator<Header> PRECEDENCE = Comparator.comparing(Header::number)
-            .thenComparing(header -> !header.isByTimer())
-            .thenComparing(header -> -header.origin().time())
+            .thenComparing(header -> !header.isAutomatic())
+            .thenComparing(header -> -header.origin().timeMs())
             .thenComparing(Header::id);
 
     public History {
-        all = Map.copyOf(all);
+        byId = Map.copyOf(byId);
     }
 
     History with(Header header) {
-        Map<String, Header> more = new HashMap<>(all);
-        more.put(header.id(), header);
-        return new History(more);
+        Map<String, Header> copy = new HashMap<>(byId);
+        copy.put(header.id(), header);
+        return new History(copy);
     }
 
     History without(Header header) {
-        Map<String, Header> fewer = new HashMap<>(all);
-        fewer.remove(header.id());
-        return new History(fewer);
+        Map<String, Header> copy = new HashMap<>(byId);
+        copy.remove(header.id());
+        return new History(copy);
     }
 
     public Optional<Header> get(String id) {
-        return Optional.ofNullable(all.get(id));
+        return Optional.ofNullable(byId.get(id));
     }
 
     /** The revision that all nodes should run. */
     public Optional<Header> head() {
-        return all.values().stream().max(PRECEDENCE);
+        return byId.values().stream().max(PRECEDENCE);
     }
 
     /** Returns the revision that all nodes should run, followed by its ancestors, newest first. */
@@ -64,21 +64,21 @@ public record History(Map<String, Header> all) {
 
     /** Whether this revision repeats the text of an earlier one. Confirmations and rollbacks do so. */
     boolean repeatsText(Header header) {
-        return all.values().stream()
+        return byId.values().stream()
                 .anyMatch(other ->
-                        other.number() < header.number() && other.content().equals(header.content()));
+                        other.number() < header.number() && other.textHash().equals(header.textHash()));
     }
 
     /** Whether a revision changes the configuration text back to an earlier version. */
     public boolean isRollback(Header header) {
         return repeatsText(header)
                 && get(header.parent())
-                        .filter(parent -> parent.content().equals(header.content()))
+                        .filter(parent -> parent.textHash().equals(header.textHash()))
                         .isEmpty();
     }
 
     public List<Header> newestFirst() {
-        return all.values().stream().sorted(PRECEDENCE.reversed()).toList();
+        return byId.values().stream().sorted(PRECEDENCE.reversed()).toList();
     }
 
     /**
@@ -87,26 +87,26 @@ public record History(Map<String, Header> all) {
      */
     public List<Header> lost() {
         List<Header> chain = chain();
-        if (chain.size() == all.size()) {
+        if (chain.size() == byId.size()) {
             return List.of();
         }
-        Set<String> settled = all.values().stream()
-                .flatMap(header -> header.settles().stream())
+        Set<String> settled = byId.values().stream()
+                .flatMap(header -> header.discards().stream())
                 .collect(Collectors.toSet());
         // Do not report conflicts that the operator has already acknowledged ("settled"). Match a node's initial
         // revision by its text as well as its id, because reinstalling the node gives that revision a new id.
-        Set<String> settledFirstTexts = all.values().stream()
+        Set<String> settledFirstTexts = byId.values().stream()
                 .filter(header -> header.parent().isEmpty() && settled.contains(header.id()))
-                .map(Header::withoutLists)
+                .map(Header::baseHash)
                 .collect(Collectors.toSet());
         Set<String> onChain = chain.stream().map(Header::id).collect(Collectors.toSet());
-        return all.values().stream()
+        return byId.values().stream()
                 .filter(header ->
-                        !onChain.contains(header.id()) && !header.isByTimer() && !settled.contains(header.id()))
+                        !onChain.contains(header.id()) && !header.isAutomatic() && !settled.contains(header.id()))
                 .filter(header -> chain.stream()
                         .noneMatch(winner -> winner.number() >= header.number()
-                                && winner.content().equals(header.content())))
-                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.withoutLists()))
+                                && winner.textHash().equals(header.textHash())))
+                .filter(header -> !header.parent().isEmpty() || !settledFirstTexts.contains(header.baseHash()))
                 .filter(header -> !header.parent().isEmpty() || !differsOnlyInLists(header, chain))
                 .filter(header -> !mayBeAncestor(header, chain))
                 .sorted(PRECEDENCE.reversed())
@@ -121,7 +121,7 @@ public record History(Map<String, Header> all) {
         return chain.stream()
                 // Do not ignore the access lists when comparing two initial revisions that both contain lists.
                 .filter(winner -> chain.size() > 1 || !first.isFirstWithLists() || !winner.isFirstWithLists())
-                .anyMatch(winner -> first.withoutLists().equals(winner.withoutLists()));
+                .anyMatch(winner -> first.baseHash().equals(winner.baseHash()));
     }
 
     /**
@@ -132,16 +132,16 @@ public record History(Map<String, Header> all) {
         Header oldest = chain.getLast();
         // A lower number suggests an ancestor. But once old revisions have been pruned, a conflicting branch can have
         // low numbers too. The creation time tells them apart: an ancestor cannot be newer than its descendant.
-        boolean isNewerChange = chain.size() >= kept(chain.getFirst())
+        boolean isNewerChange = chain.size() >= retention(chain.getFirst())
                 && !header.parent().isEmpty()
-                && header.origin().time() > oldest.origin().time();
+                && header.origin().timeMs() > oldest.origin().timeMs();
         return header.number() < oldest.number() && !isNewerChange;
     }
 
     /** Returns the newest revision and its ancestors. Unlike {@link #chain}, continues past a missing revision. */
     public List<Header> ancestry() {
         List<Header> chain = chain();
-        Map<String, Header> earlier = new HashMap<>(all);
+        Map<String, Header> earlier = new HashMap<>(byId);
         earlier.values().removeIf(header -> !mayBeAncestor(header, chain));
         return earlier.isEmpty()
                 ? chain
@@ -149,19 +149,19 @@ public record History(Map<String, Header> all) {
                         .toList();
     }
 
-    private static int kept(Header head) {
-        return Math.clamp(MAX_TOTAL_BYTES / head.size(), MIN_KEPT, KEPT);
+    private static int retention(Header head) {
+        return Math.clamp(MAX_TOTAL_BYTES / head.size(), MIN_KEPT, MAX_KEPT);
     }
 
     /**
      * Returns the highest revision number that may be pruned. Revisions that {@link #lost lost a conflict} are never
      * pruned.
      */
-    int floor() {
-        int floor = head().map(head -> head.number() - kept(head)).orElse(0);
-        return floor <= 0
+    int pruneLimit() {
+        int limit = head().map(head -> head.number() - retention(head)).orElse(0);
+        return limit <= 0
                 ? 0
-                : lost().stream().mapToInt(header -> header.number() - 1).reduce(floor, Math::min);
+                : lost().stream().mapToInt(header -> header.number() - 1).reduce(limit, Math::min);
     }
 
     public Optional<Header> find(String name) {

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * A revision's id has the form NUMBER-HASH, where the hash covers both the header and the configuration. Later Weir
  * versions may add header lines.
  */
-public record Revision(Header header, String stored) {
+public record Revision(Header header, String encoded) {
 
     /** The size limit of a revision with its header, in a file or in a cluster message. */
     public static final int MAX_ENCODED_BYTES = 16 << 20;
@@ -33,49 +33,49 @@ public record Revision(Header header, String stored) {
     public static final int MAX_BYTES = MAX_ENCODED_BYTES - 1024;
 
     private static final String VERSION = "weir-revision 1";
-    private static final String TIMER = "(timer)";
+    private static final String TIMER_AUTHOR = "(timer)";
     private static final Pattern ID = Pattern.compile("[1-9][0-9]{0,8}-[0-9a-f]{16}");
 
     /** Matches the comment lines in which {@code io.weir.config.StoredList} embeds access lists in a revision. */
     private static final Pattern LIST = Pattern.compile("^;; weir-list .*\\R?", Pattern.MULTILINE);
 
     /** Who created a revision, and on which node. {@code timeMs} is that node's Unix time. */
-    public record Origin(String author, String node, long time, String note) {}
+    public record Origin(String author, String node, long timeMs, String note) {}
 
     /**
      * A revision's metadata.
      *
      * @param parent the id of the preceding revision; empty for an initial revision
-     * @param content a hash of the configuration text, including its embedded access lists
-     * @param withoutLists for an initial revision, a hash of the text without the access lists. For later revisions,
+     * @param textHash a hash of the configuration text, including its embedded access lists
+     * @param baseHash for an initial revision, a hash of the text without the access lists. For later revisions,
      *     the same value as {@code textHash}
      * @param isFirstWithLists whether this is an initial revision with embedded access lists
      * @param confirmSeconds the time limit for confirming the revision before it is rolled back; 0 means no limit
-     * @param settles the ids of conflicting revisions that an operator has agreed to discard
+     * @param discards the ids of conflicting revisions that an operator has agreed to discard
      * @param size the length of the revision including its header, in characters
      */
     public record Header(
             String id,
             String parent,
-            String content,
-            String withoutLists,
+            String textHash,
+            String baseHash,
             boolean isFirstWithLists,
             Origin origin,
             int confirmSeconds,
-            List<String> settles,
+            List<String> discards,
             int size) {
 
         public int number() {
             return Integer.parseInt(id, 0, id.indexOf('-'), 10);
         }
 
-        public boolean isByTimer() {
-            return origin.author().equals(TIMER);
+        public boolean isAutomatic() {
+            return origin.author().equals(TIMER_AUTHOR);
         }
     }
 
     public static Revision of(
-            Optional<Header> parent, Origin origin, int confirmSeconds, List<String> settles, String text) {
+            Optional<Header> parent, Origin origin, int confirmSeconds, List<String> discards, String text) {
         return parse(String.join(
                 "\n",
                 VERSION,
@@ -83,53 +83,53 @@ public record Revision(Header header, String stored) {
                 "parent " + parent.map(Header::id).orElse(""),
                 "author " + oneLine(origin.author()),
                 "node " + oneLine(origin.node()),
-                "time " + origin.time(),
+                "time " + origin.timeMs(),
                 "note " + oneLine(origin.note()),
                 "confirm " + confirmSeconds,
-                "settles " + String.join(" ", settles),
+                "settles " + String.join(" ", discards),
                 "",
                 text));
     }
 
     /** Builds a rollback revision. It must be identical on all nodes, so it omits the local time and node name. */
     static Revision rollbackOf(Header unconfirmed, String earlierText) {
-        long time = unconfirmed.origin().time() + 1000L * unconfirmed.confirmSeconds();
-        Origin origin = new Origin(TIMER, "", time, "revision " + unconfirmed.number() + " was not confirmed");
+        long timeMs = unconfirmed.origin().timeMs() + 1000L * unconfirmed.confirmSeconds();
+        Origin origin = new Origin(TIMER_AUTHOR, "", timeMs, "revision " + unconfirmed.number() + " was not confirmed");
         return of(Optional.of(unconfirmed), origin, 0, List.of(), earlierText);
     }
 
     /** @throws IllegalArgumentException if the text is malformed or uses a newer version of the format */
-    public static Revision parse(String stored) {
-        int end = stored.indexOf("\n\n");
-        if (end < 0 || !stored.startsWith(VERSION + "\n")) {
+    public static Revision parse(String encoded) {
+        int end = encoded.indexOf("\n\n");
+        if (end < 0 || !encoded.startsWith(VERSION + "\n")) {
             throw new IllegalArgumentException("it does not begin with '" + VERSION + "'");
         }
         Map<String, String> fields = new HashMap<>();
-        stored.substring(0, end)
+        encoded.substring(0, end)
                 .lines()
                 .map(line -> line.split(" ", 2))
                 .forEach(parts -> fields.put(parts[0], parts.length > 1 ? parts[1] : ""));
         UnaryOperator<String> field = name -> fields.getOrDefault(name, "");
-        String text = stored.substring(end + 2);
-        String content = hash(text);
+        String text = encoded.substring(end + 2);
+        String textHash = hash(text);
         boolean isFirst = field.apply("parent").isEmpty();
-        long time = Long.parseLong(field.apply("time"));
+        long timeMs = Long.parseLong(field.apply("time"));
         Header header = new Header(
-                field.apply("number") + "-" + hash(stored),
+                field.apply("number") + "-" + hash(encoded),
                 field.apply("parent"),
-                content,
-                isFirst ? hashWithoutLists(text) : content,
+                textHash,
+                isFirst ? hashWithoutLists(text) : textHash,
                 isFirst && LIST.matcher(text).find(),
-                new Origin(field.apply("author"), field.apply("node"), time, field.apply("note")),
+                new Origin(field.apply("author"), field.apply("node"), timeMs, field.apply("note")),
                 Integer.parseInt(field.apply("confirm")),
                 Stream.of(field.apply("settles").split(" "))
                         .filter(Revision::isId)
                         .toList(),
-                stored.length());
+                encoded.length());
         if (numberOf(header.id()) != numberOf(header.parent()) + 1) {
             throw new IllegalArgumentException("its number does not follow that of its parent");
         }
-        return new Revision(header, stored);
+        return new Revision(header, encoded);
     }
 
     private static String hashWithoutLists(String text) {
@@ -138,7 +138,7 @@ public record Revision(Header header, String stored) {
     }
 
     public String text() {
-        return stored.substring(stored.indexOf("\n\n") + 2);
+        return encoded.substring(encoded.indexOf("\n\n") + 2);
     }
 
     public String id() {

@@ -34,7 +34,7 @@ public final class RevisionFiles implements RevisionStore {
     private static final String FALLBACK = "fallback";
 
     private final Path directory;
-    private final Map<Header, Long> listed = new HashMap<>();
+    private final Map<Header, Long> storedAt = new HashMap<>();
     private final List<String> unreadable = new ArrayList<>();
     private final RunRecord record;
     private final Map<String, Revision> unwritten = new HashMap<>();
@@ -42,30 +42,30 @@ public final class RevisionFiles implements RevisionStore {
     /** The running revision and its parent, cached so that a rollback works even if their files are lost. */
     private Map<String, Revision> inUse = Map.of();
 
-    private Optional<RunRecord.Entry> last;
-    private String staged = "";
+    private Optional<RunRecord.Entry> lastEntry;
+    private String stagedId = "";
     private volatile Optional<String> storageError = Optional.empty();
 
     /** Reads the directory without writing to it. A missing directory counts as empty. */
     public RevisionFiles(Path directory, RunRecord record) throws IOException {
         this.directory = directory;
         this.record = record;
-        names().forEach(this::load);
-        this.last = record.read();
-        last.filter(entry -> history().get(entry.id()).isEmpty())
-                .flatMap(this::restored)
+        idsOnDisk().forEach(this::load);
+        this.lastEntry = record.read();
+        lastEntry.filter(entry -> history().get(entry.id()).isEmpty())
+                .flatMap(this::recover)
                 .ifPresent(revision -> {
                     LOG.warn("the file of revision {} is lost or damaged; a copy is used", revision.id());
                     unreadable.remove(revision.id());
                     unwritten.put(revision.id(), revision);
-                    listed.put(revision.header(), revision.header().origin().time());
+                    storedAt.put(revision.header(), revision.header().origin().timeMs());
                 });
     }
 
-    private Optional<Revision> restored(RunRecord.Entry entry) {
-        return entry.whole()
-                .or(() -> listed.keySet().stream()
-                        .filter(header -> header.content().equals(entry.content()))
+    private Optional<Revision> recover(RunRecord.Entry entry) {
+        return entry.revision()
+                .or(() -> storedAt.keySet().stream()
+                        .filter(header -> header.textHash().equals(entry.textHash()))
                         .flatMap(header -> find(header.id()).stream())
                         .findFirst()
                         .flatMap(same -> entry.withText(same.text())));
@@ -74,12 +74,12 @@ public final class RevisionFiles implements RevisionStore {
     private Optional<Revision> find(String id) {
         try {
             return Optional.of(read(id));
-        } catch (IOException unusable) {
+        } catch (IOException e) {
             return Optional.empty();
         }
     }
 
-    private Set<String> names() throws IOException {
+    private Set<String> idsOnDisk() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> String.valueOf(file.getFileName()))
                     .filter(Revision::isId)
@@ -91,12 +91,12 @@ public final class RevisionFiles implements RevisionStore {
 
     private void load(String id) {
         try {
-            listed.put(
+            storedAt.put(
                     read(id).header(),
                     Files.getLastModifiedTime(directory.resolve(id)).toMillis());
-        } catch (IOException unusable) {
+        } catch (IOException e) {
             unreadable.add(id);
-            LOG.warn("a revision is skipped until a peer sends it again: {}", unusable.getMessage());
+            LOG.warn("a revision is skipped until a peer sends it again: {}", e.getMessage());
         }
     }
 
@@ -107,7 +107,7 @@ public final class RevisionFiles implements RevisionStore {
 
     @Override
     public Map<Header, Long> list() {
-        return Map.copyOf(listed);
+        return Map.copyOf(storedAt);
     }
 
     @Override
@@ -135,50 +135,50 @@ public final class RevisionFiles implements RevisionStore {
     public void stage(Revision revision) throws IOException {
         try {
             writeStaged(revision);
-        } catch (IOException full) {
+        } catch (IOException e) {
             if (!history().repeatsText(revision.header())) {
-                throw full;
+                throw e;
             }
         }
     }
 
     private void writeStaged(Revision revision) throws IOException {
-        staged = "";
+        stagedId = "";
         OwnFiles.directory(directory, "rwxr-x---");
-        OwnFiles.replace(directory.resolve(STAGED), revision.stored(), OwnFiles.FOR_GROUP);
-        staged = revision.id();
+        OwnFiles.replace(directory.resolve(STAGED), revision.encoded(), OwnFiles.FOR_GROUP);
+        stagedId = revision.id();
     }
 
     @Override
     public void add(Revision revision) throws IOException {
         try {
             write(revision);
-        } catch (IOException full) {
-            long held = unwritten.values().stream()
+        } catch (IOException e) {
+            long pendingBytes = unwritten.values().stream()
                     .mapToLong(other -> other.header().size())
                     .sum();
-            if (held > MAX_UNWRITTEN_BYTES && !history().repeatsText(revision.header())) {
-                throw full;
+            if (pendingBytes > MAX_UNWRITTEN_BYTES && !history().repeatsText(revision.header())) {
+                throw e;
             }
             unwritten.put(revision.id(), revision);
-            noteFailure(full);
+            recordFailure(e);
         }
-        listed.put(revision.header(), System.currentTimeMillis());
+        storedAt.put(revision.header(), System.currentTimeMillis());
     }
 
     private void write(Revision revision) throws IOException {
-        if (!staged.equals(revision.id())) {
+        if (!stagedId.equals(revision.id())) {
             writeStaged(revision);
         }
-        staged = "";
+        stagedId = "";
         Files.move(directory.resolve(STAGED), directory.resolve(revision.id()), StandardCopyOption.ATOMIC_MOVE);
-        try (FileChannel names = FileChannel.open(directory)) {
-            names.force(true);
+        try (FileChannel channel = FileChannel.open(directory)) {
+            channel.force(true);
         }
     }
 
-    private void noteFailure(IOException failed) {
-        storageError = Optional.of("cannot store revisions in " + directory + " (" + failed.getMessage()
+    private void recordFailure(IOException e) {
+        storageError = Optional.of("cannot store revisions in " + directory + " (" + e.getMessage()
                 + "), so only a rollback is possible: free disk space, or let Weir's user write to that directory");
     }
 
@@ -189,9 +189,9 @@ public final class RevisionFiles implements RevisionStore {
 
     @Override
     public boolean repair() {
-        int before = listed.size();
+        int before = storedAt.size();
         try {
-            forgetVanished();
+            handleLostFiles();
             for (Revision revision : unwritten.values().stream()
                     .sorted(Comparator.comparing(revision -> revision.header().number()))
                     .toList()) {
@@ -201,29 +201,29 @@ public final class RevisionFiles implements RevisionStore {
                 // time. Backdate the file, so that writing it late does not extend the timeout.
                 Files.setLastModifiedTime(
                         directory.resolve(revision.id()),
-                        FileTime.fromMillis(listed.getOrDefault(revision.header(), 0L)));
+                        FileTime.fromMillis(storedAt.getOrDefault(revision.header(), 0L)));
             }
             storageError = Optional.empty();
-        } catch (IOException failed) {
-            noteFailure(failed);
+        } catch (IOException e) {
+            recordFailure(e);
         }
-        return listed.size() != before;
+        return storedAt.size() != before;
     }
 
-    private void forgetVanished() throws IOException {
-        Set<String> present = names();
-        List<Header> vanished = listed.keySet().stream()
+    private void handleLostFiles() throws IOException {
+        Set<String> present = idsOnDisk();
+        List<Header> lost = storedAt.keySet().stream()
                 .filter(header -> !present.contains(header.id()) && !unwritten.containsKey(header.id()))
                 .toList();
-        for (Header header : vanished) {
+        for (Header header : lost) {
             Optional.ofNullable(inUse.get(header.id()))
-                    .ifPresentOrElse(revision -> unwritten.put(header.id(), revision), () -> listed.remove(header));
+                    .ifPresentOrElse(revision -> unwritten.put(header.id(), revision), () -> storedAt.remove(header));
         }
-        if (!vanished.isEmpty()) {
+        if (!lost.isEmpty()) {
             LOG.warn(
                     "{} has lost {} of its revisions: the running one is stored again, and others are fetched from the peers",
                     directory,
-                    vanished.size());
+                    lost.size());
         }
     }
 
@@ -236,18 +236,18 @@ public final class RevisionFiles implements RevisionStore {
         Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));
         inUse = new HashMap<>(Map.of(revision.id(), revision));
         parent.ifPresent(found -> inUse.put(found.id(), found));
-        last = Optional.of(new RunRecord.Entry(revision.id(), revision.header().content(), unresolved, ""));
+        lastEntry = Optional.of(new RunRecord.Entry(revision.id(), revision.header().textHash(), unresolved, ""));
         record.write(revision, unresolved);
     }
 
     /** Identifies the revision that the node ran last, even if that revision's file is lost. */
-    public Optional<RunRecord.Entry> last() {
-        return last;
+    public Optional<RunRecord.Entry> lastEntry() {
+        return lastEntry;
     }
 
     @Override
     public Optional<String> lastRun() {
-        return last.map(RunRecord.Entry::id);
+        return lastEntry.map(RunRecord.Entry::id);
     }
 
     public List<Path> unreadableAfter(int number) {
@@ -261,7 +261,7 @@ public final class RevisionFiles implements RevisionStore {
     @Override
     public void remove(Header header) throws IOException {
         OwnFiles.remove(directory.resolve(header.id()));
-        listed.remove(header);
+        storedAt.remove(header);
         unwritten.remove(header.id());
     }
 

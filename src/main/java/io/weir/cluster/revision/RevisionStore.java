@@ -41,10 +41,10 @@ public interface RevisionStore {
     boolean repair();
 
     /** Lists the configuration revisions to try at startup, in order of preference. */
-    default List<Header> candidates(long wall) {
+    default List<Header> candidates(long wallMs) {
         History history = history();
         Optional<Header> newest = history.head()
-                .map(head -> isOverdue(head, wall) ? history.get(head.parent()).orElse(head) : head);
+                .map(head -> isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
         // fallback() is present if the newest revision failed to apply. In that case, prefer the revision that last
         // ran. Both lastRun() and fallback() record its id, but a full disk can leave fallback() out of date.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));
@@ -54,13 +54,13 @@ public interface RevisionStore {
                 .toList();
     }
 
-    default boolean isOverdue(Header header, long wall) {
-        return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wall), wall) == 0;
+    default boolean isOverdue(Header header, long wallMs) {
+        return header.confirmSeconds() > 0 && millisLeft(header, list().getOrDefault(header, wallMs), wallMs) == 0;
     }
 
     /** Returns the time until the automatic rollback. The result is clamped, because the wall clock can jump back. */
-    static long millisLeft(Header header, long storedAt, long wall) {
-        long whole = 1000L * header.confirmSeconds();
-        return Math.clamp(storedAt + whole - wall, 0, whole);
+    static long millisLeft(Header header, long storedAt, long wallMs) {
+        long timeoutMs = 1000L * header.confirmSeconds();
+        return Math.clamp(storedAt + timeoutMs - wallMs, 0, timeoutMs);
     }
 }

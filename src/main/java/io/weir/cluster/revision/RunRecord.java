@@ -39,23 +39,23 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     private static final int BLOCK_BYTES = 4096;
 
     /**
-     * @param content the hash of the revision's text
+     * @param textHash the hash of the revision's text
      * @param unresolved the host names that did not resolve while the revision was running
-     * @param stored the serialized revision, or just its zero-padded header if read from {@link RunRecord#onDisk}
+     * @param encoded the serialized revision, or just its zero-padded header if read from {@link RunRecord#onDisk}
      */
-    public record Entry(String id, String content, Set<String> unresolved, String stored) {
+    public record Entry(String id, String textHash, Set<String> unresolved, String encoded) {
 
         public int number() {
             return Revision.numberOf(id);
         }
 
-        Optional<Revision> whole() {
-            return verified(stored);
+        Optional<Revision> revision() {
+            return verified(encoded);
         }
 
         /** Rebuilds a lost revision by joining the recorded header and the given configuration text. */
         Optional<Revision> withText(String text) {
-            return verified(headerOf(stored) + text);
+            return verified(headerOf(encoded) + text);
         }
 
         private Optional<Revision> verified(String candidate) {
@@ -68,8 +68,8 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
         }
     }
 
-    private static String headerOf(String stored) {
-        return stored.substring(0, Math.min(stored.length(), stored.indexOf("\n\n") + 2));
+    private static String headerOf(String encoded) {
+        return encoded.substring(0, Math.min(encoded.length(), encoded.indexOf("\n\n") + 2));
     }
 
     /** A starting node reads the files in this order. */
@@ -100,15 +100,15 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
     }
 
     void write(Revision revision, Set<String> unresolved) {
-        String start = Stream.concat(
-                        Stream.of(revision.id(), revision.header().content()), new TreeSet<>(unresolved).stream())
+        String prefix = Stream.concat(
+                        Stream.of(revision.id(), revision.header().textHash()), new TreeSet<>(unresolved).stream())
                 .collect(Collectors.joining(" ", VERSION + "\n", "\n"));
         try {
-            OwnFiles.replace(runtimeCopy, start + revision.stored(), OwnFiles.FOR_GROUP);
-        } catch (IOException failed) {
-            discard(runtimeCopy, failed);
+            OwnFiles.replace(runtimeCopy, prefix + revision.encoded(), OwnFiles.FOR_GROUP);
+        } catch (IOException e) {
+            discard(runtimeCopy, e);
         }
-        byte[] header = (start + headerOf(revision.stored())).getBytes(StandardCharsets.UTF_8);
+        byte[] header = (prefix + headerOf(revision.encoded())).getBytes(StandardCharsets.UTF_8);
         ByteBuffer block = ByteBuffer.allocate(Math.max(BLOCK_BYTES, header.length))
                 .put(header)
                 .clear();
@@ -117,14 +117,14 @@ public record RunRecord(Path onDisk, Path runtimeCopy, boolean isAdopted) {
                 channel.write(block);
             }
             channel.force(true);
-        } catch (IOException failed) {
-            discard(onDisk, failed);
+        } catch (IOException e) {
+            discard(onDisk, e);
         }
     }
 
     /** Deletes a file that could not be updated. Otherwise the node would restart with an old revision. */
-    private static void discard(Path file, IOException failed) {
-        LOG.warn("cannot record the running revision in {}: {}", file, failed.getMessage());
+    private static void discard(Path file, IOException e) {
+        LOG.warn("cannot record the running revision in {}: {}", file, e.getMessage());
         lineFile(file).remove();
     }
 }

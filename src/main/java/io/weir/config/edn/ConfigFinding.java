@@ -14,7 +14,7 @@ public record ConfigFinding(String path, int line, String message, Type type) {
     }
 
     public String render(String fileName) {
-        String place = line > 0 ? fileName + ":" + line : fileName;
-        return (place.isEmpty() ? "" : place + ": ") + (path.isEmpty() ? "" : path + ": ") + message;
+        String location = line > 0 ? fileName + ":" + line : fileName;
+        return (location.isEmpty() ? "" : location + ": ") + (path.isEmpty() ? "" : path + ": ") + message;
     }
 }

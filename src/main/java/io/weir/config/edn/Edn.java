@@ -14,14 +14,14 @@ public sealed interface Edn {
     default String description() {
         return switch (this) {
             case Text text -> "the string \"" + Excerpt.of(text.value()) + "\"";
-            case Whole whole -> "the number " + whole.value();
-            case Fraction fraction -> "the number " + fraction.value();
-            case Flag flag -> Boolean.toString(flag.value());
+            case Int integer -> "the number " + integer.value();
+            case Decimal decimal -> "the number " + decimal.value();
+            case Bool bool -> Boolean.toString(bool.value());
             case Word word -> "the keyword :" + Excerpt.of(word.name());
             case Nil _ -> "nil";
             case Vector _ -> "a vector";
             case Table _ -> "a map";
-            case Foreign foreign -> foreign.description();
+            case Other other -> other.description();
         };
     }
 
@@ -36,11 +36,11 @@ public sealed interface Edn {
 
     record Text(String value, int line) implements Edn {}
 
-    record Whole(long value, int line) implements Edn {}
+    record Int(long value, int line) implements Edn {}
 
-    record Fraction(double value, int line) implements Edn {}
+    record Decimal(double value, int line) implements Edn {}
 
-    record Flag(boolean value, int line) implements Edn {}
+    record Bool(boolean value, int line) implements Edn {}
 
     /** An EDN keyword. The name does not include the colon. */
     record Word(String name, int line) implements Edn {}
@@ -75,5 +75,5 @@ public sealed interface Edn {
     }
 
     /** Valid EDN that no configuration uses: sets, lists, tagged literals, symbols, characters, and numbers beyond 64 bits. */
-    record Foreign(String description, int line) implements Edn {}
+    record Other(String description, int line) implements Edn {}
 }

@@ -26,16 +26,16 @@ public final class EdnReader {
 
     private final EdnText text;
     private final int maxValues;
-    private int values;
+    private int valueCount;
 
     /** The line number of the first multi-line string, or 0 if there is none. */
-    private int openString;
+    private int openStringLine;
 
     /** The previous token, if it was a keyword. Used to keep the values of secret settings out of error messages. */
     private String lastKey = "";
 
     /** The most recently read closing bracket, or the end of the input. */
-    private Token end = Token.END_OF_INPUT;
+    private Token closingToken = Token.END_OF_INPUT;
 
     private final Scanner scanner = Scanners.newScanner();
 
@@ -50,7 +50,7 @@ public final class EdnReader {
             return reader.document();
         } catch (SyntaxException invalid) {
             // A string that spans lines probably lacks its closing quote. Report that instead of the follow-up error.
-            throw reader.openString > 0 ? new SyntaxException(reader.openString, SyntaxHints.QUOTE) : invalid;
+            throw reader.openStringLine > 0 ? new SyntaxException(reader.openStringLine, SyntaxHints.MISSING_QUOTE) : invalid;
         }
     }
 
@@ -83,7 +83,7 @@ public final class EdnReader {
 
     private @Nullable Edn topLevelValue() {
         Edn value = next(0);
-        if (value == null && end != Token.END_OF_INPUT) {
+        if (value == null && closingToken != Token.END_OF_INPUT) {
             throw new SyntaxException(text.line(), "found " + text.token() + " that closes nothing");
         }
         return value;
@@ -97,7 +97,7 @@ public final class EdnReader {
             if (depth > MAX_DEPTH) {
                 throw new SyntaxException(line, "nested deeper than " + MAX_DEPTH + " levels");
             }
-            if (++values > maxValues) {
+            if (++valueCount > maxValues) {
                 throw new SyntaxException(line, Heap.TOO_MANY_VALUES);
             }
             Edn plain = text.plainToken();
@@ -111,7 +111,7 @@ public final class EdnReader {
                 skipValue("#_", line, depth);
                 continue;
             }
-            return token instanceof Token mark ? structure(mark, line, depth) : atom(token, line, depth);
+            return token instanceof Token delimiter ? structure(delimiter, line, depth) : atom(token, line, depth);
         }
     }
 
@@ -121,20 +121,20 @@ public final class EdnReader {
             case BEGIN_MAP -> table(line, depth);
             case BEGIN_LIST -> {
                 items('(', Token.END_LIST, line, depth);
-                yield new Edn.Foreign("a list", line);
+                yield new Edn.Other("a list", line);
             }
             case BEGIN_SET -> {
                 items('{', Token.END_MAP_OR_SET, line, depth);
-                yield new Edn.Foreign("a set", line);
+                yield new Edn.Other("a set", line);
             }
             case NIL -> new Edn.Nil(line);
             case DEFAULT_NAMESPACE_FOLLOWS -> {
                 skipValue("#:", line, depth);
                 skipValue("a namespace", line, depth);
-                yield new Edn.Foreign("a map with a namespace", line);
+                yield new Edn.Other("a map with a namespace", line);
             }
             case END_VECTOR, END_LIST, END_MAP_OR_SET, END_OF_INPUT -> {
-                end = token;
+                closingToken = token;
                 yield null;
             }
             case DISCARD -> throw new AssertionError("handled before");
@@ -143,23 +143,23 @@ public final class EdnReader {
 
     private Edn atom(Object token, int line, int depth) {
         return switch (token) {
-            case String _ when text.line() > line -> new Edn.Foreign(SyntaxHints.OPEN_STRING, line);
+            case String _ when text.line() > line -> new Edn.Other(SyntaxHints.OPEN_STRING, line);
             case String value -> new Edn.Text(value, line);
-            case Long value -> new Edn.Whole(value, line);
-            case Double value -> new Edn.Fraction(value, line);
-            case Boolean value -> new Edn.Flag(value, line);
+            case Long value -> new Edn.Int(value, line);
+            case Double value -> new Edn.Decimal(value, line);
+            case Boolean value -> new Edn.Bool(value, line);
             case Keyword keyword -> new Edn.Word(nameOf(keyword, line), line);
             case Tag _ when text.beginsLine() -> throw new SyntaxException(line, "a comment begins with ;");
             case Tag tag -> {
                 skipValue("the tag " + Excerpt.of(tag.toString()), line, depth);
-                yield new Edn.Foreign("the tagged literal " + Excerpt.of(tag.toString()), line);
+                yield new Edn.Other("the tagged literal " + Excerpt.of(tag.toString()), line);
             }
             case BigInteger number
             when number.bitLength() < Long.SIZE -> // Clojure may write small integers as BigInt, such as 80N
-                new Edn.Whole(number.longValue(), line);
-            case Number _ -> new Edn.Foreign("the number " + Excerpt.of(text.token()), line);
-            case Character character -> new Edn.Foreign("a character", line);
-            default -> new Edn.Foreign("the symbol " + Excerpt.of(token.toString()), line);
+                new Edn.Int(number.longValue(), line);
+            case Number _ -> new Edn.Other("the number " + Excerpt.of(text.token()), line);
+            case Character character -> new Edn.Other("a character", line);
+            default -> new Edn.Other("the symbol " + Excerpt.of(token.toString()), line);
         };
     }
 
@@ -188,13 +188,13 @@ public final class EdnReader {
                     && Secrets.COMMANDS.endsWith("." + word.name());
             Edn item = isCommands ? commands(depth + 1) : next(depth + 1);
             if (item == null) {
-                if (end == close) {
+                if (closingToken == close) {
                     return items;
                 }
-                String found = end == Token.END_OF_INPUT ? "the file ends" : "found " + text.token();
+                String found = closingToken == Token.END_OF_INPUT ? "the file ends" : "found " + text.token();
                 throw new SyntaxException(text.line(), found + " inside the " + open + " of line " + line);
             }
-            if (open == '{' && item instanceof Edn.Whole) {
+            if (open == '{' && item instanceof Edn.Int) {
                 refuseCommas(line);
             }
             items.add(item);
@@ -232,20 +232,20 @@ public final class EdnReader {
     private Object scan(int line) {
         try {
             Object token = scanner.nextToken(text);
-            if (token instanceof String && text.line() > line && openString == 0) {
-                openString = line;
+            if (token instanceof String && text.line() > line && openStringLine == 0) {
+                openStringLine = line;
             }
             if (token instanceof Number) {
-                refuseMisread(line);
+                checkNumber(line);
             }
             return token;
-        } catch (EdnException | NumberFormatException | ArithmeticException | AssertionError refused) {
-            throw new SyntaxException(line, explanation(refused));
+        } catch (EdnException | NumberFormatException | ArithmeticException | AssertionError error) {
+            throw new SyntaxException(line, explanation(error));
         }
     }
 
     /** Refuses numbers with a leading zero or a thousands separator, which EDN would silently misread. */
-    private void refuseMisread(int line) {
+    private void checkNumber(int line) {
         SyntaxHints.leadingZero(text.token()).ifPresent(advice -> {
             refuseCommas(line);
             throw new SyntaxException(line, advice);
@@ -260,11 +260,11 @@ public final class EdnReader {
         }
     }
 
-    private String explanation(Throwable refused) {
+    private String explanation(Throwable error) {
         if (text.token().startsWith("\"")) {
-            return refused instanceof EdnSyntaxException syntax && !text.isAtEnd()
-                    ? sentence(syntax)
-                    : SyntaxHints.QUOTE;
+            return error instanceof EdnSyntaxException syntax && !text.isAtEnd()
+                    ? restyle(syntax)
+                    : SyntaxHints.MISSING_QUOTE;
         }
         if (Secrets.isKey(lastKey)) {
             return (lastKey.startsWith("a") ? "an " : "a ") + lastKey + " is written in straight quotes";
@@ -274,14 +274,14 @@ public final class EdnReader {
         }
         // For words such as "1e+" and "a/b/c/d", the exception is not an EdnSyntaxException. Use a generic message.
         return SyntaxHints.explain(text.word())
-                .orElseGet(() -> refused instanceof EdnSyntaxException syntax
-                        ? sentence(syntax)
+                .orElseGet(() -> error instanceof EdnSyntaxException syntax
+                        ? restyle(syntax)
                         : "a word that is neither a number nor a name");
     }
 
     /** Adapts the library's message to our style: lower case, and no final period. */
-    private static String sentence(EdnSyntaxException refused) {
-        String excerpt = Excerpt.of(refused);
+    private static String restyle(EdnSyntaxException error) {
+        String excerpt = Excerpt.of(error);
         return Character.toLowerCase(excerpt.charAt(0))
                 + excerpt.substring(1, excerpt.length() - (excerpt.endsWith(".") ? 1 : 0));
     }

@@ -48,12 +48,12 @@ final class EdnText implements Parseable {
 
     /** Skips blanks and comments, so that {@link #line} is the line of the next token. */
     void beginToken() {
-        boolean comment = false;
+        boolean inComment = false;
         while (position < text.length()) {
             char next = text.charAt(position);
-            if (comment ? isLineEnd(next) : next == ';') {
-                comment = !comment;
-            } else if (!comment && !CharClassify.isWhitespace(next)) {
+            if (inComment ? isLineEnd(next) : next == ';') {
+                inComment = !inComment;
+            } else if (!inComment && !CharClassify.isWhitespace(next)) {
                 break;
             }
             tokenStart = position;
@@ -118,7 +118,7 @@ final class EdnText implements Parseable {
             return null;
         }
         position = end;
-        return new Edn.Whole(value, line);
+        return new Edn.Int(value, line);
     }
 
     private static boolean isLowerCase(char character) {
@@ -213,8 +213,8 @@ final class EdnText implements Parseable {
     }
 
     /** In a CR LF pair, only the LF ends the line. */
-    private boolean endsLine(int at) {
-        char character = text.charAt(at);
-        return character == '\n' || (character == '\r' && !text.startsWith("\n", at + 1));
+    private boolean endsLine(int index) {
+        char character = text.charAt(index);
+        return character == '\n' || (character == '\r' && !text.startsWith("\n", index + 1));
     }
 }

@@ -12,18 +12,18 @@ public final class Excerpt {
         return of(text, MAX_LENGTH);
     }
 
-    public static String of(Exception refused) {
-        return message(String.valueOf(refused.getMessage()));
+    public static String of(Exception error) {
+        return message(String.valueOf(error.getMessage()));
     }
 
     static String message(String text) {
         return of(text, MAX_MESSAGE);
     }
 
-    private static String of(String text, int length) {
-        StringBuilder shown = new StringBuilder();
-        text.codePoints().limit(length).forEach(character -> shown.append(printable(character)));
-        return text.codePointCount(0, text.length()) > length ? shown + "…" : shown.toString();
+    private static String of(String text, int maxLength) {
+        StringBuilder result = new StringBuilder();
+        text.codePoints().limit(maxLength).forEach(character -> result.append(printable(character)));
+        return text.codePointCount(0, text.length()) > maxLength ? result + "…" : result.toString();
     }
 
     private static String printable(int character) {

@@ -22,14 +22,14 @@ public final class Secrets {
         return PATHS.stream().anyMatch(path -> name.equals(path.substring(path.lastIndexOf('.') + 1)));
     }
 
-    public static List<String> withoutArguments(List<?> words) {
-        String program = String.valueOf(words.getFirst());
-        return words.size() == 1 ? List.of(program) : List.of(program, "***");
+    public static List<String> withoutArguments(List<?> argv) {
+        String program = String.valueOf(argv.getFirst());
+        return argv.size() == 1 ? List.of(program) : List.of(program, "***");
     }
 
     public static Map<String, List<String>> withoutArguments(Map<?, ?> commands) {
-        Map<String, List<String>> hidden = new LinkedHashMap<>();
-        commands.forEach((name, words) -> hidden.put(String.valueOf(name), withoutArguments((List<?>) words)));
-        return hidden;
+        Map<String, List<String>> masked = new LinkedHashMap<>();
+        commands.forEach((name, argv) -> masked.put(String.valueOf(name), withoutArguments((List<?>) argv)));
+        return masked;
     }
 }

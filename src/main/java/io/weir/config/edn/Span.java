@@ -27,20 +27,20 @@ public record Span(String document, int start, int end, List<Span> items) {
 
     private static Span read(String document, int start) {
         List<Span> items = new ArrayList<>();
-        int opened = start + (document.startsWith("#{", start) ? 1 : 0);
-        if ("[{(".indexOf(document.charAt(opened)) < 0) {
+        int bracket = start + (document.startsWith("#{", start) ? 1 : 0);
+        if ("[{(".indexOf(document.charAt(bracket)) < 0) {
             return new Span(document, start, endOfMatch(ATOM, document, start), items);
         }
-        int at = skip(document, opened + 1);
-        for (; "]})".indexOf(document.charAt(at)) < 0; at = skip(document, items.getLast().end)) {
-            items.add(read(document, at));
+        int pos = skip(document, bracket + 1);
+        for (; "]})".indexOf(document.charAt(pos)) < 0; pos = skip(document, items.getLast().end)) {
+            items.add(read(document, pos));
         }
-        return new Span(document, start, at + 1, items);
+        return new Span(document, start, pos + 1, items);
     }
 
     private static int skip(String document, int from) {
-        int at = endOfMatch(BLANKS, document, from);
-        return document.startsWith("#_", at) ? skip(document, read(document, skip(document, at + 2)).end) : at;
+        int pos = endOfMatch(BLANKS, document, from);
+        return document.startsWith("#_", pos) ? skip(document, read(document, skip(document, pos + 2)).end) : pos;
     }
 
     private static int endOfMatch(Pattern pattern, String document, int from) {
@@ -77,7 +77,7 @@ public record Span(String document, int start, int end, List<Span> items) {
     public static List<String> comments(String part) {
         return COMMENT.matcher(part)
                 .results()
-                .map(found -> found.group(1))
+                .map(match -> match.group(1))
                 .filter(Objects::nonNull)
                 .toList();
     }

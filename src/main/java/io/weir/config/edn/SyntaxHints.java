@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 /** Explains common mistakes in EDN syntax: what is wrong, and what to write instead. */
 public final class SyntaxHints {
 
-    public static final String QUOTE = "a string begins here and does not end on its line: is a quote missing?";
+    public static final String MISSING_QUOTE = "a string begins here and does not end on its line: is a quote missing?";
 
     /** The error for a string that spans lines. EDN allows such strings, but the cause is usually a missing quote. */
     static final String OPEN_STRING = "a string that does not end on its line";
@@ -46,8 +46,8 @@ public final class SyntaxHints {
     private SyntaxHints() {}
 
     static Optional<String> explain(String word) {
-        return character(word)
-                .or(() -> number(word))
+        return characterHint(word)
+                .or(() -> numberHint(word))
                 .or(() -> MISTAKES.stream()
                         .filter(mistake -> word.matches(mistake.regex()))
                         .findFirst()
@@ -61,7 +61,7 @@ public final class SyntaxHints {
                 : Optional.empty();
     }
 
-    private static Optional<String> number(String word) {
+    private static Optional<String> numberHint(String word) {
         Matcher hexadecimal = HEXADECIMAL.matcher(word);
         if (hexadecimal.matches()) {
             return Optional.of("numbers are decimal: write " + Long.parseLong(hexadecimal.group(1), 16));
@@ -77,19 +77,19 @@ public final class SyntaxHints {
     }
 
     /** Returns advice if the token has a typographic quote, dash or space, e.g. one pasted from a web page. */
-    private static Optional<String> character(String word) {
+    private static Optional<String> characterHint(String word) {
         return word.codePoints()
                 .filter(character -> character > 0x7f || character == '`')
-                .mapToObj(SyntaxHints::character)
+                .mapToObj(SyntaxHints::characterHint)
                 .flatMap(Optional::stream)
                 .findFirst();
     }
 
-    private static Optional<String> character(int character) {
-        String shown = Character.toString(character);
+    private static Optional<String> characterHint(int character) {
+        String glyph = Character.toString(character);
         String name = " (" + String.format("U+%04X", character) + ")";
-        if (CURLY_QUOTES.contains(shown)) {
-            return Optional.of("found the quote " + shown + name + ": write straight quotes, as in \"web\"");
+        if (CURLY_QUOTES.contains(glyph)) {
+            return Optional.of("found the quote " + glyph + name + ": write straight quotes, as in \"web\"");
         }
         if (character == 0xa0 || character == 0x202f) {
             return Optional.of("found a non-breaking space" + name + ": replace it with a space");
@@ -102,7 +102,7 @@ public final class SyntaxHints {
             return Optional.of("found an invisible character" + name + ": delete it");
         }
         return Character.getType(character) == Character.DASH_PUNCTUATION || character == 0x2212
-                ? Optional.of("found the dash " + shown + name + ": write the hyphen -")
+                ? Optional.of("found the dash " + glyph + name + ": write the hyphen -")
                 : Optional.empty();
     }
 
@@ -117,10 +117,10 @@ public final class SyntaxHints {
             return Optional.of(formatError(lineAt(text, json.start(1)), "JSON", "{\"name\": \"web\", \"port\": 80}"));
         }
         int line = 0;
-        for (String written : (Iterable<String>) text.lines()::iterator) {
+        for (String content : (Iterable<String>) text.lines()::iterator) {
             line++;
-            if (!written.isBlank() && !written.strip().startsWith("#")) {
-                return YAML.matcher(written).lookingAt()
+            if (!content.isBlank() && !content.strip().startsWith("#")) {
+                return YAML.matcher(content).lookingAt()
                         ? Optional.of(formatError(line, "YAML", "name: web"))
                         : Optional.empty();
             }
@@ -131,8 +131,8 @@ public final class SyntaxHints {
     /** Returns an error for each string in the value that spans lines, in file order. */
     public static Stream<ConfigFinding> missingQuotes(Edn value) {
         return switch (value) {
-            case Edn.Foreign(String description, int line)
-            when description.equals(OPEN_STRING) -> Stream.of(new ConfigFinding("", line, QUOTE));
+            case Edn.Other(String description, int line)
+            when description.equals(OPEN_STRING) -> Stream.of(new ConfigFinding("", line, MISSING_QUOTE));
             case Edn.Vector vector -> vector.items().stream().flatMap(SyntaxHints::missingQuotes);
             case Edn.Table table ->
                 table.entries().stream()

@@ -48,7 +48,7 @@ record Condition(Predicate<Connection> test, List<Set<?>> keySets) {
         }
         RuleList<Boolean> rules = new RuleList<>();
         terms.forEach(term -> rules.add(term, true));
-        Predicate<Connection> test = connection -> rules.first(connection).isPresent();
+        Predicate<Connection> test = connection -> rules.firstMatch(connection).isPresent();
         if (terms.stream().anyMatch(term -> term.keySets.isEmpty())) {
             return of(test);
         }

@@ -16,10 +16,10 @@ public enum Dialect {
 
     private static final int MAX_LINE = 200;
 
-    private final Pattern typical;
+    private final Pattern signature;
 
-    Dialect(String typical) {
-        this.typical = Pattern.compile(typical);
+    Dialect(String signature) {
+        this.signature = Pattern.compile(signature);
     }
 
     public String program() {
@@ -37,7 +37,7 @@ public enum Dialect {
         long bestCount = 0;
         for (Dialect dialect : values()) {
             long count =
-                    lines.stream().filter(dialect.typical.asMatchPredicate()).count();
+                    lines.stream().filter(dialect.signature.asMatchPredicate()).count();
             if (count > bestCount) {
                 best = dialect;
                 bestCount = count;

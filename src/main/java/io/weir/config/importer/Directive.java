@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  */
 public final class Directive {
 
-    private static final int EXCERPT = 70;
+    private static final int EXCERPT_LENGTH = 70;
 
     final Line line;
     public final List<String> words;
@@ -42,13 +42,13 @@ public final class Directive {
 
     String word(int index) {
         if (index >= words.size()) {
-            throw refusal("a value is missing after '" + words.getLast() + "'");
+            throw invalid("a value is missing after '" + words.getLast() + "'");
         }
         return words.get(index);
     }
 
-    String wordOr(int index, String absent) {
-        return index < words.size() ? words.get(index) : absent;
+    String wordOr(int index, String fallback) {
+        return index < words.size() ? words.get(index) : fallback;
     }
 
     Optional<String> valueOf(String option) {
@@ -66,7 +66,7 @@ public final class Directive {
 
     int number(String word) {
         if (!Patterns.matches(word, "[0-9]{1,9}")) {
-            throw refusal("'" + word + "' is no number");
+            throw invalid("'" + word + "' is no number");
         }
         return Integer.parseInt(word);
     }
@@ -74,23 +74,23 @@ public final class Directive {
     int port(String word) {
         int port = Patterns.matches(word, "[0-9]{1,5}") ? Integer.parseInt(word) : 0;
         if (port < 1 || port > PortRange.MAX_PORT) {
-            throw refusal("'" + word + "' is not a port from 1 to 65535");
+            throw invalid("'" + word + "' is not a port from 1 to 65535");
         }
         return port;
     }
 
     PortRange ports(String word) {
-        String[] ends = word.split("-", 2);
-        int first = port(ends[0]);
-        int last = port(ends[ends.length - 1]);
+        String[] bounds = word.split("-", 2);
+        int first = port(bounds[0]);
+        int last = port(bounds[bounds.length - 1]);
         if (last < first) {
-            throw refusal("the range '" + word + "' ends before it begins");
+            throw invalid("the range '" + word + "' ends before it begins");
         }
         return new PortRange(first, last);
     }
 
     IpAddress address(String word) {
-        return tryAddress(word).orElseThrow(() -> refusal("'" + word + "' is no IP address"));
+        return tryAddress(word).orElseThrow(() -> invalid("'" + word + "' is no IP address"));
     }
 
     static Optional<IpAddress> tryAddress(String word) {
@@ -99,11 +99,11 @@ public final class Directive {
     }
 
     Stream<Directive> all(String keyword) {
-        return block.stream().filter(inner -> inner.keyword().equals(keyword));
+        return block.stream().filter(child -> child.keyword().equals(keyword));
     }
 
     Optional<Directive> last(String keywordRegex) {
-        return block.reversed().stream().filter(inner -> inner.is(keywordRegex)).findFirst();
+        return block.reversed().stream().filter(child -> child.is(keywordRegex)).findFirst();
     }
 
     boolean has(String keyword) {
@@ -125,8 +125,8 @@ public final class Directive {
     void read(Runnable reader) {
         try {
             reader.run();
-        } catch (InvalidInput refusal) {
-            remarks.refused(refusal);
+        } catch (InvalidInput error) {
+            remarks.addError(error);
         } catch (Unsupported unsupported) {
             breaks(String.valueOf(unsupported.getMessage()));
         }
@@ -163,18 +163,18 @@ public final class Directive {
         remarks.ignored.add(this);
     }
 
-    InvalidInput refusal(String cause) {
+    InvalidInput invalid(String cause) {
         return new InvalidInput(line, cause);
     }
 
     InvalidInput unclosed() {
-        return refusal("the file ends before the '}' of this " + keyword());
+        return invalid("the file ends before the '}' of this " + keyword());
     }
 
     String excerpt() {
         String text = String.join(" ", words);
-        return text.codePointCount(0, text.length()) <= EXCERPT
+        return text.codePointCount(0, text.length()) <= EXCERPT_LENGTH
                 ? text
-                : text.substring(0, text.offsetByCodePoints(0, EXCERPT)) + "...";
+                : text.substring(0, text.offsetByCodePoints(0, EXCERPT_LENGTH)) + "...";
     }
 }

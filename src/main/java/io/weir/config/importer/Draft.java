@@ -74,8 +74,8 @@ final class Draft {
             });
         }
         groups.forEach((key, group) -> listenerGroups(group, key.routing())
-                .forEach(some -> services.add(
-                        new Service(origin, Forms.unique(name, serviceNames), some, key.routing(), options, lists))));
+                .forEach(subset -> services.add(
+                        new Service(origin, Forms.uniqueName(name, serviceNames), subset, key.routing(), options, lists))));
     }
 
     /**
@@ -98,12 +98,12 @@ final class Draft {
         IpAddress.Family family = listener.address().family();
         String clients = family == IpAddress.Family.V6 ? "IPv6" : "IPv4";
         String rule = "Weir sends " + clients + " clients only to " + clients + " servers";
-        boolean translates = routing.pools().stream()
+        boolean isFullNat = routing.pools().stream()
                 .allMatch(pool ->
                         ":full-nat".equals(options.getOrDefault("mode", pool.options.getOrDefault("mode", ""))));
         List<Pool> pools = routing.pools().stream()
                 .filter(pool -> !pool.options.containsKey("encapsulation"))
-                .filter(pool -> !translates || pool.mayServe(family))
+                .filter(pool -> !isFullNat || pool.mayServe(family))
                 .toList();
         if (pools.size() == routing.pools().size() && pools.stream().noneMatch(pool -> pool.mayServe(family))) {
             throw new Unsupported("in this mode " + rule + ", and there is none; name the servers' " + clients
@@ -113,8 +113,8 @@ final class Draft {
         Directive origin = listener.origin();
         if (!servers.stream().allMatch(server -> server.mayServe(family))) {
             String result = "the other servers get none of these clients; name their " + clients + " addresses too";
-            origin.differs(Effect.clientsOf(family), rule + (translates ? " if there are any" : "") + ", so " + result);
-        } else if (!translates
+            origin.differs(Effect.clientsOf(family), rule + (isFullNat ? " if there are any" : "") + ", so " + result);
+        } else if (!isFullNat
                 && family == IpAddress.Family.V6
                 && servers.stream().anyMatch(Server::isNamed)) {
             origin.differs(
@@ -130,16 +130,16 @@ final class Draft {
     private static Collection<List<ImportedListener>> listenerGroups(
             List<ImportedListener> listeners, Routing routing) {
         boolean mapsPorts = Pool.servers(routing.pools()).anyMatch(server -> server.portOffset != 0);
-        var byPlace = merged(
+        var byEndpoint = mergeBy(
                 listeners.stream().map(List::of).toList(),
-                some -> List.of(address(some), some.getFirst().ports()));
-        var byAddress = merged(byPlace, some -> {
-            Object ports = mapsPorts ? some.getFirst().ports() : "";
-            return List.of(address(some), setOf(some, ImportedListener::protocol), ports);
+                subset -> List.of(address(subset), subset.getFirst().ports()));
+        var byAddress = mergeBy(byEndpoint, subset -> {
+            Object ports = mapsPorts ? subset.getFirst().ports() : "";
+            return List.of(address(subset), setOf(subset, ImportedListener::protocol), ports);
         });
-        return merged(
+        return mergeBy(
                 byAddress,
-                some -> List.of(setOf(some, ImportedListener::ports), setOf(some, ImportedListener::protocol)));
+                subset -> List.of(setOf(subset, ImportedListener::ports), setOf(subset, ImportedListener::protocol)));
     }
 
     /** Maps :: to 0.0.0.0, so that the wildcard listeners of both families are grouped together. */
@@ -152,7 +152,7 @@ final class Draft {
         return listeners.stream().map(part).collect(Collectors.toSet());
     }
 
-    private static Collection<List<ImportedListener>> merged(
+    private static Collection<List<ImportedListener>> mergeBy(
             Collection<List<ImportedListener>> groups, Function<List<ImportedListener>, Object> key) {
         Map<Object, List<ImportedListener>> merged = new LinkedHashMap<>();
         groups.forEach(group ->
@@ -164,7 +164,7 @@ final class Draft {
     String command(Directive origin, String name, List<String> words) {
         origin.differs(
                 "the program runs as the user weir, without root privileges and with a read-only file system; test it that way, and change it if it needs more");
-        return Forms.string(commands.computeIfAbsent(words, _ -> Forms.unique(name, commandNames)));
+        return Forms.string(commands.computeIfAbsent(words, _ -> Forms.uniqueName(name, commandNames)));
     }
 
     void addTiming(Map<String, String> check, Directive origin, long intervalMs, long timeoutMs, int rise, int fall) {

@@ -83,13 +83,13 @@ final class Forms {
     }
 
     /** Converts a name to a valid Weir name that is not yet in {@code taken}. */
-    static String unique(String wanted, Map<String, Integer> taken) {
-        StringBuilder allowed = new StringBuilder();
-        wanted.chars()
+    static String uniqueName(String original, Map<String, Integer> taken) {
+        StringBuilder sanitized = new StringBuilder();
+        original.chars()
                 .limit(MAX_NAME)
-                .forEach(c -> allowed.append(
+                .forEach(c -> sanitized.append(
                         c < 128 && (Character.isLetterOrDigit(c) || c == '.' || c == '_') ? (char) c : '-'));
-        String base = allowed.isEmpty() ? "unnamed" : allowed.toString();
+        String base = sanitized.isEmpty() ? "unnamed" : sanitized.toString();
         String name = base;
         while (taken.putIfAbsent(name, 1) != null) {
             name = base + "-" + taken.merge(base, 1, Integer::sum);
@@ -97,7 +97,7 @@ final class Forms {
         return name;
     }
 
-    static String quoted(String word) {
+    static String shellQuote(String word) {
         return Patterns.matches(word, "[\\w./:=@%+,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

@@ -29,7 +29,7 @@ final class HaproxyCheck {
     private final Draft draft;
     private final List<Directive> rules = new ArrayList<>();
     /** The HAProxy option that selects the check type, such as httpchk. If there are several, the last one applies. */
-    private Optional<Directive> kind = Optional.empty();
+    private Optional<Directive> typeOption = Optional.empty();
 
     private Optional<Directive> connectRule = Optional.empty();
     /** Caches the health check settings that are the same for all servers. */
@@ -46,16 +46,16 @@ final class HaproxyCheck {
         rules.add(rule);
     }
 
-    boolean option(Directive line, String name, boolean isOn) {
+    boolean readOption(Directive line, String name, boolean isOn) {
         if (!Patterns.matches(name, "httpchk|smtpchk|ssl-hello-chk|(tcp|mysql|pgsql|redis|ldap|external)-check")) {
             return false;
         }
-        kind = Optional.of(line).filter(_ -> isOn);
+        typeOption = Optional.of(line).filter(_ -> isOn);
         return true;
     }
 
     /** Converts a server's check options to Weir's health check keys. Returns an empty map if it has no check. */
-    Map<String, String> of(Server server, Map<String, String> options, Map<String, Long> timeouts) {
+    Map<String, String> convert(Server server, Map<String, String> options, Map<String, Long> timeouts) {
         Directive line = server.origin;
         if (options.containsKey("track")) {
             line.breaks("a target cannot track the health of another; give it the same :health-check");
@@ -68,7 +68,7 @@ final class HaproxyCheck {
         }
         Map<String, String> keys = new LinkedHashMap<>(common);
         if (options.containsKey("check-ssl") || (options.containsKey("ssl") && !options.containsKey("port"))) {
-            withTls(keys);
+            enableTls(keys);
         }
         if (Patterns.matches(keys.getOrDefault("type", ""), ":https|:tls")) {
             Optional.ofNullable(options.get("check-sni"))
@@ -83,9 +83,9 @@ final class HaproxyCheck {
             keys.putIfAbsent("port", String.valueOf(line.port(options.get("port"))));
         }
         keys.remove("port", String.valueOf(server.port));
-        proxyHeader(server, options, keys);
+        setProxyHeader(server, options, keys);
         if (!options.getOrDefault("addr", server.host).equalsIgnoreCase(server.host)) {
-            line.breaks(Remarks.OWN_ADDRESS);
+            line.breaks(Remarks.NO_CHECK_ADDRESS);
         }
         long interval = HaproxyReader.millis(line, options.getOrDefault("inter", "2000"));
         int rise = line.number(options.getOrDefault("rise", "2"));
@@ -96,8 +96,8 @@ final class HaproxyCheck {
 
     /** Combines HAProxy's "timeout connect" and "timeout check" into Weir's single timeout for a whole health check. */
     private static long timeout(Map<String, String> keys, long interval, Map<String, Long> timeouts) {
-        Long answer = timeouts.get("check");
-        if (answer == null) {
+        Long checkMs = timeouts.get("check");
+        if (checkMs == null) {
             return interval;
         }
         boolean onlyConnects = ":tcp".equals(keys.get("type"))
@@ -105,45 +105,45 @@ final class HaproxyCheck {
         if (onlyConnects) {
             return Math.min(timeouts.getOrDefault("connect", interval), interval);
         }
-        long total = answer + timeouts.getOrDefault("connect", 0L);
-        return Math.max(answer, Math.min(total, Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
+        long total = checkMs + timeouts.getOrDefault("connect", 0L);
+        return Math.max(checkMs, Math.min(total, Math.min(interval, HealthCheck.MAX_TIMEOUT_MS)));
     }
 
     /**
      * Makes the imported check send a PROXY header exactly when HAProxy would. By default, Weir's check sends one if
      * client traffic to the checked port has one. :proxy-protocol is set only if this default might be wrong.
      */
-    private void proxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
+    private void setProxyHeader(Server server, Map<String, String> options, Map<String, String> keys) {
         boolean hasHeader = options.containsKey("send-proxy") || options.containsKey("send-proxy-v2");
-        boolean byServer = options.containsKey("check-send-proxy")
+        boolean serverSends = options.containsKey("check-send-proxy")
                 || (hasHeader && !options.containsKey("port") && !options.containsKey("addr"));
         boolean sends = connectRule
-                .map(rule -> rule.words.contains("send-proxy") || (byServer && rule.words.contains("default")))
-                .orElse(byServer);
+                .map(rule -> rule.words.contains("send-proxy") || (serverSends && rule.words.contains("default")))
+                .orElse(serverSends);
         boolean mayUseServedPort = !keys.containsKey("port") || server.port == 0;
         if (sends ? !hasHeader || keys.containsKey("port") : hasHeader && mayUseServedPort) {
             keys.put("proxy-protocol", String.valueOf(sends));
         }
     }
 
-    private static void withTls(Map<String, String> keys) {
+    private static void enableTls(Map<String, String> keys) {
         keys.computeIfPresent(
                 "type", (_, type) -> Map.of(":http", ":https", ":tcp", ":tls").getOrDefault(type, type));
     }
 
     private void convertRules() {
         common.put("type", ":tcp");
-        String name = kind.map(option -> option.word(1)).orElse("");
+        String name = typeOption.map(option -> option.word(1)).orElse("");
         String ruleKeyword = name.equals("httpchk") ? "http-check" : name;
-        List<Directive> own = rules.stream()
+        List<Directive> active = rules.stream()
                 .filter(rule ->
                         rule.keyword().equals(ruleKeyword) && !Patterns.matches(rule.wordOr(1, ""), "comment|path"))
                 .toList();
-        rules.stream().filter(rule -> !own.contains(rule)).forEach(Directive::ignore);
-        kind.ifPresent(option -> option.read(() -> {
+        rules.stream().filter(rule -> !active.contains(rule)).forEach(Directive::ignore);
+        typeOption.ifPresent(option -> option.read(() -> {
             switch (name) {
-                case "httpchk" -> http(option, own);
-                case "tcp-check" -> tcp(own);
+                case "httpchk" -> readHttp(option, active);
+                case "tcp-check" -> readTcp(active);
                 case "ssl-hello-chk" -> common.put("type", ":tls");
                 case "redis-check" -> common.put("type", ":redis");
                 case "smtpchk" -> common.put("type", ":smtp");
@@ -151,7 +151,7 @@ final class HaproxyCheck {
                     common.put("send", Forms.hex(LDAP_BIND));
                     common.put("expect", Forms.hex(LDAP_SUCCESS));
                 }
-                case "external-check" -> Directive.readEach(own, this::external);
+                case "external-check" -> Directive.readEach(active, this::readExternal);
                 default -> {
                     common.put("type", name.equals("mysql-check") ? ":mysql" : ":postgres");
                     if (option.wordOr(2, "").equals("user")) {
@@ -166,14 +166,14 @@ final class HaproxyCheck {
      * Converts an external-check. A shell wrapper passes HAProxy's arguments and main environment variables to the
      * program.
      */
-    private void external(Directive rule) {
+    private void readExternal(Directive rule) {
         String script =
                 "HAPROXY_SERVER_ADDR=$WEIR_ADDRESS HAPROXY_SERVER_PORT=$WEIR_PORT HAPROXY_PROXY_NAME=$WEIR_PROXY exec \"$0\" NOT_USED NOT_USED \"$WEIR_ADDRESS\" \"$WEIR_PORT\"";
         common.put("command", draft.command(rule, "external-check", List.of("/bin/sh", "-c", script, rule.word(2))));
         common.put("type", ":command");
     }
 
-    private void http(Directive option, List<Directive> own) {
+    private void readHttp(Directive option, List<Directive> active) {
         Map<String, String> headers = new LinkedHashMap<>();
         common.put("type", ":http");
         common.put(
@@ -188,14 +188,14 @@ final class HaproxyCheck {
                 .filter(parts -> parts.length == 2)
                 .forEach(parts -> headers.put(parts[0], parts[1].strip()));
         Set<String> seen = new HashSet<>();
-        Directive.readEach(own, rule -> {
+        Directive.readEach(active, rule -> {
             if (Patterns.matches(rule.word(1), "send|connect") && !seen.add(rule.word(1))) {
                 throw new Unsupported("Weir's checks make one request; for several, use :type :command");
             }
             switch (rule.word(1)) {
-                case "connect" -> connect(rule);
-                case "send" -> request(rule, headers);
-                case "expect" -> response(rule);
+                case "connect" -> readConnect(rule);
+                case "send" -> readSend(rule, headers);
+                case "expect" -> readExpect(rule);
                 case "disable-on-404" ->
                     rule.differs("a server that answers 404 counts as failed, so it also loses its persistent clients");
                 case "send-state" -> rule.ignore();
@@ -216,16 +216,16 @@ final class HaproxyCheck {
     }
 
     private static String path(String uri) {
-        return Forms.string("/" + Patterns.without(uri, "^(https?://[^/]*)?/?"));
+        return Forms.string("/" + Patterns.remove(uri, "^(https?://[^/]*)?/?"));
     }
 
-    private void connect(Directive rule) {
+    private void readConnect(Directive rule) {
         connectRule = Optional.of(rule);
         for (int i = 2; i < rule.words.size(); i++) {
             switch (rule.word(i)) {
                 case "port" -> common.put("port", String.valueOf(rule.port(rule.word(++i))));
                 case "sni" -> common.put("host", Forms.string(rule.word(++i)));
-                case "ssl" -> withTls(common);
+                case "ssl" -> enableTls(common);
                 case "comment", "alpn" -> i++;
                 case "default", "linger", "send-proxy" -> {}
                 default -> throw unsupportedOption(rule.word(i));
@@ -233,7 +233,7 @@ final class HaproxyCheck {
         }
     }
 
-    private void request(Directive rule, Map<String, String> headers) {
+    private void readSend(Directive rule, Map<String, String> headers) {
         for (int i = 2; i < rule.words.size(); i++) {
             switch (rule.word(i)) {
                 case "meth" -> common.put("method", Forms.string(rule.word(++i).toUpperCase(Locale.ROOT)));
@@ -253,17 +253,17 @@ final class HaproxyCheck {
     private record Expectation(String type, String pattern) {}
 
     private static Expectation expectation(Directive rule) {
-        int at = 2;
+        int index = 2;
         while (Patterns.matches(
-                rule.word(at), "min-recv|comment|(ok|error|tout)-status|on-(success|error)|status-code")) {
-            at += 2;
+                rule.word(index), "min-recv|comment|(ok|error|tout)-status|on-(success|error)|status-code")) {
+            index += 2;
         }
-        return rule.word(at).equals("!")
-                ? new Expectation("!" + rule.word(at + 1), rule.word(at + 2))
-                : new Expectation(rule.word(at), rule.word(at + 1));
+        return rule.word(index).equals("!")
+                ? new Expectation("!" + rule.word(index + 1), rule.word(index + 2))
+                : new Expectation(rule.word(index), rule.word(index + 1));
     }
 
-    private void response(Directive rule) {
+    private void readExpect(Directive rule) {
         Expectation expected = expectation(rule);
         String matchType = expected.type();
         String pattern = expected.pattern();
@@ -285,7 +285,7 @@ final class HaproxyCheck {
             Pattern pattern = Pattern.compile(regex);
             return code -> pattern.matcher(String.valueOf(code)).find();
         } catch (PatternSyntaxException invalid) {
-            throw rule.refusal("'" + regex + "' is not a valid regular expression");
+            throw rule.invalid("'" + regex + "' is not a valid regular expression");
         }
     }
 
@@ -303,17 +303,17 @@ final class HaproxyCheck {
         return Forms.ranges(ranges);
     }
 
-    private void tcp(List<Directive> own) {
+    private void readTcp(List<Directive> active) {
         List<Map<String, String>> steps = new ArrayList<>();
-        int second = IntStream.range(1, own.size())
-                .filter(i -> own.get(i).wordOr(1, "").equals("connect"))
+        int nextConnect = IntStream.range(1, active.size())
+                .filter(i -> active.get(i).wordOr(1, "").equals("connect"))
                 .findFirst()
-                .orElse(own.size());
-        own.subList(second, own.size())
+                .orElse(active.size());
+        active.subList(nextConnect, active.size())
                 .forEach(rule -> rule.breaks("Weir's checks make one connection; for several, use :type :command"));
-        Directive.readEach(own.subList(0, second), rule -> {
+        Directive.readEach(active.subList(0, nextConnect), rule -> {
             switch (rule.word(1)) {
-                case "connect" -> connect(rule);
+                case "connect" -> readConnect(rule);
                 case "send" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.payload(rule.word(2)))));
                 case "send-binary" -> steps.add(new LinkedHashMap<>(Map.of("send", Forms.hex(rule.word(2)))));
                 case "expect" -> {

@@ -23,7 +23,7 @@ final class HaproxyConditions {
 
     private final Draft draft;
     /** The ACL lines by name. An ACL is parsed only when a rule uses it, so that unused ACLs cause no warnings. */
-    private final Map<String, List<Directive>> declared = new HashMap<>();
+    private final Map<String, List<Directive>> acls = new HashMap<>();
 
     private final Map<String, Condition> parsed = new HashMap<>();
 
@@ -34,29 +34,29 @@ final class HaproxyConditions {
     /** Registers an ACL line. A rule may use an ACL that is defined below it, so register all ACLs first. */
     void declare(Directive acl) {
         acl.word(2); // throws if the ACL has no test
-        declared.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
+        acls.computeIfAbsent(acl.word(1), _ -> new ArrayList<>()).add(acl);
     }
 
     /** Parses the "if" or "unless" condition at word {@code start}. A rule without a condition always matches. */
-    Condition of(Directive rule, int start) {
+    Condition parse(Directive rule, int start) {
         if (start >= rule.words.size()) {
             return Condition.of(_ -> true);
         }
         if (!Patterns.matches(rule.word(start), "if|unless")) {
-            throw rule.refusal("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
+            throw rule.invalid("'if' or 'unless' is expected in place of '" + rule.word(start) + "'");
         }
         rule.word(start + 1); // throws if the condition is missing
         List<List<Condition>> alternatives = new ArrayList<>(List.of(new ArrayList<>()));
         boolean isNegated = false;
         for (int i = start + 1; i < rule.words.size(); i++) {
-            String word = Patterns.without(rule.word(i), "^!+");
+            String word = Patterns.remove(rule.word(i), "^!+");
             isNegated ^= (rule.word(i).length() - word.length()) % 2 == 1;
             if (word.equals("||") || word.equalsIgnoreCase("or")) {
                 alternatives.add(new ArrayList<>());
             } else if (!word.isEmpty()) {
                 int length = word.equals("{") ? rule.from(i).indexOf("}") : 0;
                 if (length < 0 || length == 1) {
-                    throw rule.refusal("'{' must be followed by a condition and '}'; put spaces around both braces");
+                    throw rule.invalid("'{' must be followed by a condition and '}'; put spaces around both braces");
                 }
                 Condition term = length == 0 ? named(rule, word) : test(rule, rule.words.subList(i + 1, i + length));
                 alternatives.getLast().add(isNegated ? term.negate() : term);
@@ -70,7 +70,7 @@ final class HaproxyConditions {
     }
 
     private Condition named(Directive rule, String name) {
-        List<Directive> lines = declared.get(name);
+        List<Directive> lines = acls.get(name);
         if (lines != null && lines.getFirst().line.number() < rule.line.number()) {
             return parsed.computeIfAbsent(
                     name,
@@ -84,13 +84,13 @@ final class HaproxyConditions {
             default ->
                 throw name.matches("HTTP.*|METH_.*|RDP_COOKIE|REQ_CONTENT")
                         ? unsupportedFetch(rule, name)
-                        : rule.refusal("there is no ACL '" + name + "' above");
+                        : rule.invalid("there is no ACL '" + name + "' above");
         };
     }
 
-    private static Unsupported unsupportedFetch(Directive origin, String what) {
-        String subject = what + " (line " + origin.line.number() + ")";
-        if (what.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")) {
+    private static Unsupported unsupportedFetch(Directive origin, String fetch) {
+        String subject = fetch + " (line " + origin.line.number() + ")";
+        if (fetch.matches("(src_|sc[0-9]?_|table_).*(rate|cur|cnt|gpc).*|[fb]e_(conn|sess_rate).*")) {
             return new Unsupported("Weir does not count " + subject
                     + "; :rate-limits in the settings limits each client's new connections");
         }
@@ -106,7 +106,7 @@ final class HaproxyConditions {
         for (int i = 1; i < words.size(); i++) {
             String word = words.get(i);
             if (Patterns.matches(word, "-[mfu]") && ++i == words.size()) {
-                throw origin.refusal("a value is missing after '" + word + "'");
+                throw origin.invalid("a value is missing after '" + word + "'");
             } else if (word.equals("-m")) {
                 method = words.get(i);
             } else if (word.equals("-f")) {
@@ -138,7 +138,7 @@ final class HaproxyConditions {
             return Condition.of(connection -> !connection.name().equals(Connection.NO_HELLO));
         }
         if (Patterns.matches(fetch, SERVER_NAME)) {
-            return names(origin, method, patterns);
+            return sniCondition(origin, method, patterns);
         }
         if (Patterns.matches(fetch, "always_(true|false)")) {
             return Condition.of(_ -> fetch.equals("always_true"));
@@ -146,7 +146,7 @@ final class HaproxyConditions {
         throw unsupportedFetch(origin, fetch);
     }
 
-    private Condition names(Directive origin, String method, List<String> patterns) {
+    private Condition sniCondition(Directive origin, String method, List<String> patterns) {
         List<Condition> names = new ArrayList<>();
         for (String text : patterns) {
             NamePattern pattern = switch (method) {
@@ -157,7 +157,7 @@ final class HaproxyConditions {
                     if (!Patterns.matches(method, "sub|dom") || !Patterns.matches(text, ".*\\w\\.\\w.*\\w")) {
                         throw unsupportedFetch(origin, "a part of that name");
                     }
-                    origin.differs(Effect.LONGER_NAMES, NamePattern.TAKEN_AS_END);
+                    origin.differs(Effect.LONGER_NAMES, NamePattern.TREATED_AS_SUFFIX);
                     yield NamePattern.suffix(text);
                 }
             };
@@ -185,7 +185,7 @@ final class HaproxyConditions {
 
     private List<String> patterns(Directive origin, String name) {
         Path path = InputFiles.resolveSibling(origin.line.file(), name, origin);
-        List<String> patterns = draft.files.named(path).stream()
+        List<String> patterns = draft.files.readReferenced(path).stream()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))
                 .toList();

@@ -26,7 +26,7 @@ final class HaproxyFile {
     private final Map<Directive, List<Directive>> effective = new LinkedHashMap<>();
 
     private final Map<String, Directive> backends = new LinkedHashMap<>();
-    private final Map<Directive, HaproxySection> read = new HashMap<>();
+    private final Map<Directive, HaproxySection> parsed = new HashMap<>();
 
     HaproxyFile(Draft draft) {
         this.draft = draft;
@@ -36,7 +36,7 @@ final class HaproxyFile {
         Map<String, List<Directive>> defaults = new HashMap<>();
         Directive.readEach(sections, section -> {
             switch (section.keyword()) {
-                case "global" -> Directive.readEach(section.block, this::global);
+                case "global" -> Directive.readEach(section.block, this::readGlobal);
                 case "defaults", "frontend", "backend", "listen" -> inherit(section, defaults);
                 case "resolvers" -> section.differs(Remarks.RESOLVERS);
                 case "peers" ->
@@ -51,7 +51,7 @@ final class HaproxyFile {
         List<Directive> services = new ArrayList<>();
         for (Directive section : effective.keySet()) {
             if (isStatistics(section, true)) {
-                ownPage(section);
+                skipBuiltInPage(section);
             } else {
                 services.add(section);
             }
@@ -60,11 +60,11 @@ final class HaproxyFile {
             section.read(() -> section(section).addService());
         }
         services.stream()
-                .filter(section -> !read.containsKey(section))
+                .filter(section -> !parsed.containsKey(section))
                 .forEach(section -> section.differs(Remarks.UNUSED));
     }
 
-    private void global(Directive directive) {
+    private void readGlobal(Directive directive) {
         if (directive.is("maxconn") && directive.number(1) > Settings.DEFAULT.maxConnections()) {
             int connections = Math.min(directive.number(1), Settings.MAX_CONNECTIONS);
             draft.settings.put("max-connections", String.valueOf(connections));
@@ -86,30 +86,30 @@ final class HaproxyFile {
         boolean isDefaults = section.is("defaults");
         int from = section.words.lastIndexOf("from");
         if (from > 0 && !defaults.containsKey(section.word(from + 1))) {
-            throw section.refusal("there are no defaults '" + section.word(from + 1) + "' above");
+            throw section.invalid("there are no defaults '" + section.word(from + 1) + "' above");
         }
-        List<Directive> all = new ArrayList<>();
+        List<Directive> lines = new ArrayList<>();
         if (from > 0 || !isDefaults) {
-            all.addAll(defaults.getOrDefault(from > 0 ? section.word(from + 1) : "", List.of()));
+            lines.addAll(defaults.getOrDefault(from > 0 ? section.word(from + 1) : "", List.of()));
         }
-        all.addAll(section.block);
+        lines.addAll(section.block);
         if (isDefaults) {
-            defaults.put("", all);
-            defaults.put(section.wordOr(1, ""), all);
+            defaults.put("", lines);
+            defaults.put(section.wordOr(1, ""), lines);
             return;
         }
         String name = section.word(1);
         if (!section.is("frontend") && backends.putIfAbsent(name, section) != null) {
-            throw section.refusal("there is another backend '" + name + "' above");
+            throw section.invalid("there is another backend '" + name + "' above");
         }
-        effective.put(section, all);
+        effective.put(section, lines);
     }
 
     /**
      * Skips a section that serves only HAProxy's built-in pages. Warns if it has a health page, which an external
      * monitor may need.
      */
-    private void ownPage(Directive section) {
+    private void skipBuiltInPage(Directive section) {
         if (!section.is("backend")) {
             section.affects(Effect.OWN_PAGE);
         }
@@ -126,11 +126,11 @@ final class HaproxyFile {
     }
 
     /** Whether a directive serves real traffic. HAProxy's built-in pages, such as statistics, do not count. */
-    private static boolean servesClients(Directive line, Set<String> ownPaths) {
+    private static boolean servesClients(Directive line, Set<String> statsPaths) {
         int action = line.is("http-request") ? 1 : 0;
         return switch (line.wordOr(action, "")) {
             case "server", "server-template", "dispatch" -> true;
-            case "redirect" -> !ownPaths.contains(line.wordOr(action + 2, ""));
+            case "redirect" -> !statsPaths.contains(line.wordOr(action + 2, ""));
             // Ignore "return status 4xx", because statistics sections use it to reject unknown paths.
             case "return" ->
                 !line.wordOr(2, "").equals("status") || !line.wordOr(3, "").startsWith("4");
@@ -140,38 +140,38 @@ final class HaproxyFile {
 
     /** Whether a section only serves HAProxy's own pages: statistics, metrics or a monitor page. */
     private boolean isStatistics(Directive section, boolean followsBackends) {
-        List<Directive> all = effective.getOrDefault(section, List.of());
-        Set<String> ownPaths = new HashSet<>(Set.of("/metrics", "/haproxy?stats"));
-        all.stream()
+        List<Directive> lines = effective.getOrDefault(section, List.of());
+        Set<String> statsPaths = new HashSet<>(Set.of("/metrics", "/haproxy?stats"));
+        lines.stream()
                 .filter(line -> line.is("stats") && line.wordOr(1, "").equals("uri"))
-                .forEach(line -> ownPaths.add(line.wordOr(2, "")));
-        if (section.block.stream().anyMatch(line -> servesClients(line, ownPaths))) {
+                .forEach(line -> statsPaths.add(line.wordOr(2, "")));
+        if (section.block.stream().anyMatch(line -> servesClients(line, statsPaths))) {
             return false;
         }
-        List<Directive> onward = followsBackends ? Directive.select(all, "(use|default)_backend") : List.of();
-        if (onward.isEmpty()) {
-            return all.stream()
+        List<Directive> backendRules = followsBackends ? Directive.select(lines, "(use|default)_backend") : List.of();
+        if (backendRules.isEmpty()) {
+            return lines.stream()
                     .anyMatch(line ->
                             line.is("stats") || line.words.contains("prometheus-exporter") || isHealthPage(line));
         }
-        return onward.stream()
+        return backendRules.stream()
                 .map(line -> backends.get(line.wordOr(1, "")))
                 .distinct()
                 .allMatch(backend -> backend != null && isStatistics(backend, false));
     }
 
     HaproxySection section(Directive section) {
-        return read.computeIfAbsent(
+        return parsed.computeIfAbsent(
                 section, _ -> new HaproxySection(draft, section, effective.getOrDefault(section, List.of()), this));
     }
 
-    Directive declared(Directive naming, String name) {
+    Directive backend(Directive rule, String name) {
         if (name.contains("%[")) {
             throw new Unsupported("the backend's name is computed; write a use_backend for each backend");
         }
         Directive backend = backends.get(name);
         if (backend == null) {
-            throw naming.refusal("there is no backend '" + name + "'");
+            throw rule.invalid("there is no backend '" + name + "'");
         }
         return backend;
     }

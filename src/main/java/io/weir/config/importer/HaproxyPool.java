@@ -50,20 +50,20 @@ final class HaproxyPool {
     }
 
     /** Converts a directive if it configures servers or balancing. Returns false for any other directive. */
-    boolean take(Directive line) {
+    boolean read(Directive line) {
         switch (line.keyword()) {
-            case "server" -> server(line, 2);
+            case "server" -> readServer(line, 2);
             case "server-template" -> {
                 line.differs("each address of the name is a target, however many there are");
-                server(line, 3);
+                readServer(line, 3);
             }
-            case "default-server" -> options(line, 1, defaults);
-            case "source" -> options(line, 0, defaults);
+            case "default-server" -> readOptions(line, 1, defaults);
+            case "source" -> readOptions(line, 0, defaults);
             case "balance" -> balance = Optional.of(line);
             case "retries" -> retries = line.number(1);
             case "redispatch", "redisp" -> redispatches = true;
             case "stick-table" -> stickTable = Optional.of(line);
-            case "stick" -> stick(line);
+            case "stick" -> readStick(line);
             case "http-check", "tcp-check", "external-check" -> check.add(line);
             default -> {
                 return false;
@@ -73,18 +73,18 @@ final class HaproxyPool {
     }
 
     /** Converts an "option" line if it affects servers or their checks. Returns false for any other option. */
-    boolean option(Directive line, String name, boolean isOn) {
+    boolean readOption(Directive line, String name, boolean isOn) {
         switch (name) {
             case "redispatch" -> redispatches = isOn && !line.wordOr(2, "").equals("0");
             case "allbackups" -> pool.options.compute("use-backups", (_, _) -> isOn ? ":all" : null);
             default -> {
-                return check.option(line, name, isOn);
+                return check.readOption(line, name, isOn);
             }
         }
         return true;
     }
 
-    private void stick(Directive line) {
+    private void readStick(Directive line) {
         if (Patterns.matches(line.word(2), "src(,ipmask\\([0-9,.]+\\))?")
                 && !line.words.contains("if")
                 && !line.words.contains("unless")) {
@@ -100,7 +100,7 @@ final class HaproxyPool {
         }
     }
 
-    private void options(Directive line, int first, Map<String, String> options) {
+    private void readOptions(Directive line, int first, Map<String, String> options) {
         for (int i = first; i < line.words.size(); i++) {
             String name = line.word(i);
             String value = WITH_VALUE.contains(name) ? line.word(++i) : "";
@@ -114,11 +114,11 @@ final class HaproxyPool {
                 HaproxyReader.millis(line, value);
             }
             options.put(name, value);
-            remark(line, name, value);
+            reportOption(line, name, value);
         }
     }
 
-    private void remark(Directive line, String option, String value) {
+    private void reportOption(Directive line, String option, String value) {
         switch (option) {
             case "fastinter", "downinter" -> line.differs("Weir checks at one interval, whatever the server's state");
             case "slowstart" -> draft.slowStart(line, HaproxyReader.millis(line, value));
@@ -140,15 +140,15 @@ final class HaproxyPool {
         }
     }
 
-    private void server(Directive line, int addressAt) {
+    private void readServer(Directive line, int addressIndex) {
         String name = line.word(1);
-        String place = Patterns.without(line.word(addressAt), "^(ipv|tcp)[46]?@");
-        if (Patterns.matches(place, "(/|\\w+@).*")) {
+        String address = Patterns.remove(line.word(addressIndex), "^(ipv|tcp)[46]?@");
+        if (Patterns.matches(address, "(/|\\w+@).*")) {
             throw new Unsupported("Weir sends to IP addresses, not to local sockets; let the server listen on a port");
         }
-        int colon = place.endsWith("]") ? -1 : place.lastIndexOf(':');
-        String host = colon < 0 ? place : place.substring(0, colon);
-        String port = colon < 0 ? "" : place.substring(colon + 1);
+        int colon = address.endsWith("]") ? -1 : address.lastIndexOf(':');
+        String host = colon < 0 ? address : address.substring(0, colon);
+        String port = colon < 0 ? "" : address.substring(colon + 1);
         if (Patterns.matches(host, "|\\*|0\\.0\\.0\\.0")) {
             throw new Unsupported("Weir needs the server's own address or a name with A or AAAA records; write one");
         }
@@ -161,7 +161,7 @@ final class HaproxyPool {
             server.port = line.port(port);
         }
         Map<String, String> options = new HashMap<>(defaults);
-        options(line, addressAt + 1, options);
+        readOptions(line, addressIndex + 1, options);
         server.weight = options.containsKey("disabled") && !line.words.contains("enabled")
                 ? 0
                 : line.number(options.getOrDefault("weight", "1"));
@@ -171,7 +171,7 @@ final class HaproxyPool {
             server.isOptional = true; // like HAProxy, start even if the SRV name does not resolve
             line.differs("Weir takes the records' weights unscaled, and uses all but the lowest priority as backups");
         } else if (server.isNamed()) {
-            initialAddress(server, options.getOrDefault("init-addr", "libc"));
+            readInitAddr(server, options.getOrDefault("init-addr", "libc"));
         }
         server.maxConnections = line.number(options.getOrDefault("maxconn", "0"));
         servers.put(server, options);
@@ -179,7 +179,7 @@ final class HaproxyPool {
         pool.servers.add(server);
     }
 
-    private void initialAddress(Server server, String methods) {
+    private void readInitAddr(Server server, String methods) {
         for (String method : methods.split(",", -1)) {
             server.isOptional |= !Patterns.matches(method, "last|libc");
             if (!Patterns.matches(method, "last|libc|none")) {
@@ -195,7 +195,7 @@ final class HaproxyPool {
     void finish(Map<String, Long> timeouts, boolean isHttp) {
         pool.options.put("mode", ":full-nat");
         servers.forEach(
-                (server, options) -> server.origin.read(() -> server.check = check.of(server, options, timeouts)));
+                (server, options) -> server.origin.read(() -> server.check = check.convert(server, options, timeouts)));
         setForAllServers("proxy-protocol", options -> {
             String v1 = options.containsKey("send-proxy") ? ":v1" : "";
             return options.containsKey("send-proxy-v2") ? ":v2" : v1;
@@ -217,8 +217,8 @@ final class HaproxyPool {
         }
         if (pool.servers.size() > 1 || pool.servers.stream().anyMatch(Server::isNamed)) {
             pool.options.put("algorithm", ":round-robin");
-            balance.ifPresent(line -> line.read(() -> balance(line, isHttp)));
-            stickRule.ifPresent(line -> line.read(() -> persistence(line)));
+            balance.ifPresent(line -> line.read(() -> readBalance(line, isHttp)));
+            stickRule.ifPresent(line -> line.read(() -> readPersistence(line)));
             if (redispatches && retries > 0) {
                 pool.options.put("retries", String.valueOf(Math.min(retries, ProxyOption.MAX_RETRIES)));
             }
@@ -245,7 +245,7 @@ final class HaproxyPool {
         }
     }
 
-    private void balance(Directive line, boolean isHttp) {
+    private void readBalance(Directive line, boolean isHttp) {
         String algorithm = line.wordOr(1, "roundrobin").replaceFirst("\\(.*", "");
         switch (algorithm.equals("hash") && line.word(2).equals("src") ? "source" : algorithm) {
             case "roundrobin", "static-rr" -> {}
@@ -253,7 +253,7 @@ final class HaproxyPool {
             case "random" -> pool.options.put("algorithm", ":maglev");
             case "source" -> pool.hashClientAddress();
             case "first" -> {
-                pool.chain();
+                pool.markRestAsBackups();
                 if (pool.servers.getFirst().maxConnections > 0) {
                     throw new Unsupported(
                             "the next server takes over when one has failed, not when it is full; choose :least-connections instead of the backups");
@@ -268,11 +268,11 @@ final class HaproxyPool {
                 throw new Unsupported(
                         "Weir does not read the RDP cookie; set :session-persistence {:timeout-sec 28800} to keep each client's address with its server");
             case "hash" -> throw new Unsupported(Remarks.ONLY_CLIENT_HASH);
-            default -> throw line.refusal("'" + algorithm + "' is no algorithm");
+            default -> throw line.invalid("'" + algorithm + "' is no algorithm");
         }
     }
 
-    private void persistence(Directive rule) {
+    private void readPersistence(Directive rule) {
         Optional<Long> expiry =
                 stickTable.flatMap(line -> line.valueOf("expire").map(time -> HaproxyReader.millis(line, time)));
         Map<String, String> keys = new LinkedHashMap<>();
@@ -287,7 +287,7 @@ final class HaproxyPool {
             keys.put("prefix-v4", String.valueOf(length));
         }
         String group = rule.valueOf("table").orElse(pool.origin.word(1));
-        keys.put("group", Forms.string(Forms.unique(group, new HashMap<>())));
+        keys.put("group", Forms.string(Forms.uniqueName(group, new HashMap<>())));
         pool.options.put("session-persistence", Forms.map(keys));
     }
 

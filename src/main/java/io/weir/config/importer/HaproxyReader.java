@@ -31,7 +31,7 @@ final class HaproxyReader {
     private static final Pattern PREDICATE =
             Pattern.compile("(?<not>!?)\\s*(?<name>\\w+)(?:\\((?<arguments>[^()]*)\\))?");
     /** An unset environment variable is tolerated in these directives, because the import ignores them. */
-    private static final Set<String> WITHOUT_EFFECT =
+    private static final Set<String> IGNORED =
             Patterns.keywords("log log-format stats user group chroot pidfile description node");
 
     private static final Map<String, Integer> ADDRESS_INDEX =
@@ -47,7 +47,7 @@ final class HaproxyReader {
 
     private final Draft draft;
     private final Function<String, Optional<String>> environment;
-    private final Map<String, String> assigned = new HashMap<>();
+    private final Map<String, String> variables = new HashMap<>();
     private final Deque<Branch> branches = new ArrayDeque<>();
     private final List<String> unset = new ArrayList<>();
 
@@ -64,12 +64,12 @@ final class HaproxyReader {
                 draft.files.countDirective(line);
             }
             try {
-                List<String> words = words(line, lines.get(i));
+                List<String> words = tokenize(line, lines.get(i));
                 if (!words.isEmpty()) {
-                    take(new Directive(draft.remarks, line, words), sections);
+                    add(new Directive(draft.remarks, line, words), sections);
                 }
-            } catch (InvalidInput refusal) {
-                draft.remarks.refused(refusal);
+            } catch (InvalidInput error) {
+                draft.remarks.addError(error);
             }
         }
         if (!branches.isEmpty()) {
@@ -78,7 +78,7 @@ final class HaproxyReader {
         return sections;
     }
 
-    private void take(Directive directive, List<Directive> sections) {
+    private void add(Directive directive, List<Directive> sections) {
         if (directive.is("\\.(if|elif|else|endif)")) {
             branch(directive);
         } else if (branches.contains(Branch.NOT_YET)
@@ -86,50 +86,50 @@ final class HaproxyReader {
                 || directive.is("\\.(diag|notice|warning)")) {
             directive.ignore();
         } else if (directive.keyword().equals(".alert")) {
-            throw directive.refusal("the file raises an alert: " + String.join(" ", directive.from(1)));
+            throw directive.invalid("the file raises an alert: " + String.join(" ", directive.from(1)));
         } else if (SECTIONS.contains(directive.keyword())) {
             sections.add(directive);
         } else if (sections.isEmpty()) {
-            throw directive.refusal("'" + directive.keyword() + "' comes before the first section");
-        } else if (!unset.isEmpty() && !WITHOUT_EFFECT.contains(directive.keyword())) {
+            throw directive.invalid("'" + directive.keyword() + "' comes before the first section");
+        } else if (!unset.isEmpty() && !IGNORED.contains(directive.keyword())) {
             directive.breaks("it is left out, because the variable " + unset.getFirst()
                     + " is not set; set it as for HAProxy, and import again");
         } else if (directive.is("setenv")
                 || (directive.is("presetenv") && value(directive.word(1)).isEmpty())) {
-            assigned.put(directive.word(1), directive.word(2));
+            variables.put(directive.word(1), directive.word(2));
         } else {
             sections.getLast().block.add(directive);
         }
     }
 
     private Optional<String> value(String variable) {
-        return Optional.ofNullable(assigned.get(variable)).or(() -> environment.apply(variable));
+        return Optional.ofNullable(variables.get(variable)).or(() -> environment.apply(variable));
     }
 
     private void branch(Directive directive) {
         if (!directive.keyword().equals(".if") && branches.isEmpty()) {
-            throw directive.refusal(directive.keyword() + " has no .if");
+            throw directive.invalid(directive.keyword() + " has no .if");
         }
-        Branch before = directive.keyword().equals(".if") ? Branch.NOT_YET : branches.pop();
+        Branch previous = directive.keyword().equals(".if") ? Branch.NOT_YET : branches.pop();
         if (!directive.is("\\.endif")) {
-            boolean isTaken = before == Branch.NOT_YET && (directive.is("\\.else") || holds(directive));
-            Branch otherwise = before == Branch.NOT_YET ? Branch.NOT_YET : Branch.SKIPPED;
+            boolean isTaken = previous == Branch.NOT_YET && (directive.is("\\.else") || evaluate(directive));
+            Branch otherwise = previous == Branch.NOT_YET ? Branch.NOT_YET : Branch.SKIPPED;
             branches.push(isTaken ? Branch.TAKEN : otherwise);
         }
     }
 
-    private boolean holds(Directive condition) {
+    private boolean evaluate(Directive condition) {
         return Stream.of(String.join(" ", condition.from(1)).split("\\|\\|"))
-                .anyMatch(all -> Stream.of(all.split("&&")).allMatch(term -> holds(condition, term.strip())));
+                .anyMatch(clause -> Stream.of(clause.split("&&")).allMatch(term -> evaluate(condition, term.strip())));
     }
 
-    private boolean holds(Directive condition, String term) {
+    private boolean evaluate(Directive condition, String term) {
         Matcher parts = PREDICATE.matcher(term);
         String name = parts.matches() ? parts.group("name") : term;
         String[] arguments = parts.matches()
                 ? (Objects.toString(parts.group("arguments"), "") + ",").split(",", -1)
                 : new String[] {"", ""};
-        boolean holds = switch (name) {
+        boolean isTrue = switch (name) {
             case "defined" -> {
                 if (value(arguments[0]).isEmpty()) {
                     unset.add(arguments[0]);
@@ -153,18 +153,18 @@ final class HaproxyReader {
         } else if (name.matches("version_.*|feature")) {
             condition.differs("this condition is evaluated as in the newest HAProxy with all features");
         }
-        return holds != term.startsWith("!");
+        return isTrue != term.startsWith("!");
     }
 
-    private List<String> words(Line line, String text) {
+    private List<String> tokenize(Line line, String text) {
         unset.clear();
         List<String> words = new ArrayList<>();
         StringBuilder word = new StringBuilder();
         boolean isInWord = false;
         char quote = 0;
-        int at = 0;
-        while (at < text.length() && (quote != 0 || text.charAt(at) != '#')) {
-            char next = text.charAt(at++);
+        int pos = 0;
+        while (pos < text.length() && (quote != 0 || text.charAt(pos) != '#')) {
+            char next = text.charAt(pos++);
             if (quote == 0 && (next == ' ' || next == '\t')) {
                 if (isInWord) {
                     words.add(word.toString());
@@ -173,9 +173,9 @@ final class HaproxyReader {
             } else if (next == quote || (quote == 0 && (next == '"' || next == '\''))) {
                 quote = quote == 0 ? next : 0;
             } else if (next == '\\' && quote != '\'') {
-                at = escape(text, at, word);
+                pos = unescape(text, pos, word);
             } else if (next == '$' && (quote == '"' || (quote == 0 && isAddress(words)))) {
-                at = variable(text, at - 1, word, words);
+                pos = expandVariable(text, pos - 1, word, words);
             } else {
                 word.append(next);
             }
@@ -191,29 +191,29 @@ final class HaproxyReader {
     }
 
     /** Whether the next word is an address. HAProxy expands environment variables in addresses even without quotes. */
-    private static boolean isAddress(List<String> before) {
-        return !before.isEmpty() && before.size() == ADDRESS_INDEX.getOrDefault(before.getFirst(), 0);
+    private static boolean isAddress(List<String> words) {
+        return !words.isEmpty() && words.size() == ADDRESS_INDEX.getOrDefault(words.getFirst(), 0);
     }
 
-    private static int escape(String text, int at, StringBuilder word) {
-        int known = at < text.length() ? " #\\'\"$rnt".indexOf(text.charAt(at)) : -1;
-        if (known >= 0) {
-            word.append(" #\\'\"$\r\n\t".charAt(known));
-            return at + 1;
+    private static int unescape(String text, int pos, StringBuilder word) {
+        int index = pos < text.length() ? " #\\'\"$rnt".indexOf(text.charAt(pos)) : -1;
+        if (index >= 0) {
+            word.append(" #\\'\"$\r\n\t".charAt(index));
+            return pos + 1;
         }
-        if (at + 3 <= text.length() && text.substring(at, at + 3).matches("x\\p{XDigit}{2}")) {
-            word.append((char) HexFormat.fromHexDigits(text, at + 1, at + 3));
-            return at + 3;
+        if (pos + 3 <= text.length() && text.substring(pos, pos + 3).matches("x\\p{XDigit}{2}")) {
+            word.append((char) HexFormat.fromHexDigits(text, pos + 1, pos + 3));
+            return pos + 3;
         }
         word.append('\\');
-        return at;
+        return pos;
     }
 
-    private int variable(String text, int at, StringBuilder word, List<String> words) {
-        Matcher variable = VARIABLE.matcher(text).region(at, text.length());
+    private int expandVariable(String text, int pos, StringBuilder word, List<String> words) {
+        Matcher variable = VARIABLE.matcher(text).region(pos, text.length());
         if (!variable.lookingAt()) {
             word.append('$');
-            return at + 1;
+            return pos + 1;
         }
         String name = Objects.requireNonNullElse(variable.group("bare"), variable.group("name"));
         Optional<String> value = value(name).or(() -> Optional.ofNullable(variable.group("fallback")));
@@ -235,10 +235,10 @@ final class HaproxyReader {
 
     /** In HAProxy, a time without a unit is in milliseconds. */
     static long millis(Directive origin, String time) {
-        String unit = Patterns.without(time, "^[0-9]{1,12}");
+        String unit = Patterns.remove(time, "^[0-9]{1,12}");
         Integer factor = MILLIS_PER_UNIT.get(unit);
         if ((factor == null && !unit.equals("us")) || unit.equals(time)) {
-            throw origin.refusal("'" + time + "' is not a valid time; the units are us, ms, s, m, h and d");
+            throw origin.invalid("'" + time + "' is not a valid time; the units are us, ms, s, m, h and d");
         }
         long number = Long.parseLong(time.substring(0, time.length() - unit.length()));
         return factor == null ? Math.ceilDiv(number, 1000) : number * factor;

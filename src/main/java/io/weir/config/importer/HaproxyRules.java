@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 final class HaproxyRules {
 
     /** The accept and reject rules by HAProxy phase, such as "connection". In each phase, the first match wins. */
-    private final Map<String, RuleList<Boolean>> refusals = new LinkedHashMap<>();
+    private final Map<String, RuleList<Boolean>> accessRules = new LinkedHashMap<>();
 
     private final RuleList<Directive> backends = new RuleList<>();
     private final RuleList<String> servers = new RuleList<>();
@@ -34,16 +34,16 @@ final class HaproxyRules {
     }
 
     /** Converts a directive if it is an access or routing rule. Returns false for any other directive. */
-    boolean take(Directive line, boolean isHttp) {
+    boolean read(Directive line, boolean isHttp) {
         switch (line.keyword()) {
             case "acl" -> {}
-            case "default_backend" -> defaultBackend = Optional.of(file.declared(line, line.word(1)));
+            case "default_backend" -> defaultBackend = Optional.of(file.backend(line, line.word(1)));
             case "use_backend" -> {
-                Directive backend = file.declared(line, line.word(1));
-                backends.add(conditions.of(line, 2), backend);
+                Directive backend = file.backend(line, line.word(1));
+                backends.add(conditions.parse(line, 2), backend);
             }
             case "use-server" -> {
-                servers.add(conditions.of(line, 2), line.word(1));
+                servers.add(conditions.parse(line, 2), line.word(1));
                 line.differs(
                         Effect.SERVER_DOWN,
                         "while this server is down, its clients are refused and not balanced; give its route a :backup if you want that");
@@ -73,11 +73,11 @@ final class HaproxyRules {
             return;
         }
         if (!Patterns.matches(line.word(1), "connection|session|content")) {
-            throw line.refusal("tcp-request is followed by connection, session, content or inspect-delay");
+            throw line.invalid("tcp-request is followed by connection, session, content or inspect-delay");
         }
         String action = line.word(2);
         if (Patterns.matches(action, "accept|reject|silent-drop")) {
-            access(line.word(1), line, 3, !action.equals("accept"));
+            addAccessRule(line.word(1), line, 3, !action.equals("accept"));
         } else if (Patterns.matches(action, "track-sc.*|capture|set-var.*|set-log-level|sc-.*")) {
             // Safe to ignore: these actions only store values, and a rule that reads the values gets its own warning.
             line.ignore();
@@ -95,25 +95,25 @@ final class HaproxyRules {
                     "HAProxy ignores this in mode tcp, though it is meant to keep clients out; write :allow or :deny, or remove it");
         } else if (Patterns.matches(action, "allow|deny|reject|tarpit|silent-drop")) {
             int condition = Math.max(line.words.indexOf("if"), line.words.indexOf("unless"));
-            access("http", line, condition < 0 ? line.words.size() : condition, !action.equals("allow"));
+            addAccessRule("http", line, condition < 0 ? line.words.size() : condition, !action.equals("allow"));
         } else {
             throw new Unsupported(Remarks.NO_HTTP);
         }
     }
 
-    private void access(String phase, Directive line, int condition, boolean refuses) {
-        Map<Directive, String> before = unconvertedAccepts.computeIfAbsent(phase, _ -> new LinkedHashMap<>());
-        if (refuses) {
-            before.forEach(Directive::breaks);
-            before.clear();
+    private void addAccessRule(String phase, Directive line, int condition, boolean rejects) {
+        Map<Directive, String> pending = unconvertedAccepts.computeIfAbsent(phase, _ -> new LinkedHashMap<>());
+        if (rejects) {
+            pending.forEach(Directive::breaks);
+            pending.clear();
         }
         try {
-            refusals.computeIfAbsent(phase, _ -> new RuleList<>()).add(conditions.of(line, condition), refuses);
+            accessRules.computeIfAbsent(phase, _ -> new RuleList<>()).add(conditions.parse(line, condition), rejects);
         } catch (Unsupported unsupported) {
-            if (refuses) {
+            if (rejects) {
                 throw unsupported;
             }
-            before.put(line, String.valueOf(unsupported.getMessage()));
+            pending.put(line, String.valueOf(unsupported.getMessage()));
         }
     }
 
@@ -122,17 +122,17 @@ final class HaproxyRules {
         unconvertedAccepts.values().forEach(accepts -> accepts.keySet().forEach(Directive::ignore));
     }
 
-    boolean refuses(Connection connection) {
-        return refusals.values().stream()
-                .anyMatch(phase -> phase.first(connection).orElse(false));
+    boolean rejects(Connection connection) {
+        return accessRules.values().stream()
+                .anyMatch(phase -> phase.firstMatch(connection).orElse(false));
     }
 
     Optional<Directive> backendOf(Connection connection) {
-        return backends.first(connection).or(() -> defaultBackend);
+        return backends.firstMatch(connection).or(() -> defaultBackend);
     }
 
     Optional<String> serverOf(Connection connection) {
-        return servers.first(connection);
+        return servers.firstMatch(connection);
     }
 
     Stream<Directive> backends() {

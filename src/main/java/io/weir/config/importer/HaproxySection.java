@@ -34,7 +34,7 @@ final class HaproxySection {
             | redirect | unique-id-header | monitor(-uri|-net)? | (force|ignore)-persist | use-fcgi-app | retry-on
             | forwardfor | forwarded | originalto | checkcache | http_proxy""";
     private static final String LOCAL_SOCKET = "(/|(unix|uxst|uxdg|abnsz?|fd|sockpair)@).*";
-    private static final long NEVER = Long.MAX_VALUE;
+    private static final long NO_TIMEOUT = Long.MAX_VALUE;
 
     private final Draft draft;
     private final Directive section;
@@ -60,10 +60,10 @@ final class HaproxySection {
         Directive.select(directives, "mode")
                 .forEach(mode -> isHttp = mode.wordOr(1, "").equals("http"));
         if (section.words.size() > 2 && section.word(2).contains(":")) {
-            section.read(() -> bind(section, 2));
+            section.read(() -> readBind(section, 2));
         }
         Directive.readEach(Directive.select(directives, "acl"), rules.conditions::declare);
-        Directive.readEach(directives, this::take);
+        Directive.readEach(directives, this::read);
         rules.finish();
         httpOptions.values().forEach(this::reportHttp);
         if (!section.is("frontend")) {
@@ -71,9 +71,9 @@ final class HaproxySection {
         }
     }
 
-    private void take(Directive line) {
+    private void read(Directive line) {
         if (section.is("frontend") && line.is("server(-template)?")) {
-            throw line.refusal("a frontend has no servers; move this line to a backend, or make the section a listen");
+            throw line.invalid("a frontend has no servers; move this line to a backend, or make the section a listen");
         }
         if (section.is("backend") && line.is("bind|(use|default)_backend")) {
             if (section.block.contains(line)) { // warn only if the line is not inherited from "defaults"
@@ -82,20 +82,20 @@ final class HaproxySection {
             return;
         }
         switch (line.keyword()) {
-            case "bind" -> bind(line, 1);
-            case "mode" -> mode(line);
-            case "option" -> option(line, line.word(1), true);
+            case "bind" -> readBind(line, 1);
+            case "mode" -> readMode(line);
+            case "option" -> readOption(line, line.word(1), true);
             case "no", "default" -> {
                 if (line.word(1).equals("option")) {
-                    option(line, line.word(2), false);
+                    readOption(line, line.word(2), false);
                 } else if (line.word(1).equals("log")) {
                     line.ignore();
                 } else {
                     line.reportUnknown();
                 }
             }
-            case "timeout" -> timeout(line, line.word(1), line.word(2));
-            case "clitimeout", "srvtimeout", "contimeout" -> timeout(line, line.keyword(), line.word(1));
+            case "timeout" -> readTimeout(line, line.word(1), line.word(2));
+            case "clitimeout", "srvtimeout", "contimeout" -> readTimeout(line, line.keyword(), line.word(1));
             case "maxconn" -> maxconnLine = Optional.of(line);
             case "disabled" -> isDisabled = true;
             case "rate-limit" ->
@@ -107,16 +107,16 @@ final class HaproxySection {
                     line.ignore();
                 } else if (line.is(HTTP_KEYWORDS)) {
                     reportHttp(line);
-                } else if (!rules.take(line, isHttp) && !pool.take(line)) {
+                } else if (!rules.read(line, isHttp) && !pool.read(line)) {
                     line.reportUnknown();
                 }
             }
         }
     }
 
-    private void mode(Directive line) {
+    private void readMode(Directive line) {
         if (!line.word(1).matches("tcp|http|health|log|spop")) {
-            throw line.refusal("'" + line.word(1) + "' is no mode");
+            throw line.invalid("'" + line.word(1) + "' is no mode");
         }
         modeLine = Optional.of(line);
     }
@@ -133,22 +133,22 @@ final class HaproxySection {
         }
     }
 
-    private void option(Directive line, String name, boolean isOn) {
+    private void readOption(Directive line, String name, boolean isOn) {
         if (Patterns.matches(name, HTTP_KEYWORDS)) {
             httpOptions.compute(name, (_, _) -> isOn ? line : null);
         } else if (IGNORED_OPTIONS.contains(name)) {
             line.ignore();
-        } else if (!pool.option(line, name, isOn) && isOn) {
+        } else if (!pool.readOption(line, name, isOn) && isOn) {
             line.reportUnknown();
         }
     }
 
-    private void timeout(Directive line, String written, String time) {
+    private void readTimeout(Directive line, String keyword, String time) {
         String name = Map.of("clitimeout", "client", "srvtimeout", "server", "contimeout", "connect")
-                .getOrDefault(written, written);
+                .getOrDefault(keyword, keyword);
         if (!name.matches(
                 "client(-fin|-hs)?|server(-fin)?|tunnel|connect|check|queue|tarpit|http-request|http-keep-alive")) {
-            throw line.refusal("there is no timeout '" + name + "'");
+            throw line.invalid("there is no timeout '" + name + "'");
         }
         timeouts.put(name, HaproxyReader.millis(line, time));
         if (!name.matches("client|server|tunnel|check")) {
@@ -156,7 +156,7 @@ final class HaproxySection {
         }
     }
 
-    private void bind(Directive line, int first) {
+    private void readBind(Directive line, int first) {
         String device = "";
         boolean isDual = true; // by default, Linux lets an IPv6 socket accept IPv4 too (bindv6only = 0)
         for (int i = first + 1; i < line.words.size(); i++) {
@@ -178,26 +178,26 @@ final class HaproxySection {
                 }
             }
         }
-        for (String place : line.word(first).split(",", -1)) {
-            int colon = place.lastIndexOf(':');
-            if (Patterns.matches(place, LOCAL_SOCKET) || place.startsWith("quic")) {
+        for (String socket : line.word(first).split(",", -1)) {
+            int colon = socket.lastIndexOf(':');
+            if (Patterns.matches(socket, LOCAL_SOCKET) || socket.startsWith("quic")) {
                 line.breaks(
                         "Weir listens on TCP and UDP ports, and does not terminate connections; leave this listener where it is");
             } else if (colon < 0) {
-                throw line.refusal("'" + place + "' has no port");
+                throw line.invalid("'" + socket + "' has no port");
             } else {
-                String host = place.substring(0, colon).replaceFirst("^(ipv|tcp)[46]?@", "");
-                IpAddress address = host.isEmpty() && place.matches("(ipv|tcp)6@.*")
+                String host = socket.substring(0, colon).replaceFirst("^(ipv|tcp)[46]?@", "");
+                IpAddress address = host.isEmpty() && socket.matches("(ipv|tcp)6@.*")
                         ? ImportedListener.ANY_V6
                         : ImportedListener.address(line, host);
-                PortRange ports = line.ports(place.substring(colon + 1));
+                PortRange ports = line.ports(socket.substring(colon + 1));
                 listeners.addAll(new ImportedListener(line, address, ports, Protocol.TCP, device).perFamily(isDual));
             }
         }
     }
 
     private Optional<Pool> poolOf(Connection connection) {
-        return isDisabled || rules.refuses(connection)
+        return isDisabled || rules.rejects(connection)
                 ? Optional.empty()
                 : Optional.of(pool.select(rules.serverOf(connection)));
     }
@@ -209,7 +209,7 @@ final class HaproxySection {
             return;
         }
         Map<Directive, HaproxySection> backends = new HashMap<>();
-        rules.backends().forEach(declared -> backends.put(declared, file.section(declared)));
+        rules.backends().forEach(backend -> backends.put(backend, file.section(backend)));
         MatchKeys matchKeys = new MatchKeys();
         List<HaproxySection> parts =
                 Stream.concat(Stream.of(this), backends.values().stream()).toList();
@@ -225,10 +225,10 @@ final class HaproxySection {
         maxconnLine.ifPresent(
                 line -> line.differs(
                         "Weir limits the connections of each server, not of a listener; give the targets :max-connections if they need it"));
-        Routing.Rules all = connection -> rules.refuses(connection)
+        Routing.Rules router = connection -> rules.rejects(connection)
                 ? Optional.empty()
                 : rules.backendOf(connection).map(backends::get).orElse(this).poolOf(connection);
-        Function<ImportedListener, Routing> routings = listener -> Routing.of(listener, matchKeys, all, section);
+        Function<ImportedListener, Routing> routings = listener -> Routing.of(listener, matchKeys, router, section);
         draft.add(section, section.word(1), listeners, routings, options, matchKeys.files);
     }
 
@@ -239,8 +239,8 @@ final class HaproxySection {
     private void putIdleTimeout(List<HaproxySection> parts) {
         TreeSet<Long> times = new TreeSet<>();
         parts.stream().filter(part -> !part.section.is("frontend")).forEach(part -> times.add(idleMillis(part)));
-        Optional.ofNullable(times.lower(NEVER)).ifPresent(longest -> options.putAll(Draft.idleTimeout(longest)));
-        if (times.contains(NEVER)) {
+        Optional.ofNullable(times.lower(NO_TIMEOUT)).ifPresent(longest -> options.putAll(Draft.idleTimeout(longest)));
+        if (times.contains(NO_TIMEOUT)) {
             options.remove("on-idle");
         }
     }
@@ -250,8 +250,8 @@ final class HaproxySection {
      * a request. Weir does not parse HTTP and cannot tell the stages apart, so it takes the longest timeout.
      */
     private long idleMillis(HaproxySection backend) {
-        long client = timeoutMillisOr("client", NEVER);
-        long server = backend.timeoutMillisOr("server", NEVER);
+        long client = timeoutMillisOr("client", NO_TIMEOUT);
+        long server = backend.timeoutMillisOr("server", NO_TIMEOUT);
         if (isHttp || backend.isHttp) {
             long keepAlive =
                     Math.max(timeoutMillisOr("http-keep-alive", 0), backend.timeoutMillisOr("http-keep-alive", 0));
@@ -261,8 +261,8 @@ final class HaproxySection {
     }
 
     /** HAProxy treats a timeout of 0 as unset. */
-    private long timeoutMillisOr(String name, long otherwise) {
+    private long timeoutMillisOr(String name, long fallback) {
         long millis = timeouts.getOrDefault(name, 0L);
-        return millis > 0 ? millis : otherwise;
+        return millis > 0 ? millis : fallback;
     }
 }

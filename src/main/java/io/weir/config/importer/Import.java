@@ -80,7 +80,7 @@ public final class Import {
      */
     public record VrrpFile(String text, Optional<String> notifyFifo, List<IpAddress> addresses, List<String> notes) {}
 
-    private static final int MAX_LINES_NAMED = 12;
+    private static final int MAX_LINE_REFS = 12;
 
     private static final String UNKNOWN_FORMAT =
             "this does not look like a keepalived, HAProxy or nginx file; if it is one, specify the format with --from";
@@ -97,30 +97,30 @@ public final class Import {
         this.keepalived = keepalived;
     }
 
-    public static Import of(Path file, Optional<Dialect> named, Host host) throws UnreadableException {
+    public static Import of(Path file, Optional<Dialect> format, Host host) throws UnreadableException {
         Draft draft = new Draft();
         try {
             List<String> lines = draft.files.lines(file);
-            Dialect dialect = named.or(() -> Dialect.of(lines))
+            Dialect dialect = format.or(() -> Dialect.of(lines))
                     .orElseThrow(() -> new InvalidInput(new Line(file, 1), UNKNOWN_FORMAT));
             Optional<VrrpFile> keepalived = read(dialect, file, lines, host, draft);
-            if (draft.remarks.refusals.isEmpty()) {
+            if (draft.remarks.errors.isEmpty()) {
                 if (draft.services.isEmpty() && !draft.remarks.anyBreaks()) {
-                    Directive whole = draft.remarks.about(new Line(file, 1), "the whole file");
-                    whole.breaks(
+                    Directive wholeFile = draft.remarks.dummy(new Line(file, 1), "the whole file");
+                    wholeFile.breaks(
                             "the file has no TCP or UDP service, so Weir would serve nothing; import the file that defines the services");
                 }
                 ImportedText text = new ImportedText(draft, file);
-                text.leaveOutRefused(host.check());
+                text.disableInvalid(host.check());
                 return new Import(dialect, draft, text, keepalived);
             }
-        } catch (InvalidInput refusal) {
-            draft.remarks.refused(refusal);
+        } catch (InvalidInput error) {
+            draft.remarks.addError(error);
         } catch (IOException unreadable) {
             throw new UnreadableException(
                     List.of(file + " " + InputFiles.reason(unreadable) + "; name the balancer's main file"));
         }
-        throw new UnreadableException(draft.remarks.refusals);
+        throw new UnreadableException(draft.remarks.errors);
     }
 
     private static Optional<VrrpFile> read(Dialect dialect, Path file, List<String> lines, Host host, Draft draft) {
@@ -168,16 +168,16 @@ public final class Import {
             List<Directive> directives = reader.directives(hostFile, hostDraft.files.lines(hostFile));
             Optional<VrrpFile> file = new VrrpText(hostDraft, reader, directives)
                     .withoutTracking(Optional.of(dialect.program()).filter(_ -> !mayHaveSites()));
-            if (hostDraft.remarks.refusals.isEmpty()) {
+            if (hostDraft.remarks.errors.isEmpty()) {
                 return file;
             }
-        } catch (InvalidInput refusal) {
-            hostDraft.remarks.refused(refusal);
+        } catch (InvalidInput error) {
+            hostDraft.remarks.addError(error);
         } catch (IOException unreadable) {
             throw new UnreadableException(
                     List.of(hostFile + " " + InputFiles.reason(unreadable) + "; run the command as root"));
         }
-        throw new UnreadableException(hostDraft.remarks.refusals);
+        throw new UnreadableException(hostDraft.remarks.errors);
     }
 
     /** Whether the original load balancer (nginx) may also serve websites, which Weir cannot do. */
@@ -185,13 +185,13 @@ public final class Import {
         return draft.mayHaveSites;
     }
 
-    public boolean breaks() {
+    public boolean hasBreakingRemarks() {
         return draft.remarks.anyBreaks();
     }
 
     public List<String> remarks() {
         List<String> lines = new ArrayList<>();
-        Remarks.grouped(draft.remarks.all()).forEach(same -> lines.add(line(same)));
+        Remarks.grouped(draft.remarks.all()).forEach(group -> lines.add(formatGroup(group)));
         List<String> ignored =
                 draft.remarks.ignored.stream().map(Import::title).distinct().toList();
         if (!ignored.isEmpty()) {
@@ -200,14 +200,14 @@ public final class Import {
         return lines.stream().map(Forms::printable).toList();
     }
 
-    private static String line(List<Remarks.Remark> same) {
-        Remarks.Remark first = same.getFirst();
-        List<String> numbers = Remarks.lineNumbers(same);
-        List<String> named = numbers.subList(1, Math.min(numbers.size(), MAX_LINES_NAMED));
-        String rest = numbers.size() > MAX_LINES_NAMED ? " and " + (numbers.size() - MAX_LINES_NAMED) + " more" : "";
+    private static String formatGroup(List<Remarks.Remark> group) {
+        Remarks.Remark first = group.getFirst();
+        List<String> numbers = Remarks.lineNumbers(group);
+        List<String> listed = numbers.subList(1, Math.min(numbers.size(), MAX_LINE_REFS));
+        String rest = numbers.size() > MAX_LINE_REFS ? " and " + (numbers.size() - MAX_LINE_REFS) + " more" : "";
         String text = first.line() + ": " + Keyword.nameOf(first.severity()) + ": " + first.message();
-        String also = named.size() == 1 ? " (also line " : " (also lines ";
-        return named.isEmpty() ? text : text + also + String.join(", ", named) + rest + ")";
+        String also = listed.size() == 1 ? " (also line " : " (also lines ";
+        return listed.isEmpty() ? text : text + also + String.join(", ", listed) + rest + ")";
     }
 
     /** Returns a directive's name without its values, because the values may be passwords. */

@@ -19,7 +19,7 @@ record ImportedListener(Directive origin, IpAddress address, PortRange ports, Pr
     static final IpAddress ANY_V6 = IpAddress.parse("::");
     static final List<Cidr> ALL_CLIENTS = List.of(new Cidr(ANY_V4, 0), new Cidr(ANY_V6, 0));
 
-    Object socket() {
+    Object socketKey() {
         return List.of(address, ports, protocol);
     }
 

@@ -26,9 +26,9 @@ final class ImportedText {
     private final List<Proxy> proxies = new ArrayList<>();
 
     /** The generated proxy for each imported directive. Warnings about a directive are printed above its proxy. */
-    private final Map<Directive, Proxy> places = new HashMap<>();
+    private final Map<Directive, Proxy> owners = new HashMap<>();
 
-    private final Set<Proxy> leftOut = new HashSet<>();
+    private final Set<Proxy> disabled = new HashSet<>();
 
     /** Maps a line number in the generated file to the proxy that starts on that line. */
     private final NavigableMap<Integer, Proxy> lines = new TreeMap<>();
@@ -41,30 +41,30 @@ final class ImportedText {
         for (Draft.Service service : draft.services) {
             Proxy proxy = new Proxy(service.origin(), new ProxyText(service).text());
             proxies.add(proxy);
-            place(service.origin(), proxy);
-            service.routing().pools().forEach(pool -> place(pool.origin, proxy));
+            assign(service.origin(), proxy);
+            service.routing().pools().forEach(pool -> assign(pool.origin, proxy));
         }
     }
 
-    private void place(Directive directive, Proxy proxy) {
-        if (places.putIfAbsent(directive, proxy) == null) {
-            directive.block.forEach(inner -> place(inner, proxy));
+    private void assign(Directive directive, Proxy proxy) {
+        if (owners.putIfAbsent(directive, proxy) == null) {
+            directive.block.forEach(inner -> assign(inner, proxy));
         }
     }
 
     /** Comments out the proxies that {@link Import.Host#check} refuses, so that the rest of the file can be used. */
-    void leaveOutRefused(Function<String, Map<Integer, String>> check) {
+    void disableInvalid(Function<String, Map<Integer, String>> check) {
         boolean hasChanged = true;
         while (hasChanged) {
             hasChanged = false;
             for (Map.Entry<Integer, String> error : check.apply(text(Map.of())).entrySet()) {
                 Map.Entry<Integer, Proxy> proxy = lines.floorEntry(error.getKey());
                 if (proxy == null || error.getKey() > lastLineOfProxies) {
-                    draft.remarks.about(new Line(source, 1), "the whole file").breaks(error.getValue());
+                    draft.remarks.dummy(new Line(source, 1), "the whole file").breaks(error.getValue());
                 } else {
                     Directive origin = proxy.getValue().origin();
                     origin.breaks("it is left out, because Weir would refuse it: " + error.getValue());
-                    hasChanged |= leftOut.add(proxy.getValue());
+                    hasChanged |= disabled.add(proxy.getValue());
                 }
             }
         }
@@ -73,15 +73,15 @@ final class ImportedText {
     String text(Map<String, String> extraSettings) {
         List<Remarks.Remark> general = new ArrayList<>();
         Map<Proxy, List<Remarks.Remark>> remarks = new HashMap<>();
-        for (List<Remarks.Remark> same : Remarks.grouped(draft.remarks.all())) {
+        for (List<Remarks.Remark> group : Remarks.grouped(draft.remarks.all())) {
             // A warning that applies to several proxies goes at the top of the file. Other remarks go next to their
             // proxy.
-            Proxy ofFirst = places.get(same.getFirst().about());
-            boolean isGeneral = same.getFirst().severity() == Remarks.Severity.DIFFERS
-                    && same.stream().anyMatch(remark -> !Objects.equals(places.get(remark.about()), ofFirst));
-            for (Remarks.Remark remark : same) {
-                Proxy place = places.get(remark.about());
-                (isGeneral || place == null ? general : remarks.computeIfAbsent(place, _ -> new ArrayList<>()))
+            Proxy firstOwner = owners.get(group.getFirst().origin());
+            boolean isGeneral = group.getFirst().severity() == Remarks.Severity.DIFFERS
+                    && group.stream().anyMatch(remark -> !Objects.equals(owners.get(remark.origin()), firstOwner));
+            for (Remarks.Remark remark : group) {
+                Proxy owner = owners.get(remark.origin());
+                (isGeneral || owner == null ? general : remarks.computeIfAbsent(owner, _ -> new ArrayList<>()))
                         .add(remark);
             }
         }
@@ -102,14 +102,14 @@ final class ImportedText {
             ("  " + proxy.text())
                     .lines()
                     .filter(line -> !line.isBlank())
-                    .forEach(line -> text.add(leftOut.contains(proxy) ? "  ;; " + line.substring(2) : line));
+                    .forEach(line -> text.add(disabled.contains(proxy) ? "  ;; " + line.substring(2) : line));
         }
         if (text.size() == first) {
             text.add("  ");
         }
         text.set(first, " [" + text.get(first).substring(2));
         lastLineOfProxies = text.size();
-        boolean endsInComment = !proxies.isEmpty() && leftOut.contains(proxies.getLast());
+        boolean endsInComment = !proxies.isEmpty() && disabled.contains(proxies.getLast());
         return String.join("\n", text) + (endsInComment ? "\n  ]" : "]") + settings(extraSettings) + "}\n";
     }
 
@@ -129,13 +129,13 @@ final class ImportedText {
 
     private List<String> comments(List<Remarks.Remark> remarks, String indent) {
         List<String> comments = new ArrayList<>();
-        for (List<Remarks.Remark> same : Remarks.grouped(remarks)) {
-            Remarks.Remark first = same.getFirst();
+        for (List<Remarks.Remark> group : Remarks.grouped(remarks)) {
+            Remarks.Remark first = group.getFirst();
             Path file = first.line().file();
-            String numbers = String.join(", ", Remarks.lineNumbers(same));
+            String numbers = String.join(", ", Remarks.lineNumbers(group));
             String severity = first.severity() == Remarks.Severity.BREAKS ? "BREAKS" : "Differs";
-            String place = (file.equals(source) ? "" : file + " ") + (numbers.contains(",") ? "lines " : "line ");
-            wrap(severity + ", " + place + numbers + ": " + first.message(), indent, comments);
+            String location = (file.equals(source) ? "" : file + " ") + (numbers.contains(",") ? "lines " : "line ");
+            wrap(severity + ", " + location + numbers + ": " + first.message(), indent, comments);
         }
         return comments;
     }

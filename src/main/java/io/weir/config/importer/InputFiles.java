@@ -33,7 +33,7 @@ final class InputFiles {
 
     private static final int MAX_WORDS = 3_000_000;
     /** Characters that are treated as spaces, such as Unicode blanks from web pages and stray byte-order marks. */
-    private static final String ODD_BLANKS = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
+    private static final String EXTRA_SPACES = "\u00a0\u2002\u2003\u2009\u200b\u202f\u3000\ufeff\u001a\f\u000b";
 
     private int bytesLeft = MAX_BYTES;
     private int filesLeft = MAX_FILES;
@@ -53,7 +53,7 @@ final class InputFiles {
                     new Line(file, 1), "with its included files, the input has more than 32 MiB or 20,000 files");
         }
         String text = SavedText.decodeLeniently(bytes);
-        for (char blank : ODD_BLANKS.toCharArray()) {
+        for (char blank : EXTRA_SPACES.toCharArray()) {
             text = text.replace(blank, ' ');
         }
         countLinesAndWords(file, text);
@@ -62,12 +62,12 @@ final class InputFiles {
 
     /** Enforces the line and word limits. Call this before splitting the text, which takes much more memory. */
     private void countLinesAndWords(Path file, String text) {
-        char before = ' ';
+        char previous = ' ';
         for (int i = 0; i < text.length(); i++) {
             char next = text.charAt(i);
-            linesLeft -= next == '\r' || (next == '\n' && before != '\r') ? 1 : 0;
-            wordsLeft -= (next > ' ' && before <= ' ') || next == '{' || next == '}' ? 1 : 0;
-            before = next;
+            linesLeft -= next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
+            wordsLeft -= (next > ' ' && previous <= ' ') || next == '{' || next == '}' ? 1 : 0;
+            previous = next;
         }
         if (linesLeft < 0 || wordsLeft < 0) {
             throw tooLarge(new Line(file, 1), linesLeft < 0 ? MAX_LINES : MAX_WORDS, linesLeft < 0 ? "lines" : "words");
@@ -86,7 +86,7 @@ final class InputFiles {
     }
 
     /** Reads a file that the imported configuration refers to. Throws {@link Unsupported} if the file is unreadable. */
-    List<String> named(Path file) {
+    List<String> readReferenced(Path file) {
         try {
             if (Files.exists(file) && !Files.isRegularFile(file)) {
                 throw new Unsupported(file + " is not a regular file; name one that is");
@@ -106,30 +106,30 @@ final class InputFiles {
         };
     }
 
-    static Path resolveSibling(Path file, String name, Directive naming) {
+    static Path resolveSibling(Path file, String name, Directive origin) {
         try {
             return file.resolveSibling(name);
         } catch (InvalidPathException invalid) {
-            throw naming.refusal("'" + name + "' is not a valid file name");
+            throw origin.invalid("'" + name + "' is not a valid file name");
         }
     }
 
     /** Expands the wildcards in an include directive. A plain path is returned even if the file does not exist. */
-    static List<Path> matching(Path file, Directive naming) {
-        Path pattern = resolveSibling(file, naming.word(1), naming);
+    static List<Path> glob(Path file, Directive origin) {
+        Path pattern = resolveSibling(file, origin.word(1), origin);
         List<Path> found = List.of(pattern.isAbsolute() ? Objects.requireNonNull(pattern.getRoot()) : Path.of(""));
         for (Path part : pattern) {
             String name = part.toString();
             boolean isGlob = name.matches(".*[*?\\[{].*");
             found = found.stream()
-                    .flatMap(parent -> isGlob ? entries(parent, name, naming) : Stream.of(parent.resolve(name)))
+                    .flatMap(parent -> isGlob ? entries(parent, name, origin) : Stream.of(parent.resolve(name)))
                     .limit(MAX_FILES)
                     .toList();
         }
         return found;
     }
 
-    private static Stream<Path> entries(Path directory, String glob, Directive naming) {
+    private static Stream<Path> entries(Path directory, String glob, Directive origin) {
         List<Path> entries = new ArrayList<>();
         try (DirectoryStream<Path> stream = Files.newDirectoryStream(directory, glob)) {
             stream.forEach(entries::add);
@@ -138,7 +138,7 @@ final class InputFiles {
         } catch (IOException unreadable) {
             throw new Unsupported(directory + " " + reason(unreadable) + "; import as root");
         } catch (PatternSyntaxException invalid) {
-            throw naming.refusal("'" + glob + "' is not a valid file name pattern");
+            throw origin.invalid("'" + glob + "' is not a valid file name pattern");
         }
         return entries.stream()
                 .filter(entry -> glob.startsWith(".")

@@ -19,7 +19,7 @@ final class KeepalivedCheck {
     private static final Set<String> IGNORED = Patterns.keywords("""
             alpha warmup log_all_failures http_protocol fast_recovery enable_sni tls_compliant fwmark user regex_stack
             min_reply_length max_reply_length""");
-    private static final Set<String> READ = Patterns.keywords("""
+    private static final Set<String> SUPPORTED = Patterns.keywords("""
             connect_ip connect_port url path status_code regex helo_name name misc_path misc_timeout payload require_reply host type""");
     private static final Map<String, String> TYPES = Map.ofEntries(
             Map.entry("TCP_CHECK", ":tcp"),
@@ -32,11 +32,11 @@ final class KeepalivedCheck {
             Map.entry("MISC_CHECK", ":command"));
 
     private final Draft draft;
-    private final List<Directive> ofVirtualServer;
+    private final List<Directive> inherited;
 
     KeepalivedCheck(Draft draft, Directive virtual) {
         this.draft = draft;
-        this.ofVirtualServer = Directive.select(virtual.block, INHERITED);
+        this.inherited = Directive.select(virtual.block, INHERITED);
     }
 
     static boolean isChecker(Directive line) {
@@ -59,9 +59,9 @@ final class KeepalivedCheck {
      * Converts a keepalived health check, such as TCP_CHECK, to Weir's settings. Empty if the server has no check.
      *
      * @param port the port in keepalived's real_server line; 0 if that line has none
-     * @param served the imported target's port, which Weir checks by default; 0 if the target has several ports
+     * @param targetPort the imported target's port, which Weir checks by default; 0 if the target has several ports
      */
-    Map<String, String> of(Directive real, int port, int served) {
+    Map<String, String> convert(Directive real, int port, int targetPort) {
         List<Directive> checkers = real.block.stream()
                 .filter(line -> isChecker(line) && !isSkipped(line))
                 .toList();
@@ -70,29 +70,29 @@ final class KeepalivedCheck {
         }
         // Weir has one check per target. Prefer a checker that tests more than connectivity.
         Directive checker = checkers.stream()
-                .filter(one -> !one.is("(TCP|PING)_CHECK"))
+                .filter(line -> !line.is("(TCP|PING)_CHECK"))
                 .findFirst()
                 .orElse(checkers.getFirst());
-        checkers.stream().filter(other -> other != checker).forEach(this::remarkExtraCheck);
+        checkers.stream().filter(other -> other != checker).forEach(this::warnExtraCheck);
         Map<String, Directive> lines = new HashMap<>();
-        ofVirtualServer.forEach(line -> lines.put(line.keyword(), line));
+        inherited.forEach(line -> lines.put(line.keyword(), line));
         Directive.select(real.block, INHERITED).forEach(line -> lines.put(line.keyword(), line));
-        checker.block.forEach(line -> take(checker, line, lines));
+        checker.block.forEach(line -> collect(checker, line, lines));
         Map<String, String> keys = new LinkedHashMap<>();
         keys.put("type", TYPES.getOrDefault(checker.keyword(), ""));
-        checker.read(() -> content(checker, lines, keys));
-        int checked = (int) value(lines, "connect_port", port);
-        if (checked != 0 && checked != served && !checker.is("(MISC|PING)_CHECK")) {
-            keys.put("port", String.valueOf(checked));
+        checker.read(() -> readOptions(checker, lines, keys));
+        int checkPort = (int) value(lines, "connect_port", port);
+        if (checkPort != 0 && checkPort != targetPort && !checker.is("(MISC|PING)_CHECK")) {
+            keys.put("port", String.valueOf(checkPort));
         }
         Optional.ofNullable(lines.get("connect_ip"))
                 .filter(ip -> !ip.wordOr(1, "").equals(real.word(1)))
-                .ifPresent(ip -> ip.breaks(Remarks.OWN_ADDRESS));
-        timing(checker, lines, keys);
+                .ifPresent(ip -> ip.breaks(Remarks.NO_CHECK_ADDRESS));
+        addTiming(checker, lines, keys);
         return keys;
     }
 
-    private void remarkExtraCheck(Directive line) {
+    private void warnExtraCheck(Directive line) {
         line.differs(
                 "a target has one check with one request, so this one is left out; write a check of :type :command to ask for more");
     }
@@ -105,14 +105,14 @@ final class KeepalivedCheck {
         return isEmpty;
     }
 
-    private void take(Directive checker, Directive line, Map<String, Directive> lines) {
+    private void collect(Directive checker, Directive line, Map<String, Directive> lines) {
         // nb_get_retry is the old name of retry, and was only valid in HTTP checkers.
         String keyword = line.is("nb_get_retry") && checker.keyword().endsWith("_GET") ? "retry" : line.keyword();
         if (Patterns.matches(keyword, "url|host") && lines.containsKey(keyword)) {
-            remarkExtraCheck(line);
-        } else if (READ.contains(keyword) || Patterns.matches(keyword, INHERITED)) {
+            warnExtraCheck(line);
+        } else if (SUPPORTED.contains(keyword) || Patterns.matches(keyword, INHERITED)) {
             lines.put(keyword, line);
-            line.block.forEach(inner -> take(checker, inner, lines));
+            line.block.forEach(inner -> collect(checker, inner, lines));
         } else if (IGNORED.contains(keyword)) {
             line.ignore();
         } else if (Patterns.matches(keyword, "bindto|bind_if|bind_port")) {
@@ -133,7 +133,7 @@ final class KeepalivedCheck {
         return line == null ? fallback : number(line, fallback);
     }
 
-    private void content(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
+    private void readOptions(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
         BiConsumer<String, Consumer<Directive>> ifPresent =
                 (keyword, reader) -> Optional.ofNullable(lines.get(keyword)).ifPresent(reader);
         switch (checker.keyword()) {
@@ -141,7 +141,7 @@ final class KeepalivedCheck {
                 keys.put("path", "\"/\"");
                 keys.put("expected-codes", "[\"200-299\"]");
                 ifPresent.accept(
-                        "path", line -> keys.put("path", Forms.string("/" + Patterns.without(line.word(1), "^/"))));
+                        "path", line -> keys.put("path", Forms.string("/" + Patterns.remove(line.word(1), "^/"))));
                 ifPresent.accept("status_code", line -> keys.put("expected-codes", Forms.ranges(line.from(1))));
                 ifPresent.accept("virtualhost", line -> keys.put("host", Forms.string(line.word(1))));
                 ifPresent.accept("regex", line -> keys.put("expect", Forms.regex(line.word(1))));
@@ -157,16 +157,16 @@ final class KeepalivedCheck {
                 ifPresent.accept("type", line -> line.differs(fixedType));
             }
             case "UDP_CHECK" -> {
-                ifPresent.accept("payload", line -> keys.put("send", bytes(line)));
+                ifPresent.accept("payload", line -> keys.put("send", hexPayload(line)));
                 ifPresent.accept("require_reply", line -> {
                     boolean isHex = String.join("", line.from(1)).matches("\\p{XDigit}+");
-                    keys.put("expect", isHex ? bytes(line) : Forms.regex("(?s)."));
+                    keys.put("expect", isHex ? hexPayload(line) : Forms.regex("(?s)."));
                 });
             }
             case "MISC_CHECK" -> {
                 Directive path = checker.last("misc_path").orElseThrow();
                 List<String> words = KeepalivedReader.words(path.word(1), false);
-                String program = Patterns.without(path.word(1), "\\s.*").replaceFirst(".*/", "");
+                String program = Patterns.remove(path.word(1), "\\s.*").replaceFirst(".*/", "");
                 keys.put("command", draft.command(path, program, words));
             }
             default -> {}
@@ -174,13 +174,13 @@ final class KeepalivedCheck {
     }
 
     /** Joins a directive's hex strings. In a string of odd length, pads the last digit: "abc" becomes "ab0c". */
-    private static String bytes(Directive line) {
+    private static String hexPayload(Directive line) {
         return Forms.hex(line.from(1).stream()
                 .map(word -> word.length() % 2 == 0 ? word : word.replaceFirst(".$", "0$0"))
                 .collect(Collectors.joining()));
     }
 
-    private void timing(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
+    private void addTiming(Directive checker, Map<String, Directive> lines, Map<String, String> keys) {
         boolean isScript = checker.is("MISC_CHECK");
         double interval = value(lines, "delay_loop", 60);
         double timeout = isScript ? value(lines, "misc_timeout", interval) : value(lines, "connect_timeout", 5);

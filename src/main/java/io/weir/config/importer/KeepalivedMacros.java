@@ -23,7 +23,7 @@ final class KeepalivedMacros {
     private final Remarks remarks;
     private final String host;
     private final Map<String, String> parameters = new HashMap<>();
-    private long characters;
+    private long expandedChars;
 
     KeepalivedMacros(Remarks remarks, String host) {
         this.remarks = remarks;
@@ -62,7 +62,7 @@ final class KeepalivedMacros {
         Matcher definition = DEFINITION.matcher(text);
         Matcher loop = LOOP.matcher(text);
         if (condition.matches()) {
-            remarks.about(line, "@" + condition.group(2))
+            remarks.dummy(line, "@" + condition.group(2))
                     .differs("the file was read as on the host " + host + "; import it on each host");
             if (condition.group(2).equals(host) == condition.group(1).isEmpty()) {
                 expand(line, condition.group(3), lines, depth + 1);
@@ -70,12 +70,12 @@ final class KeepalivedMacros {
         } else if (definition.matches()) {
             parameters.put(definition.group(1), definition.group(2));
         } else if (loop.matches()) {
-            Directive header = remarks.about(line, "~" + loop.group(1));
-            loop(header, loop.group(2), () -> expand(line, loop.group(3), lines, depth + 1));
+            Directive header = remarks.dummy(line, "~" + loop.group(1));
+            expandLoop(header, loop.group(2), () -> expand(line, loop.group(3), lines, depth + 1));
         } else {
-            String replaced = PARAMETER.matcher(text).replaceAll(use -> {
+            String replaced = PARAMETER.matcher(text).replaceAll(ref -> {
                 String value =
-                        parameters.getOrDefault(Objects.requireNonNullElse(use.group(1), use.group(2)), use.group());
+                        parameters.getOrDefault(Objects.requireNonNullElse(ref.group(1), ref.group(2)), ref.group());
                 countExpansion(line, value, depth);
                 return Matcher.quoteReplacement(value);
             });
@@ -88,13 +88,13 @@ final class KeepalivedMacros {
     }
 
     private void countExpansion(Line line, String text, int depth) {
-        characters += text.length() + 16L;
-        if (depth > InputFiles.MAX_DEPTH || characters > MAX_CHARACTERS) {
+        expandedChars += text.length() + 16L;
+        if (depth > InputFiles.MAX_DEPTH || expandedChars > MAX_CHARACTERS) {
             throw new InvalidInput(line, "its parameters and sequences expand without end, or to more than 16 MiB");
         }
     }
 
-    private void loop(Directive loop, String arguments, Runnable body) {
+    private void expandLoop(Directive loop, String arguments, Runnable body) {
         // If a ~LST loop has several variables, each row of values is enclosed in braces.
         boolean hasRows = arguments.strip().startsWith("{");
         List<List<String>> rows = Stream.of(arguments.strip().split(hasRows ? "}\\s*,?" : ",", hasRows ? 0 : -1))
@@ -103,7 +103,7 @@ final class KeepalivedMacros {
                         .toList())
                 .toList();
         if (rows.size() < 2) {
-            throw loop.refusal(loop.keyword() + " needs a variable and a value");
+            throw loop.invalid(loop.keyword() + " needs a variable and a value");
         }
         if (loop.keyword().equals("~LST")) {
             for (List<String> row : rows.subList(1, rows.size())) {
@@ -130,7 +130,7 @@ final class KeepalivedMacros {
         try {
             return Integer.decode(parameters.getOrDefault(text.replaceAll("[${}]", ""), text));
         } catch (NumberFormatException invalid) {
-            throw loop.refusal("'" + text + "' is no number");
+            throw loop.invalid("'" + text + "' is no number");
         }
     }
 }

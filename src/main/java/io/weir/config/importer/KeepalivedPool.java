@@ -34,7 +34,7 @@ final class KeepalivedPool {
     private final Pool pool;
     private final KeepalivedCheck check;
     /** Maps each notify_up or notify_down directive to a {@code case} branch of the generated shell script. */
-    private final Map<Directive, String> notices = new LinkedHashMap<>();
+    private final Map<Directive, String> notifyCases = new LinkedHashMap<>();
 
     /** @param groups the top-level blocks of the keepalived file, with keys such as "local_address_group NAME" */
     KeepalivedPool(Draft draft, Directive virtual, String name, Map<String, Directive> groups) {
@@ -49,34 +49,34 @@ final class KeepalivedPool {
     Pool read(List<ImportedListener> listeners) {
         pool.options.put("mode", ":nat");
         Directive.readEach(
-                Directive.select(virtual.block, "lb_kind|lvs_method"), line -> pool.options.putAll(method(line)));
-        Directive.readEach(virtual.block, line -> take(line, listeners));
+                Directive.select(virtual.block, "lb_kind|lvs_method"), line -> pool.options.putAll(modeOptions(line)));
+        Directive.readEach(virtual.block, line -> readLine(line, listeners));
         if (pool.servers.stream().filter(server -> !server.isBackup).count() > 1) {
             Directive scheduler = virtual.last("lb_algo|lvs_sched").orElse(virtual);
-            scheduler.read(() -> schedule(scheduler));
+            scheduler.read(() -> readScheduler(scheduler));
         }
         pool.servers.sort(Comparator.comparing(server -> server.isBackup));
-        virtual.last("persistence_timeout").ifPresent(this::persistence);
-        virtual.last("quorum").ifPresent(this::quorum);
-        if (!notices.isEmpty()) {
-            String script = notices.values().stream()
+        virtual.last("persistence_timeout").ifPresent(this::readPersistence);
+        virtual.last("quorum").ifPresent(this::readQuorum);
+        if (!notifyCases.isEmpty()) {
+            String script = notifyCases.values().stream()
                     .collect(Collectors.joining(" ", "case \"$WEIR_TARGET $WEIR_STATUS\" in ", " esac"));
             List<String> command = List.of("/bin/sh", "-c", script);
-            notices.keySet()
+            notifyCases.keySet()
                     .forEach(line -> pool.options.put("notify", draft.command(line, "notify-" + name, command)));
         }
         return pool;
     }
 
-    private void take(Directive line, List<ImportedListener> listeners) {
+    private void readLine(Directive line, List<ImportedListener> listeners) {
         switch (line.keyword()) {
-            case "real_server" -> realServer(line, listeners);
-            case "sorry_server" -> server(line, listeners).isBackup = true;
+            case "real_server" -> readRealServer(line, listeners);
+            case "sorry_server" -> addServer(line, listeners).isBackup = true;
             case "sorry_server_lvs_method" -> requireSameMethod(line);
             // These directives are converted elsewhere.
             case "protocol", "lb_kind", "lvs_method", "lb_algo", "lvs_sched", "sh-port", "mh-port", "flag-2" -> {}
             case "persistence_timeout", "persistence_granularity", "quorum" -> {}
-            case "laddr_group_name" -> sources(line);
+            case "laddr_group_name" -> readSources(line);
             case "hysteresis" -> {
                 if (check.number(line, 0) > 0) {
                     line.differs(
@@ -98,22 +98,22 @@ final class KeepalivedPool {
             case "persistence_engine" ->
                 throw new Unsupported(
                         "Weir's persistence uses the client's address, not the payload; leave this service where it is");
-            default -> other(line);
+            default -> readOther(line);
         }
     }
 
-    private void other(Directive line) {
+    private void readOther(Directive line) {
         if (IGNORED.contains(line.keyword())) {
             line.ignore();
         } else if (!line.is(KeepalivedCheck.INHERITED)) {
             Spelling.mistyped(line.keyword(), COMMON_KEYWORDS)
-                    .map(meant ->
-                            "keepalived does not know this keyword, and ignores it too; '" + meant + "' may be meant")
+                    .map(guess ->
+                            "keepalived does not know this keyword, and ignores it too; '" + guess + "' may be meant")
                     .ifPresentOrElse(line::differs, line::reportUnknown);
         }
     }
 
-    private Map<String, String> method(Directive line) {
+    private Map<String, String> modeOptions(Directive line) {
         Map<String, String> keys = new LinkedHashMap<>();
         switch (line.word(1)) {
             case "NAT" -> keys.put("mode", ":nat");
@@ -136,14 +136,14 @@ final class KeepalivedPool {
     }
 
     private void requireSameMethod(Directive line) {
-        if (!pool.options.entrySet().containsAll(method(line).entrySet())) {
+        if (!pool.options.entrySet().containsAll(modeOptions(line).entrySet())) {
             throw new Unsupported(
                     "all servers of a proxy use the same forwarding method; give this one the method of its virtual_server");
         }
     }
 
     /** Converts laddr_group_name, which lists the full NAT source addresses in keepalived forks such as DPVS. */
-    private void sources(Directive line) {
+    private void readSources(Directive line) {
         Directive group = groups.get("local_address_group " + line.word(1));
         List<Directive> entries = group == null ? List.of() : group.block;
         List<IpAddress> addresses = entries.stream()
@@ -157,14 +157,14 @@ final class KeepalivedPool {
         }
     }
 
-    private Server server(Directive line, List<ImportedListener> listeners) {
+    private Server addServer(Directive line, List<ImportedListener> listeners) {
         Server server = new Server(line);
         server.host = line.address(line.word(1)).toString();
         server.port = line.wordOr(2, "0").equals("0") ? 0 : line.port(line.word(2));
-        int written = server.port;
+        int filePort = server.port;
         if (pool.options.containsValue(":dsr")) {
-            if (written != 0
-                    && listeners.stream().anyMatch(listener -> !listener.ports().equals(PortRange.of(written)))) {
+            if (filePort != 0
+                    && listeners.stream().anyMatch(listener -> !listener.ports().equals(PortRange.of(filePort)))) {
                 line.differs(
                         "direct routing keeps the port that the client asked for, in IPVS as in Weir; this port is used only for health checks");
             }
@@ -172,14 +172,14 @@ final class KeepalivedPool {
         }
         PortRange ports = listeners.getFirst().ports();
         boolean isOnePort = ports.isOnePort()
-                && listeners.stream().allMatch(one -> one.ports().equals(ports));
-        server.check = check.of(line, written, server.port == 0 && isOnePort ? ports.first() : server.port);
+                && listeners.stream().allMatch(other -> other.ports().equals(ports));
+        server.check = check.convert(line, filePort, server.port == 0 && isOnePort ? ports.first() : server.port);
         pool.servers.add(server);
         return server;
     }
 
-    private void realServer(Directive real, List<ImportedListener> listeners) {
-        Server server = server(real, listeners);
+    private void readRealServer(Directive real, List<ImportedListener> listeners) {
+        Server server = addServer(real, listeners);
         Directive.readEach(real.block, line -> {
             switch (line.keyword()) {
                 case "weight" -> server.weight = (int) check.number(line, 1);
@@ -187,23 +187,23 @@ final class KeepalivedPool {
                 case "lb_kind", "lvs_method" -> requireSameMethod(line);
                 case "notify_up", "notify_down" -> {
                     String script = KeepalivedReader.words(line.word(1), false).stream()
-                            .map(Forms::quoted)
+                            .map(Forms::shellQuote)
                             .collect(Collectors.joining(" "));
                     String status = line.is("notify_up") ? "healthy" : "unhealthy";
                     String target = server.endpoint(server.port);
-                    String pattern = server.port == 0 ? Forms.quoted(target + ":") + "*" : Forms.quoted(target);
-                    notices.put(line, pattern + "' " + status + "') exec " + script + ";;");
+                    String pattern = server.port == 0 ? Forms.shellQuote(target + ":") + "*" : Forms.shellQuote(target);
+                    notifyCases.put(line, pattern + "' " + status + "') exec " + script + ";;");
                 }
                 default -> {
                     if (!KeepalivedCheck.isChecker(line)) {
-                        other(line);
+                        readOther(line);
                     }
                 }
             }
         });
     }
 
-    private void schedule(Directive line) {
+    private void readScheduler(Directive line) {
         String scheduler = line == virtual ? "wlc" : line.word(1);
         if (Patterns.matches(scheduler, "rr|lc")) { // rr and lc treat all non-zero weights as equal.
             pool.servers.forEach(server -> server.weight = Math.min(server.weight, 1));
@@ -219,7 +219,7 @@ final class KeepalivedPool {
             case "fo" -> {
                 pool.servers.sort(Comparator.comparing((Server server) -> server.isBackup)
                         .thenComparingInt(server -> -server.weight));
-                pool.chain();
+                pool.markRestAsBackups();
             }
             case "sed", "nq", "twos", "ovf", "lblc", "lblcr", "dh" -> {
                 pool.options.put("algorithm", ":least-connections");
@@ -232,7 +232,7 @@ final class KeepalivedPool {
         }
     }
 
-    private void persistence(Directive line) {
+    private void readPersistence(Directive line) {
         long seconds = (long) check.number(line, 360);
         if (seconds == 0) {
             return;
@@ -254,14 +254,14 @@ final class KeepalivedPool {
     }
 
     /** Converts keepalived's quorum (a minimum total weight) to :min-targets (a minimum number of servers). */
-    private void quorum(Directive line) {
-        int lightest = virtual.all("real_server")
+    private void readQuorum(Directive line) {
+        int minWeight = virtual.all("real_server")
                 .map(real -> real.all("weight").findFirst())
                 .mapToInt(weight -> weight.isPresent() ? (int) check.number(weight.get(), 1) : 1)
                 .filter(weight -> weight > 0)
                 .min()
                 .orElse(1);
-        int servers = Math.ceilDiv((int) check.number(line, 1), lightest);
+        int servers = Math.ceilDiv((int) check.number(line, 1), minWeight);
         if (servers > 1 && virtual.has("sorry_server")) {
             pool.options.put("min-targets", String.valueOf(Math.min(servers, Group.MAX_TARGETS)));
             line.differs("Weir counts servers, not weights, and the remaining servers serve together with the backup");

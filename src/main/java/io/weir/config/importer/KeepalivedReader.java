@@ -43,8 +43,8 @@ public final class KeepalivedReader {
     private final Draft draft;
     private final Optional<KeepalivedMacros> macros;
 
-    private final List<Directive> top = new ArrayList<>();
-    private final Deque<Directive> open = new ArrayDeque<>();
+    private final List<Directive> topLevel = new ArrayList<>();
+    private final Deque<Directive> openBlocks = new ArrayDeque<>();
 
     /** @param host the host's name, for expanding macros; null to leave macros unexpanded */
     KeepalivedReader(Draft draft, @Nullable String host) {
@@ -66,36 +66,36 @@ public final class KeepalivedReader {
             throw new UncheckedIOException("cannot read " + failure.getMessage(), new IOException(failure));
         }
         return new Unexpanded(
-                reader.top, reader.text.stream().map(line -> words(line, true)).toList());
+                reader.topLevel, reader.text.stream().map(line -> words(line, true)).toList());
     }
 
     List<Directive> directives(Path file, List<String> lines) {
         read(file, lines, 0);
-        if (!open.isEmpty()) {
-            throw open.getFirst().unclosed();
+        if (!openBlocks.isEmpty()) {
+            throw openBlocks.getFirst().unclosed();
         }
-        return top;
+        return topLevel;
     }
 
     private void read(Path file, List<String> lines, int depth) {
         for (int i = 0; i < lines.size(); i++) {
             Line line = new Line(file, i + 1);
-            StringBuilder whole = new StringBuilder(lines.get(i));
+            StringBuilder joined = new StringBuilder(lines.get(i));
             text.add(lines.get(i));
             boolean isContinued = KeepalivedMacros.isContinued(lines.get(i));
             while (isContinued && i + 1 < lines.size()) {
-                whole.setLength(whole.lastIndexOf("\\"));
-                whole.append('\n').append(lines.get(++i));
+                joined.setLength(joined.lastIndexOf("\\"));
+                joined.append('\n').append(lines.get(++i));
                 text.add(lines.get(i));
                 isContinued = KeepalivedMacros.endsInBackslash(lines.get(i));
             }
             for (String expanded :
-                    macros.map(all -> all.expand(line, whole.toString())).orElse(List.of(whole.toString()))) {
+                    macros.map(expander -> expander.expand(line, joined.toString())).orElse(List.of(joined.toString()))) {
                 List<String> words = words(expanded, true);
                 if (!words.isEmpty() && Patterns.matches(words.getFirst(), "include[rmwba]?")) {
                     include(new Directive(draft.remarks, line, words(expanded, false)), depth);
                 } else {
-                    take(line, words);
+                    parseLine(line, words);
                 }
             }
         }
@@ -103,14 +103,14 @@ public final class KeepalivedReader {
 
     private void include(Directive include, int depth) {
         if (depth == InputFiles.MAX_DEPTH) {
-            throw include.refusal("includes are nested too deeply; probably a file includes itself");
+            throw include.invalid("includes are nested too deeply; probably a file includes itself");
         }
-        int at = text.size() - 1;
+        int index = text.size() - 1;
         Map<Path, List<String>> files = new LinkedHashMap<>();
         Runnable readFiles = () -> {
-            InputFiles.matching(include.line.file(), include).stream()
+            InputFiles.glob(include.line.file(), include).stream()
                     .filter(file -> macros.isPresent() || Files.isRegularFile(file))
-                    .forEach(file -> files.put(file, draft.files.named(file)));
+                    .forEach(file -> files.put(file, draft.files.readReferenced(file)));
             if (files.isEmpty()) {
                 include.differs(Remarks.NO_MATCH);
             }
@@ -124,21 +124,21 @@ public final class KeepalivedReader {
         // The included files are inlined below, so comment out the include directive. If macros are not being expanded,
         // do this only for the simple form "include FILE".
         if (!files.isEmpty() && (macros.isPresent() || include.words.size() == 2)) {
-            text.set(at, "# The lines of: " + text.get(at).strip());
+            text.set(index, "# The lines of: " + text.get(index).strip());
         }
         files.forEach((file, lines) -> read(file, lines, depth + 1));
     }
 
     private List<Directive> siblings() {
-        return open.isEmpty() ? top : open.getFirst().block;
+        return openBlocks.isEmpty() ? topLevel : openBlocks.getFirst().block;
     }
 
-    private void take(Line line, List<String> tokens) {
+    private void parseLine(Line line, List<String> tokens) {
         List<String> words = new ArrayList<>();
         for (String token : tokens) {
             // "//" starts a comment, unless it begins a path directly after a keyword, as in "path //status".
             if (token.equals("//") || (token.startsWith("//") && words.size() != 1)) {
-                slashComment(line, words, tokens.getLast());
+                skipSlashComment(line, words, tokens.getLast());
                 return;
             }
             boolean isBrace = token.equals("{") || token.equals("}");
@@ -146,7 +146,7 @@ public final class KeepalivedReader {
                 add(line, words);
             }
             if (isBrace) {
-                brace(draft.remarks.about(line, token));
+                readBrace(draft.remarks.dummy(line, token));
             } else {
                 words.add(token);
             }
@@ -155,14 +155,14 @@ public final class KeepalivedReader {
     }
 
     /** Skips a "//" comment. As in keepalived, a "{" at the end of the comment still opens a block. */
-    private void slashComment(Line line, List<String> before, String lastToken) {
-        Directive comment = draft.remarks.about(line, "//");
+    private void skipSlashComment(Line line, List<String> words, String lastToken) {
+        Directive comment = draft.remarks.dummy(line, "//");
         comment.differs(
                 "this is skipped as a comment, which keepalived does not know and only logs; begin comments with #");
-        boolean opensBlock = !before.isEmpty() && lastToken.equals("{");
-        add(line, before);
+        boolean opensBlock = !words.isEmpty() && lastToken.equals("{");
+        add(line, words);
         if (opensBlock) {
-            brace(draft.remarks.about(line, lastToken));
+            readBrace(draft.remarks.dummy(line, lastToken));
         }
     }
 
@@ -176,17 +176,17 @@ public final class KeepalivedReader {
         }
     }
 
-    private void brace(Directive brace) {
+    private void readBrace(Directive brace) {
         if (brace.keyword().equals("{")) {
-            if (siblings().isEmpty() || open.size() == InputFiles.MAX_DEPTH) {
-                throw brace.refusal("this '{' has no keyword before it, or is nested too deeply");
+            if (siblings().isEmpty() || openBlocks.size() == InputFiles.MAX_DEPTH) {
+                throw brace.invalid("this '{' has no keyword before it, or is nested too deeply");
             }
-            open.push(siblings().getLast());
-        } else if (open.isEmpty()) {
+            openBlocks.push(siblings().getLast());
+        } else if (openBlocks.isEmpty()) {
             brace.differs(
                     "this brace closes nothing, and keepalived ignores it; check whether a block above ends too early");
         } else {
-            spans.computeIfPresent(open.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
+            spans.computeIfPresent(openBlocks.pop(), (_, span) -> new Span(span.first(), text.size() - 1));
         }
     }
 

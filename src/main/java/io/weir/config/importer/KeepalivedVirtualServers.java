@@ -18,7 +18,7 @@ final class KeepalivedVirtualServers {
 
     private final Draft draft;
     private final Map<String, Directive> groups = new HashMap<>();
-    private final Map<Object, Directive> taken = new HashMap<>();
+    private final Map<Object, Directive> bySocket = new HashMap<>();
 
     KeepalivedVirtualServers(Draft draft) {
         this.draft = draft;
@@ -28,34 +28,34 @@ final class KeepalivedVirtualServers {
         return directive.is("virtual_server(_group)?|local_address_group|SSL");
     }
 
-    void read(List<Directive> top) {
-        top.stream()
+    void read(List<Directive> topLevel) {
+        topLevel.stream()
                 .filter(KeepalivedVirtualServers::isIpvsBlock)
                 .forEach(group -> groups.put(group.keyword() + " " + group.wordOr(1, ""), group));
-        Directive.readEach(top, directive -> {
+        Directive.readEach(topLevel, directive -> {
             if (directive.is("virtual_server")) {
-                virtualServer(directive);
+                readVirtualServer(directive);
             } else if (directive.is("SSL")) {
                 directive.differs(
                         "checks neither present nor verify a certificate; write a check of :type :command if the servers ask for one");
             } else if (!isIpvsBlock(directive)) {
-                misplaced(directive);
+                reportMisplaced(directive);
             }
         });
     }
 
-    private void misplaced(Directive directive) {
+    private void reportMisplaced(Directive directive) {
         if (directive.is("(real|virtual|sorry)_server")) {
             directive.breaks("keepalived ignores it in this place; check the lines above for a wrong brace or keyword");
         } else if (directive.is("lvs_timeouts")) {
             directive.differs(
                     "Weir keeps idle connections while it has room; :connection-timeout-sec sets the minimum time");
         } else {
-            directive.block.forEach(this::misplaced);
+            directive.block.forEach(this::reportMisplaced);
         }
     }
 
-    private void virtualServer(Directive server) {
+    private void readVirtualServer(Directive server) {
         String name = server.last("protocol")
                 .map(protocol -> protocol.word(1).toUpperCase(Locale.ROOT))
                 .orElse("UDP");
@@ -72,13 +72,13 @@ final class KeepalivedVirtualServers {
         if (isGroup) {
             Directive group = groups.get("virtual_server_group " + server.word(2));
             if (group == null) {
-                throw server.refusal("there is no virtual_server_group '" + server.word(2) + "'");
+                throw server.invalid("there is no virtual_server_group '" + server.word(2) + "'");
             }
             Directive.readEach(group.block, entry -> listeners.addAll(listeners(entry, 0, protocol)));
         } else {
             listeners.addAll(listeners(server, 1, protocol));
         }
-        listeners.removeIf(listener -> isTaken(listener, server));
+        listeners.removeIf(listener -> isDuplicate(listener, server));
         if (!listeners.isEmpty()) {
             ImportedListener first = listeners.getFirst();
             String proxy = isGroup
@@ -89,8 +89,8 @@ final class KeepalivedVirtualServers {
         }
     }
 
-    private boolean isTaken(ImportedListener listener, Directive server) {
-        Directive first = taken.putIfAbsent(listener.socket(), server);
+    private boolean isDuplicate(ImportedListener listener, Directive server) {
+        Directive first = bySocket.putIfAbsent(listener.socketKey(), server);
         if (first != null) {
             server.differs("it is left out, because " + first.line
                     + " has this service too, and IPVS can have it once; remove one");
@@ -98,32 +98,32 @@ final class KeepalivedVirtualServers {
         return first != null;
     }
 
-    private static List<ImportedListener> listeners(Directive entry, int at, Protocol protocol) {
-        if (entry.word(at).equals("fwmark")) {
+    private static List<ImportedListener> listeners(Directive entry, int index, Protocol protocol) {
+        if (entry.word(index).equals("fwmark")) {
             throw new Unsupported(
                     "Weir cannot match firewall marks; write the addresses and ports from the firewall's rules instead");
         }
-        String port = entry.wordOr(at + 1, "0");
+        String port = entry.wordOr(index + 1, "0");
         PortRange ports = port.equals("0") ? new PortRange(1, PortRange.MAX_PORT) : PortRange.of(entry.port(port));
-        return addresses(entry, entry.word(at)).stream()
+        return addresses(entry, entry.word(index)).stream()
                 .map(address -> new ImportedListener(entry, address, ports, protocol, ""))
                 .toList();
     }
 
     /** Expands an address, a prefix, or a range such as 10.0.0.1-10.0.0.9 or 10.0.0.1-9. */
     static List<IpAddress> addresses(Directive entry, String text) {
-        String[] ends =
+        String[] bounds =
                 Patterns.matches(text, "[0-9a-fA-F.:]+-[0-9a-fA-F.:]+") ? text.split("-", 2) : new String[] {text};
         boolean isPrefix = Patterns.matches(text, "[0-9a-fA-F.:]+/[0-9]+") && !entry.is("virtual_server");
         IpAddress first = isPrefix
                 ? MatchKeys.prefix(entry, text).address()
-                : entry.address(ends[0].replaceFirst("/[0-9]+$", ""));
+                : entry.address(bounds[0].replaceFirst("/[0-9]+$", ""));
         long count = 1;
         if (isPrefix) {
             int hostBits = first.family().bits() - MatchKeys.prefix(entry, text).prefixLength();
             count = 1L << Math.min(hostBits, 32);
-        } else if (ends.length == 2) {
-            String last = ends[1].matches(".*[.:].*") ? ends[1] : ends[0].replaceFirst("[^.:]*$", ends[1]);
+        } else if (bounds.length == 2) {
+            String last = bounds[1].matches(".*[.:].*") ? bounds[1] : bounds[0].replaceFirst("[^.:]*$", bounds[1]);
             count = entry.address(last).low() - first.low() + 1;
         }
         if (count < 1 || count > MAX_RANGE) {

@@ -10,12 +10,12 @@ import java.util.regex.Pattern;
 /**
  * The TLS server names that a rule matches.
  *
- * @param itself whether the domain itself matches
- * @param below whether all of its subdomains match
+ * @param matchesApex whether the domain itself matches
+ * @param isWildcard whether all of its subdomains match
  */
-record NamePattern(String domain, boolean itself, boolean below) {
+record NamePattern(String domain, boolean matchesApex, boolean isWildcard) {
 
-    static final String TAKEN_AS_END =
+    static final String TREATED_AS_SUFFIX =
             "this is treated as the end of the name; give names that continue after it a route of their own";
 
     private static final Pattern PLAIN_REGEX = Pattern.compile(
@@ -26,8 +26,8 @@ record NamePattern(String domain, boolean itself, boolean below) {
     }
 
     /** The suffix "example.com" matches that domain and its subdomains; ".example.com" matches only the subdomains. */
-    static NamePattern suffix(String end) {
-        return new NamePattern(normalised(Patterns.without(end, "^\\.")), !end.startsWith("."), true);
+    static NamePattern suffix(String suffix) {
+        return new NamePattern(normalised(Patterns.remove(suffix, "^\\.")), !suffix.startsWith("."), true);
     }
 
     static NamePattern regex(String expression, Directive origin) {
@@ -37,7 +37,7 @@ record NamePattern(String domain, boolean itself, boolean below) {
                     "Weir routes by whole names and by *.domain, not by regular expressions; list the names");
         }
         if (!expression.endsWith("$")) {
-            origin.differs(Effect.LONGER_NAMES, TAKEN_AS_END);
+            origin.differs(Effect.LONGER_NAMES, TREATED_AS_SUFFIX);
         }
         String name =
                 (parts.group("dot") == null ? "" : ".") + parts.group("domain").replace("\\", "");
@@ -57,19 +57,19 @@ record NamePattern(String domain, boolean itself, boolean below) {
     }
 
     List<String> keys() {
-        if (!below) {
+        if (!isWildcard) {
             return List.of(domain);
         }
-        return itself ? List.of(domain, "*." + domain) : List.of("*." + domain);
+        return matchesApex ? List.of(domain, "*." + domain) : List.of("*." + domain);
     }
 
     boolean matches(String name) {
-        int rest = name.length() - domain.length();
-        return name.endsWith(domain) && (rest == 0 ? itself : below && name.charAt(rest - 1) == '.');
+        int prefixLength = name.length() - domain.length();
+        return name.endsWith(domain) && (prefixLength == 0 ? matchesApex : isWildcard && name.charAt(prefixLength - 1) == '.');
     }
 
     void warnIfWildcard(Directive origin) {
-        if (below) {
+        if (isWildcard) {
             origin.differs(
                     Effect.LONGER_NAMES,
                     "a wildcard in Weir matches one label: give names with more labels a route of their own");

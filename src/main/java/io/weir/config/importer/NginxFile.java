@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Converts an nginx file. The file either contains a {@code stream} block, or holds just the body of one. */
-record NginxFile(Draft draft, List<Directive> top) {
+record NginxFile(Draft draft, List<Directive> topLevel) {
 
     private static final String PROCESS_KEYWORDS =
             "user|worker_.*|pid|error_log|events|load_module|daemon|master_process|env|pcre_jit|lock_file|thread_pool|timer_resolution|working_directory|ssl_engine";
@@ -17,27 +17,27 @@ record NginxFile(Draft draft, List<Directive> top) {
                     + "|auth_basic.*|satisfy|ssl_.*|default_type|server_tokens|log_not_found|keepalive_timeout|add_header";
 
     void read() {
-        boolean isBody = top.stream().noneMatch(directive -> directive.is("stream"));
+        boolean isStreamBody = topLevel.stream().noneMatch(directive -> directive.is("stream"));
         List<Directive> stream = new ArrayList<>();
-        for (Directive directive : top) {
+        for (Directive directive : topLevel) {
             if (directive.is("stream")) {
                 stream.addAll(directive.block);
             } else if (directive.is("http")) {
-                http(directive);
+                readHttp(directive);
             } else if (directive.is("mail") || directive.has("location")) {
                 directive.breaks("Weir reads neither HTTP nor mail; keep nginx running for this block");
             } else if (directive.is(PROCESS_KEYWORDS)) {
                 directive.ignore();
-            } else if (isBody) {
+            } else if (isStreamBody) {
                 stream.add(directive);
             } else {
                 directive.reportUnknown();
             }
         }
-        stream(stream);
+        readStream(stream);
     }
 
-    private void http(Directive http) {
+    private void readHttp(Directive http) {
         http.all("server").filter(NginxFile::isStatusPage).forEach(page -> page.affects(Effect.OWN_PAGE));
         if (http.all("server").anyMatch(server -> !isStatusPage(server))) {
             http.breaks("Weir does not read HTTP, so these sites are not imported; keep nginx running for this block");
@@ -51,15 +51,15 @@ record NginxFile(Draft draft, List<Directive> top) {
     }
 
     private static boolean isStatusPage(Directive server) {
-        List<Directive> all = new ArrayList<>(server.block);
-        server.block.forEach(inner -> all.addAll(inner.block));
-        return all.stream().anyMatch(inner -> inner.keyword().contains("_status"))
-                && all.stream()
+        List<Directive> lines = new ArrayList<>(server.block);
+        server.block.forEach(inner -> lines.addAll(inner.block));
+        return lines.stream().anyMatch(inner -> inner.keyword().contains("_status"))
+                && lines.stream()
                         .allMatch(inner -> inner.is(STATUS_PAGE_KEYWORDS)
                                 || (inner.is("return") && inner.wordOr(1, "").startsWith("4")));
     }
 
-    private void stream(List<Directive> body) {
+    private void readStream(List<Directive> body) {
         NginxUpstreams upstreams = new NginxUpstreams(draft);
         Map<String, Directive> variables = new HashMap<>();
         List<Directive> servers = new ArrayList<>();
@@ -73,18 +73,18 @@ record NginxFile(Draft draft, List<Directive> top) {
                 default -> inherited.add(directive);
             }
         });
-        List<NginxServer> read = new ArrayList<>();
-        Map<Object, List<NginxServer>> sharers = new HashMap<>();
+        List<NginxServer> parsed = new ArrayList<>();
+        Map<Object, List<NginxServer>> bySocket = new HashMap<>();
         Directive.readEach(servers, block -> {
             NginxServer server = new NginxServer(draft, block, upstreams, variables);
             server.read(inherited);
-            read.add(server);
+            parsed.add(server);
             server.sockets().forEach((socket, listener) -> {
-                List<NginxServer> all = sharers.computeIfAbsent(socket, _ -> new ArrayList<>());
-                all.add(listener.origin().words.contains("default_server") ? 0 : all.size(), server);
+                List<NginxServer> blocks = bySocket.computeIfAbsent(socket, _ -> new ArrayList<>());
+                blocks.add(listener.origin().words.contains("default_server") ? 0 : blocks.size(), server);
             });
         });
-        read.forEach(server -> server.addService(sharers));
+        parsed.forEach(server -> server.addService(bySocket));
         upstreams.unused().forEach(upstream -> upstream.differs(Remarks.UNUSED));
     }
 }

@@ -18,64 +18,64 @@ record NginxReader(Draft draft, Path main) {
 
     List<Directive> directives(List<String> lines) {
         List<Directive> directives = new ArrayList<>();
-        new Text(main, lines).block(directives, 0, Optional.empty());
+        new Parser(main, lines).block(directives, 0, Optional.empty());
         return directives;
     }
 
-    private void include(Directive include, List<Directive> into, int depth, Optional<Directive> owner) {
-        List<Path> files = InputFiles.matching(main, include);
-        if (files.isEmpty() && owner.filter(block -> block.is("server|geo|map")).isPresent()) {
+    private void include(Directive include, List<Directive> out, int depth, Optional<Directive> parent) {
+        List<Path> files = InputFiles.glob(main, include);
+        if (files.isEmpty() && parent.filter(block -> block.is("server|geo|map")).isPresent()) {
             include.breaks(
                     "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
         } else if (files.isEmpty() && !include.word(1).contains("modules")) {
             include.differs(Remarks.NO_MATCH);
         }
-        files.forEach(file -> new Text(file, draft.files.named(file)).block(into, depth + 1, Optional.empty()));
+        files.forEach(file -> new Parser(file, draft.files.readReferenced(file)).block(out, depth + 1, Optional.empty()));
     }
 
-    private final class Text {
+    private final class Parser {
 
         private final Path file;
         private final String text;
-        private int at;
+        private int pos;
         private int line = 1;
         /** Whether the reader is inside an http block. Weir does not import these blocks, and skips their includes. */
         private boolean isInHttp;
 
-        Text(Path file, List<String> lines) {
+        Parser(Path file, List<String> lines) {
             this.file = file;
             this.text = String.join("\n", lines);
         }
 
-        /** Reads the directives of a block. {@code owner} is the directive that opened it; empty at the top level. */
-        void block(List<Directive> into, int depth, Optional<Directive> owner) {
+        /** Reads the directives of a block. {@code parent} is the directive that opened it; empty at the top level. */
+        void block(List<Directive> out, int depth, Optional<Directive> parent) {
             if (depth > InputFiles.MAX_DEPTH) {
-                throw refusal("blocks and includes are nested too deeply; does a file include itself?");
+                throw error("blocks and includes are nested too deeply; does a file include itself?");
             }
-            while (skipBlanks() && text.charAt(at) != '}') {
+            while (skipBlanks() && text.charAt(pos) != '}') {
                 Directive directive = directive();
                 if (next() == '{') {
                     body(directive, depth);
                 } else if (directive.is("include") && !isInHttp) {
-                    directive.read(() -> include(directive, into, depth, owner));
+                    directive.read(() -> include(directive, out, depth, parent));
                     continue;
                 }
-                into.add(directive);
+                out.add(directive);
             }
-            if (at == text.length() && owner.isPresent()) {
-                throw owner.get().unclosed();
+            if (pos == text.length() && parent.isPresent()) {
+                throw parent.get().unclosed();
             }
-            if (at < text.length() && owner.isEmpty()) {
-                throw refusal("this '}' closes nothing");
+            if (pos < text.length() && parent.isEmpty()) {
+                throw error("this '}' closes nothing");
             }
-            at = Math.min(at + 1, text.length());
+            pos = Math.min(pos + 1, text.length());
         }
 
         private void body(Directive directive, int depth) {
             if (directive.keyword().endsWith("_by_lua_block")) {
-                for (int open = 1; open > 0 && at < text.length(); ) {
+                for (int braces = 1; braces > 0 && pos < text.length(); ) {
                     char next = next();
-                    open += (next == '{' ? 1 : 0) - (next == '}' ? 1 : 0);
+                    braces += (next == '{' ? 1 : 0) - (next == '}' ? 1 : 0);
                 }
                 return;
             }
@@ -89,13 +89,13 @@ record NginxReader(Draft draft, Path main) {
             Line start = new Line(file, line);
             draft.files.countDirective(start);
             List<String> words = new ArrayList<>();
-            while (skipBlanks() && ";{}".indexOf(text.charAt(at)) < 0) {
+            while (skipBlanks() && ";{}".indexOf(text.charAt(pos)) < 0) {
                 words.add(word());
             }
             if (words.isEmpty()) {
-                throw refusal("this '" + text.charAt(at) + "' has no directive before it");
+                throw error("this '" + text.charAt(pos) + "' has no directive before it");
             }
-            if (at == text.length() || text.charAt(at) == '}') {
+            if (pos == text.length() || text.charAt(pos) == '}') {
                 throw new InvalidInput(start, "'" + words.getFirst() + "' does not end with a ';'");
             }
             return new Directive(draft.remarks, start, words);
@@ -103,15 +103,15 @@ record NginxReader(Draft draft, Path main) {
 
         private String word() {
             Line start = new Line(file, line);
-            char quote = text.charAt(at) == '"' || text.charAt(at) == '\'' ? next() : 0;
+            char quote = text.charAt(pos) == '"' || text.charAt(pos) == '\'' ? next() : 0;
             StringBuilder word = new StringBuilder();
-            while (at < text.length() && (quote != 0 ? text.charAt(at) != quote : !endsWord())) {
+            while (pos < text.length() && (quote != 0 ? text.charAt(pos) != quote : !endsWord())) {
                 char next = next();
-                int escape = next == '\\' && at < text.length() ? "\"'\\trn".indexOf(text.charAt(at)) : -1;
+                int escape = next == '\\' && pos < text.length() ? "\"'\\trn".indexOf(text.charAt(pos)) : -1;
                 word.append(escape < 0 ? next : "\"'\\\t\r\n".charAt(escape));
-                at += escape < 0 ? 0 : 1;
+                pos += escape < 0 ? 0 : 1;
             }
-            if (quote != 0 && at++ == text.length()) {
+            if (quote != 0 && pos++ == text.length()) {
                 throw new InvalidInput(start, "a quote is not closed");
             }
             return word.toString();
@@ -119,27 +119,27 @@ record NginxReader(Draft draft, Path main) {
 
         /** The brace in a variable such as <code>${name}</code> does not end a word. */
         private boolean endsWord() {
-            char next = text.charAt(at);
-            return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(at - 1) != '$');
+            char next = text.charAt(pos);
+            return Character.isWhitespace(next) || next == ';' || (next == '{' && text.charAt(pos - 1) != '$');
         }
 
         /** Skips blanks and comments. Returns false at the end of the text. */
         private boolean skipBlanks() {
             boolean isComment = false;
-            while (at < text.length()
-                    && (isComment || text.charAt(at) == '#' || Character.isWhitespace(text.charAt(at)))) {
+            while (pos < text.length()
+                    && (isComment || text.charAt(pos) == '#' || Character.isWhitespace(text.charAt(pos)))) {
                 char next = next();
                 isComment = next != '\n' && (isComment || next == '#');
             }
-            return at < text.length();
+            return pos < text.length();
         }
 
         private char next() {
-            line += text.charAt(at) == '\n' ? 1 : 0;
-            return text.charAt(at++);
+            line += text.charAt(pos) == '\n' ? 1 : 0;
+            return text.charAt(pos++);
         }
 
-        private InvalidInput refusal(String cause) {
+        private InvalidInput error(String cause) {
             return new InvalidInput(new Line(file, line), cause);
         }
     }
@@ -147,7 +147,7 @@ record NginxReader(Draft draft, Path main) {
     /** Parses a time such as {@code 1h30m}. In nginx, a number without a unit is in seconds. */
     static long millis(Directive origin, String time) {
         if (!time.matches("([0-9]{1,9}(ms|[smhdwMy]) ?){0,7}[0-9]{1,9}(ms|[smhdwMy])?")) {
-            throw origin.refusal("'" + time + "' is not a valid time; the units are ms, s, m, h, d, w, M and y");
+            throw origin.invalid("'" + time + "' is not a valid time; the units are ms, s, m, h, d, w, M and y");
         }
         Map<String, Long> seconds =
                 Map.of("m", 60L, "h", 3600L, "d", 86_400L, "w", 604_800L, "M", 2_592_000L, "y", 31_536_000L);

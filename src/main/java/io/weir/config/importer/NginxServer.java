@@ -41,7 +41,7 @@ final class NginxServer {
     private final RuleList<Boolean> access = new RuleList<>();
 
     private Routing.Rules rules = _ -> Optional.empty();
-    private boolean isRead;
+    private boolean isParsed;
 
     NginxServer(Draft draft, Directive server, NginxUpstreams upstreams, Map<String, Directive> definitions) {
         this.draft = draft;
@@ -55,10 +55,10 @@ final class NginxServer {
         if (server.has("allow") || server.has("deny")) {
             applicable.removeIf(directive -> directive.is("allow|deny"));
         }
-        Directive.readEach(applicable, this::take);
-        Directive.readEach(server.block, this::take);
+        Directive.readEach(applicable, this::readLine);
+        Directive.readEach(server.block, this::readLine);
         if (!server.has("listen")) {
-            throw server.refusal("this server has no listen");
+            throw server.invalid("this server has no listen");
         }
         if (isOn("proxy_ssl", false)) {
             values.getOrDefault("proxy_ssl", server).breaks(Remarks.NO_TLS);
@@ -67,20 +67,20 @@ final class NginxServer {
         if (pass == null) {
             throw new Unsupported("it is left out, because it has no proxy_pass; leave this service where it is");
         }
-        pass.read(() -> pass(pass));
+        pass.read(() -> readProxyPass(pass));
     }
 
-    private void take(Directive directive) {
+    private void readLine(Directive directive) {
         String keyword = directive.keyword();
         if (!directive.is(
                         "listen|set|server_name|health_check|.*log.*|ssl_.*|proxy_(ssl_.*|bind)|resolver|limit_conn.*|match|.*_by_lua.*|js_.*")
                 && directive.words.size() > 2
                 && !Patterns.matches(directive.word(1), "[0-9]+[a-z]+")) {
-            throw directive.refusal("'" + keyword + "' has too many values; is a ';' missing?");
+            throw directive.invalid("'" + keyword + "' has too many values; is a ';' missing?");
         }
         switch (keyword) {
-            case "listen" -> listen(directive);
-            case "allow", "deny" -> rule(directive);
+            case "listen" -> readListen(directive);
+            case "allow", "deny" -> readAccessRule(directive);
             case "set" -> variables.set(directive);
             case "server_name" -> directive.word(1);
             case "resolver" -> directive.differs(Remarks.RESOLVERS);
@@ -94,7 +94,7 @@ final class NginxServer {
             }
             default -> {
                 if (SWITCHES.contains(keyword) && !Patterns.matches(directive.word(1), "(?i)on|off")) {
-                    throw directive.refusal("'" + keyword + "' is on or off");
+                    throw directive.invalid("'" + keyword + "' is on or off");
                 }
                 if (SWITCHES.contains(keyword) || SETTINGS.contains(keyword)) {
                     values.put(keyword, directive);
@@ -115,9 +115,9 @@ final class NginxServer {
         return Optional.ofNullable(values.get(keyword));
     }
 
-    private void listen(Directive listen) {
-        String place = listen.word(1);
-        if (place.startsWith("unix:")) {
+    private void readListen(Directive listen) {
+        String socket = listen.word(1);
+        if (socket.startsWith("unix:")) {
             throw new Unsupported(
                     "Weir listens on TCP and UDP ports, not on local sockets; leave this listener where it is");
         }
@@ -129,18 +129,18 @@ final class NginxServer {
             } else if (!Patterns.matches(
                     option,
                     "udp|reuseport|bind|deferred|default_server|(backlog|rcvbuf|sndbuf|fastopen|ipv6only|so_keepalive)=.*")) {
-                throw listen.refusal("'" + option + "' is not an option of listen; is a ';' missing?");
+                throw listen.invalid("'" + option + "' is not an option of listen; is a ';' missing?");
             }
         }
-        int colon = place.lastIndexOf(':');
-        IpAddress address = ImportedListener.address(listen, place.substring(0, Math.max(colon, 0)));
+        int colon = socket.lastIndexOf(':');
+        IpAddress address = ImportedListener.address(listen, socket.substring(0, Math.max(colon, 0)));
         boolean isDual = listen.words.contains("ipv6only=off");
         Protocol protocol = listen.words.contains("udp") ? Protocol.UDP : Protocol.TCP;
-        PortRange ports = listen.ports(place.substring(colon + 1));
+        PortRange ports = listen.ports(socket.substring(colon + 1));
         listeners.addAll(new ImportedListener(listen, address, ports, protocol, "").perFamily(isDual));
     }
 
-    private void rule(Directive rule) {
+    private void readAccessRule(Directive rule) {
         List<Cidr> prefixes = switch (rule.word(1)) {
             case "all" -> ImportedListener.ALL_CLIENTS;
             case "unix:" -> List.of();
@@ -151,22 +151,22 @@ final class NginxServer {
     }
 
     private boolean isAllowed(Connection connection) {
-        return access.first(connection).orElse(true);
+        return access.firstMatch(connection).orElse(true);
     }
 
-    private void pass(Directive pass) {
-        variables.readsHello = isOn("ssl_preread", false);
+    private void readProxyPass(Directive pass) {
+        variables.hasPreread = isOn("ssl_preread", false);
         Function<Connection, String> destination = variables.template(pass, pass.word(1));
         boolean isUdp = !listensOn(Protocol.TCP);
         boolean isPerDatagram = isPerDatagram();
         int tries = isOn("proxy_next_upstream", true)
                 ? value("proxy_next_upstream_tries").map(line -> line.number(1)).orElse(0)
                 : 1;
-        NginxUpstreams.Use use = new NginxUpstreams.Use(isUdp, isPerDatagram, tries, value("health_check"));
-        options();
+        NginxUpstreams.Usage use = new NginxUpstreams.Usage(isUdp, isPerDatagram, tries, value("health_check"));
+        readOptions();
         rules = connection ->
                 isAllowed(connection) ? upstreams.pool(pass, destination.apply(connection), use) : Optional.empty();
-        isRead = true;
+        isParsed = true;
     }
 
     /**
@@ -196,7 +196,7 @@ final class NginxServer {
 
     Map<Object, ImportedListener> sockets() {
         Map<Object, ImportedListener> sockets = new LinkedHashMap<>();
-        listeners.forEach(one -> sockets.put(one.socket(), one));
+        listeners.forEach(listener -> sockets.put(listener.socketKey(), listener));
         return sockets;
     }
 
@@ -204,38 +204,38 @@ final class NginxServer {
      * Adds the proxies for this server block. Since nginx 1.25.5, several blocks can share a socket and are selected by
      * SNI.
      *
-     * @param sharers maps each socket to its server blocks, with the default server first
+     * @param bySocket maps each socket to its server blocks, with the default server first
      */
-    void addService(Map<Object, List<NginxServer>> sharers) {
-        if (!isRead) {
+    void addService(Map<Object, List<NginxServer>> bySocket) {
+        if (!isParsed) {
             return;
         }
         Map<ImportedListener, List<NginxServer>> own = new LinkedHashMap<>();
         sockets().forEach((socket, listener) -> {
-            List<NginxServer> all = sharers.getOrDefault(socket, List.of(this));
-            if (all.getFirst() == this) {
-                own.put(listener, all);
+            List<NginxServer> blocks = bySocket.getOrDefault(socket, List.of(this));
+            if (blocks.getFirst() == this) {
+                own.put(listener, blocks);
             }
         });
-        if (own.size() == listeners.size() && own.values().stream().allMatch(all -> all.size() == 1)) {
+        if (own.size() == listeners.size() && own.values().stream().allMatch(blocks -> blocks.size() == 1)) {
             server.all("server_name").forEach(Directive::ignore);
         }
         Directive pass = value("proxy_pass").orElseThrow();
         String name = upstreams.has(pass.word(1)) || listeners.isEmpty()
                 ? pass.word(1)
                 : "port-" + listeners.getFirst().ports();
-        Function<ImportedListener, Routing> routings = one -> routing(one, Objects.requireNonNull(own.get(one)), pass);
+        Function<ImportedListener, Routing> routings = key -> routing(key, Objects.requireNonNull(own.get(key)), pass);
         draft.add(server, name, List.copyOf(own.keySet()), routings, options, Map.of());
     }
 
-    private Routing routing(ImportedListener listener, List<NginxServer> all, Directive pass) {
-        if (all.size() == 1) {
+    private Routing routing(ImportedListener listener, List<NginxServer> blocks, Directive pass) {
+        if (blocks.size() == 1) {
             return Routing.of(listener, variables.matchKeys, rules, pass);
         }
         MatchKeys keys = new MatchKeys();
         record Named(NamePattern pattern, NginxServer server) {}
         List<Named> byName = new ArrayList<>();
-        for (NginxServer other : all) {
+        for (NginxServer other : blocks) {
             keys.addAll(other.variables.matchKeys);
             if (other != this && !other.server.has("server_name")) {
                 other.server.breaks(
@@ -254,12 +254,12 @@ final class NginxServer {
         byName.forEach(named -> keys.add(named.pattern));
         // Sort by nginx's precedence: exact names first, then wildcards from longest to shortest.
         byName.sort(Comparator.comparingInt(
-                named -> named.pattern.below() ? -named.pattern.domain().length() : Integer.MIN_VALUE));
+                named -> named.pattern.isWildcard() ? -named.pattern.domain().length() : Integer.MIN_VALUE));
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.pattern), named.server));
         // Always apply the default server's allow/deny rules: nginx checks access before it selects a server by SNI.
         Routing.Rules dispatch = connection ->
-                servers.first(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
+                servers.firstMatch(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
         return Routing.of(listener, keys, dispatch, pass);
     }
 
@@ -272,7 +272,7 @@ final class NginxServer {
         return names;
     }
 
-    private void options() {
+    private void readOptions() {
         Directive bind = values.get("proxy_bind");
         if (bind != null && !bind.word(1).equals("off")) {
             bind.read(() -> {

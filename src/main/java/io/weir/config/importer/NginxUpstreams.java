@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 final class NginxUpstreams {
 
     /** How a server block uses an upstream. {@code tries} limits the connection attempts; 0 means no limit. */
-    record Use(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
+    record Usage(boolean isUdp, boolean isPerDatagram, int tries, Optional<Directive> healthCheck) {}
 
     private final Draft draft;
     private final Map<String, Directive> declared = new LinkedHashMap<>();
@@ -33,7 +33,7 @@ final class NginxUpstreams {
 
     void declare(Directive upstream) {
         if (declared.putIfAbsent(upstream.word(1), upstream) != null) {
-            throw upstream.refusal("there is another upstream '" + upstream.word(1) + "' above");
+            throw upstream.invalid("there is another upstream '" + upstream.word(1) + "' above");
         }
     }
 
@@ -46,7 +46,7 @@ final class NginxUpstreams {
     }
 
     /** Returns the server pool for a proxy_pass destination; empty if nginx would close the connection instead. */
-    Optional<Pool> pool(Directive pass, String destination, Use use) {
+    Optional<Pool> pool(Directive pass, String destination, Usage use) {
         if (destination.isEmpty() || (pass.word(1).contains("$") && !has(destination) && !destination.contains(":"))) {
             return Optional.empty();
         }
@@ -72,36 +72,36 @@ final class NginxUpstreams {
         }));
     }
 
-    private static Server server(Directive origin, String place) {
-        if (place.startsWith("unix:")) {
+    private static Server server(Directive origin, String address) {
+        if (address.startsWith("unix:")) {
             throw new Unsupported("Weir sends to IP addresses, not to local sockets; let the server listen on a port");
         }
-        if (Patterns.matches(place, "https?://.*")) {
+        if (Patterns.matches(address, "https?://.*")) {
             throw new Unsupported(Remarks.NO_HTTP);
         }
-        if (place.contains("$")) {
-            throw origin.refusal("nginx expands no variable in '" + place
+        if (address.contains("$")) {
+            throw origin.invalid("nginx expands no variable in '" + address
                     + "'; if this file is a template, import what envsubst makes of it");
         }
-        int colon = place.lastIndexOf(':');
+        int colon = address.lastIndexOf(':');
         if (colon < 0) {
-            throw origin.refusal("'" + place + "' has no port, and there is no upstream of that name");
+            throw origin.invalid("'" + address + "' has no port, and there is no upstream of that name");
         }
         Server server = new Server(origin);
-        server.setHost(place.substring(0, colon));
-        server.port = origin.port(place.substring(colon + 1));
+        server.setHost(address.substring(0, colon));
+        server.port = origin.port(address.substring(colon + 1));
         return server;
     }
 
-    private void read(Directive upstream, Pool pool, Use use) {
+    private void read(Directive upstream, Pool pool, Usage use) {
         if (upstream.block.stream().noneMatch(inner -> inner.is("server|state|.*_by_lua.*"))) {
-            draft.remarks.refused(upstream.refusal("this upstream has no server"));
+            draft.remarks.addError(upstream.invalid("this upstream has no server"));
         }
         pool.options.put("algorithm", ":round-robin");
         SequencedSet<String> breakers = new LinkedHashSet<>();
         Directive.readEach(upstream.block, directive -> {
             switch (directive.keyword()) {
-                case "server" -> pool.servers.add(member(directive, breakers));
+                case "server" -> pool.servers.add(readServer(directive, breakers));
                 case "least_conn" -> pool.options.put("algorithm", ":least-connections");
                 case "least_time" -> {
                     pool.options.put("algorithm", ":least-connections");
@@ -109,7 +109,7 @@ final class NginxUpstreams {
                 }
                 case "random" ->
                     pool.options.put("algorithm", directive.words.size() > 1 ? ":least-connections" : ":maglev");
-                case "hash" -> hash(directive, pool);
+                case "hash" -> readHash(directive, pool);
                 case "zone", "resolver_timeout" -> directive.ignore();
                 case "check" -> {}
                 default -> directive.reportUnknown();
@@ -118,15 +118,15 @@ final class NginxUpstreams {
         upstream.all("check")
                 .findFirst()
                 .or(use::healthCheck)
-                .ifPresent(check -> check.read(() -> check(check, pool, use)));
+                .ifPresent(check -> check.read(() -> readCheck(check, pool, use)));
         if (pool.servers.size() > 1) {
-            failover(pool, use, breakers);
+            addFailover(pool, use, breakers);
         } else if (pool.servers.stream().noneMatch(Server::isNamed)) {
             pool.options.keySet().retainAll(Set.of("mode"));
         }
     }
 
-    private static void hash(Directive hash, Pool pool) {
+    private static void readHash(Directive hash, Pool pool) {
         String key = hash.word(1).replaceAll("[{}]", "");
         if (key.contains("$remote_port")) {
             pool.options.put("algorithm", ":maglev");
@@ -138,7 +138,7 @@ final class NginxUpstreams {
     }
 
     /** Converts a server line. Its max_fails and fail_timeout become a circuit breaker, added to {@code breakers}. */
-    private Server member(Directive line, Set<String> breakers) {
+    private Server readServer(Directive line, Set<String> breakers) {
         Optional<String> service = line.from(2).stream()
                 .filter(parameter -> parameter.startsWith("service="))
                 .map(parameter -> parameter.substring("service=".length()))
@@ -157,7 +157,7 @@ final class NginxUpstreams {
                 case "backup" -> server.isBackup = true;
                 case "resolve" -> server.isOptional = server.isNamed();
                 case "down", "service=" -> {}
-                default -> throw line.refusal("'" + parameter + "' is not a server parameter; is a ';' missing?");
+                default -> throw line.invalid("'" + parameter + "' is not a server parameter; is a ';' missing?");
             }
         }
         service.ifPresent(
@@ -174,7 +174,7 @@ final class NginxUpstreams {
     }
 
     /** Imports nginx's passive health checks as Weir's retry and circuit breaker options. */
-    private void failover(Pool pool, Use use, SequencedSet<String> breakers) {
+    private void addFailover(Pool pool, Usage use, SequencedSet<String> breakers) {
         int retries = Math.min((use.tries() == 0 ? pool.servers.size() : use.tries()) - 1, ProxyOption.MAX_RETRIES);
         boolean hasBackups = pool.servers.stream().anyMatch(server -> server.isBackup);
         if (use.isUdp()) {
@@ -205,22 +205,22 @@ final class NginxUpstreams {
     }
 
     /** Converts "health_check" (nginx Plus) or "check" (Tengine). Tengine's times are in milliseconds. */
-    private void check(Directive check, Pool pool, Use use) {
+    private void readCheck(Directive check, Pool pool, Usage use) {
         boolean isPlus = check.is("health_check");
-        Map<String, String> given = new HashMap<>();
-        check.from(1).forEach(word -> given.put(Patterns.without(word, "=.*"), word.substring(word.indexOf('=') + 1)));
-        String type = given.getOrDefault("type", use.isUdp() ? "udp" : "tcp");
-        if (given.containsKey("match") || !Patterns.matches(type, "tcp|udp")) {
+        Map<String, String> params = new HashMap<>();
+        check.from(1).forEach(word -> params.put(Patterns.remove(word, "=.*"), word.substring(word.indexOf('=') + 1)));
+        String type = params.getOrDefault("type", use.isUdp() ? "udp" : "tcp");
+        if (params.containsKey("match") || !Patterns.matches(type, "tcp|udp")) {
             check.breaks("only the connection is checked; write what is sent and expected into the :health-check");
         }
         Map<String, String> keys = new LinkedHashMap<>(Map.of("type", type.equals("udp") ? ":udp" : ":tcp"));
-        Optional.ofNullable(given.get("port")).ifPresent(port -> keys.put("port", String.valueOf(check.port(port))));
+        Optional.ofNullable(params.get("port")).ifPresent(port -> keys.put("port", String.valueOf(check.port(port))));
         long interval = isPlus
-                ? NginxReader.millis(check, given.getOrDefault("interval", "5"))
-                : check.number(given.getOrDefault("interval", "30000"));
-        long timeout = isPlus ? Math.min(interval, 5000) : check.number(given.getOrDefault("timeout", "1000"));
-        int rise = check.number(isPlus ? given.getOrDefault("passes", "1") : given.getOrDefault("rise", "2"));
-        int fall = check.number(isPlus ? given.getOrDefault("fails", "1") : given.getOrDefault("fall", "5"));
+                ? NginxReader.millis(check, params.getOrDefault("interval", "5"))
+                : check.number(params.getOrDefault("interval", "30000"));
+        long timeout = isPlus ? Math.min(interval, 5000) : check.number(params.getOrDefault("timeout", "1000"));
+        int rise = check.number(isPlus ? params.getOrDefault("passes", "1") : params.getOrDefault("rise", "2"));
+        int fall = check.number(isPlus ? params.getOrDefault("fails", "1") : params.getOrDefault("fall", "5"));
         draft.addTiming(keys, check, interval, timeout, rise, fall);
         pool.servers.forEach(server -> server.check = keys);
     }

@@ -30,7 +30,7 @@ final class NginxVariables {
     private final Map<String, Function<Connection, String>> parsed = new HashMap<>();
     private final Set<String> inProgress = new HashSet<>();
     /** Without ssl_preread, the TLS server name is empty. */
-    boolean readsHello;
+    boolean hasPreread;
 
     /** @param definitions the map, geo and split_clients blocks, keyed by the variable that each defines */
     NginxVariables(Map<String, Directive> definitions) {
@@ -44,14 +44,14 @@ final class NginxVariables {
     Function<Connection, String> template(Directive origin, String text) {
         List<Function<Connection, String>> parts = new ArrayList<>();
         Matcher variable = VARIABLE.matcher(text);
-        int at = 0;
+        int pos = 0;
         while (variable.find()) {
-            String before = text.substring(at, variable.start());
-            parts.add(_ -> before);
+            String literal = text.substring(pos, variable.start());
+            parts.add(_ -> literal);
             parts.add(variable(origin, Objects.requireNonNullElse(variable.group(1), variable.group(2))));
-            at = variable.end();
+            pos = variable.end();
         }
-        String rest = text.substring(at);
+        String rest = text.substring(pos);
         if (parts.isEmpty()) {
             return _ -> rest;
         }
@@ -74,7 +74,7 @@ final class NginxVariables {
         }
         if (!parsed.containsKey(name)) {
             if (!inProgress.add(name) || inProgress.size() > 8) {
-                throw origin.refusal("$" + name + " is defined by itself, or by too long a chain of variables");
+                throw origin.invalid("$" + name + " is defined by itself, or by too long a chain of variables");
             }
             try {
                 Function<Connection, String> value = switch (definition.keyword()) {
@@ -119,7 +119,7 @@ final class NginxVariables {
         boolean isByName = map.word(1).equals(SERVER_NAME);
         boolean isByClient = map.word(1).equals("$remote_addr");
         Function<Connection, String> key = switch (map.word(1)) {
-            case SERVER_NAME -> connection -> readsHello ? connection.name() : "";
+            case SERVER_NAME -> connection -> hasPreread ? connection.name() : "";
             case "$remote_addr" -> connection -> connection.clients().toString();
             default -> template(map, map.word(1));
         };
@@ -140,7 +140,7 @@ final class NginxVariables {
             } else if (isByName) {
                 NamePattern pattern = pattern(entry, text, hasWildcards);
                 matchKeys.add(pattern);
-                if (pattern.below()) {
+                if (pattern.isWildcard()) {
                     patterns.add(Condition.of(pattern), value);
                 } else {
                     exact.putIfAbsent(pattern.domain(), value);
@@ -157,7 +157,7 @@ final class NginxVariables {
         return connection -> {
             String value = key.apply(connection).toLowerCase(Locale.ROOT);
             return Optional.ofNullable(exact.get(value))
-                    .or(() -> patterns.first(connection).filter(_ -> !value.isEmpty()))
+                    .or(() -> patterns.firstMatch(connection).filter(_ -> !value.isEmpty()))
                     .orElse(exact.getOrDefault("default", _ -> ""))
                     .apply(connection);
         };

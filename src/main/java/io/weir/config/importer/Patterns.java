@@ -27,7 +27,7 @@ final class Patterns {
                 new LinkedHashSet<>(List.of(text.strip().split("\\s+"))));
     }
 
-    static String without(String text, String regex) {
+    static String remove(String text, String regex) {
         return COMPILED.computeIfAbsent(regex, Pattern::compile).matcher(text).replaceFirst("");
     }
 }

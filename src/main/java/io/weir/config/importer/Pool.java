@@ -20,8 +20,8 @@ final class Pool {
         this.origin = origin;
     }
 
-    boolean mayServe(IpAddress.Family clients) {
-        return servers.stream().anyMatch(server -> server.mayServe(clients));
+    boolean mayServe(IpAddress.Family family) {
+        return servers.stream().anyMatch(server -> server.mayServe(family));
     }
 
     /** Whether the pool has a server in this address family. A host name counts as IPv4. */
@@ -30,7 +30,7 @@ final class Pool {
     }
 
     /** Marks every server except the first as a backup. A backup is used only if all earlier servers have failed. */
-    void chain() {
+    void markRestAsBackups() {
         servers.stream().skip(1).forEach(server -> server.isBackup = true);
     }
 
@@ -40,10 +40,10 @@ final class Pool {
     }
 
     Pool withOnly(Server server) {
-        Pool one = new Pool(origin);
-        one.options.putAll(options);
-        one.servers.add(server.alone());
-        return one;
+        Pool copy = new Pool(origin);
+        copy.options.putAll(options);
+        copy.servers.add(server.standaloneCopy());
+        return copy;
     }
 
     static Stream<Server> servers(List<Pool> pools) {

@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 /** Formats one proxy compactly: defaults are omitted, and values that all targets share are written once. */
 final class ProxyText {
 
-    private static final Set<String> ORDER = Patterns.keywords(
+    private static final Set<String> KEY_ORDER = Patterns.keywords(
             "mode encapsulation gue-port source-addresses proxy-protocol algorithm session-persistence");
     /**
      * All server pools that are imported into one proxy must agree on these options, because Weir sets them per proxy.
@@ -31,7 +31,7 @@ final class ProxyText {
      */
     private static final Set<String> MUST_AGREE = Set.of("mode", "source-addresses", "proxy-protocol", "on-unhealthy");
 
-    private static final Map<Protocol, Set<String>> OF_PROTOCOL = Map.of(
+    private static final Map<Protocol, Set<String>> PROTOCOL_KEYS = Map.of(
             Protocol.TCP, Set.of("connection-timeout-sec", "on-idle"),
             Protocol.UDP, Set.of("udp-timeout-sec", "per-datagram"));
 
@@ -77,10 +77,10 @@ final class ProxyText {
         }
         keys.putAll(options);
         if (mode.equals(":full-nat")) {
-            remarkServersOnThisHost();
+            warnLocalServers();
         }
-        keys.put("allow", clients("allow", routing.allow()));
-        keys.put("deny", clients("deny", denied(crossesFamilies)));
+        keys.put("allow", prefixList("allow", routing.allow()));
+        keys.put("deny", prefixList("deny", denied(crossesFamilies)));
         if (routing.needsHello()) {
             keys.put("when-no-name", ":reject");
         }
@@ -128,14 +128,14 @@ final class ProxyText {
                 .anyMatch(family -> pools.stream().anyMatch(pool -> !pool.hasServerOf(family)));
     }
 
-    private void remarkServersOnThisHost() {
-        Set<IpAddress> own = Set.copyOf(addresses);
+    private void warnLocalServers() {
+        Set<IpAddress> vips = Set.copyOf(addresses);
         Pool.servers(pools)
                 .filter(server -> !server.isNamed())
                 // Skip servers that need IPv4/IPv6 translation, because they never see the client's address.
-                .filter(server -> own.stream().anyMatch(address -> server.mayServe(address.family())))
+                .filter(server -> vips.stream().anyMatch(address -> server.mayServe(address.family())))
                 .filter(server ->
-                        IpAddress.parse(server.host).isLoopback() || own.contains(IpAddress.parse(server.host)))
+                        IpAddress.parse(server.host).isLoopback() || vips.contains(IpAddress.parse(server.host)))
                 .forEach(
                         server -> server.origin.differs(
                                 Effect.CLIENT_ADDRESS,
@@ -169,8 +169,8 @@ final class ProxyText {
     private List<Cidr> denied(boolean crossesFamilies) {
         List<Cidr> denied = routing.deny();
         boolean isV4 = first.address().equals(ImportedListener.ANY_V4);
-        Cidr others = new Cidr(isV4 ? ImportedListener.ANY_V6 : ImportedListener.ANY_V4, 0);
-        IpAddress.Family family = others.address().family();
+        Cidr otherFamily = new Cidr(isV4 ? ImportedListener.ANY_V6 : ImportedListener.ANY_V4, 0);
+        IpAddress.Family family = otherFamily.address().family();
         if (!first.isWildcard()
                 || addresses.size() > 1
                 || (!crossesFamilies && pools.stream().noneMatch(pool -> pool.mayServe(family)))) {
@@ -178,17 +178,17 @@ final class ProxyText {
         }
         // The imported listener served only one IP version, but Weir's wildcard listener serves both. So deny the other
         // version. If there is an :allow list, it is enough to deny that list's prefixes of the other version.
-        List<Cidr> unwanted = (routing.allow().isEmpty() ? List.of(others) : routing.allow())
+        List<Cidr> toDeny = (routing.allow().isEmpty() ? List.of(otherFamily) : routing.allow())
                 .stream()
                         .filter(prefix -> prefix.address().family() == family && !denied.contains(prefix))
                         .toList();
-        if (!unwanted.isEmpty() && !denied.isEmpty() && service.files().containsValue(Set.copyOf(denied))) {
+        if (!toDeny.isEmpty() && !denied.isEmpty() && service.files().containsValue(Set.copyOf(denied))) {
             first.origin()
                     .breaks("Weir also serves this port on the host's " + (isV4 ? "IPv6" : "IPv4")
-                            + " addresses; name the :address, or add " + unwanted.getFirst() + " to :deny");
+                            + " addresses; name the :address, or add " + toDeny.getFirst() + " to :deny");
             return denied;
         }
-        return Stream.concat(denied.stream(), unwanted.stream()).toList();
+        return Stream.concat(denied.stream(), toDeny.stream()).toList();
     }
 
     /**
@@ -196,25 +196,25 @@ final class ProxyText {
      * wins if it has several servers; otherwise the largest pool wins.
      */
     private Map<String, String> options() {
-        Pool leading = routing.defaultPool()
+        Pool primary = routing.defaultPool()
                 .filter(pool -> pool.servers.size() > 1)
                 .orElseGet(() -> Collections.max(pools, Comparator.comparingInt(pool -> pool.servers.size())));
         Map<String, String> options = new LinkedHashMap<>();
-        ORDER.stream().filter(leading.options::containsKey).forEach(key -> options.put(key, leading.options.get(key)));
-        options.putAll(leading.options);
+        KEY_ORDER.stream().filter(primary.options::containsKey).forEach(key -> options.put(key, primary.options.get(key)));
+        options.putAll(primary.options);
         options.putAll(service.options());
         for (Pool pool : pools) {
-            Stream.concat(pool.options.keySet().stream(), leading.options.keySet().stream())
-                    .filter(key -> !Objects.equals(pool.options.get(key), leading.options.get(key)))
-                    .forEach(key -> conflict(pool, key, leading));
+            Stream.concat(pool.options.keySet().stream(), primary.options.keySet().stream())
+                    .filter(key -> !Objects.equals(pool.options.get(key), primary.options.get(key)))
+                    .forEach(key -> reportConflict(pool, key, primary));
         }
-        if (!routing.byName().isEmpty() && isStored(leading)) {
-            leading.origin.differs(
+        if (!routing.byName().isEmpty() && usesTable(primary)) {
+            primary.origin.differs(
                     "with SNI routes a client's server is chosen by a hash, not stored, so some clients move when servers change");
         }
         // Table-based persistence was not requested, or SNI routes rule it out. Use hash-based persistence if the
         // default pool needs it. The other pools do not matter, because this option does not affect them.
-        if (!isStored(leading) || !routing.byName().isEmpty()) {
+        if (!usesTable(primary) || !routing.byName().isEmpty()) {
             boolean usesHash =
                     routing.defaultPool().filter(this::hasPersistence).isPresent();
             options.compute("session-persistence", (_, _) -> usesHash ? "true" : null);
@@ -223,7 +223,7 @@ final class ProxyText {
         if (options.containsKey("session-persistence")) {
             options.remove("per-datagram");
         }
-        OF_PROTOCOL.forEach((protocol, keys) -> {
+        PROTOCOL_KEYS.forEach((protocol, keys) -> {
             if (!protocols.contains(protocol)) {
                 options.keySet().removeAll(keys);
             }
@@ -231,17 +231,17 @@ final class ProxyText {
         return options;
     }
 
-    private void conflict(Pool pool, String key, Pool leading) {
-        String text = "one proxy has one :" + key + ", and uses the value from line " + leading.origin.line.number();
+    private void reportConflict(Pool pool, String key, Pool primary) {
+        String text = "one proxy has one :" + key + ", and uses the value from line " + primary.origin.line.number();
         boolean isPersistence = key.equals("session-persistence");
         if (MUST_AGREE.contains(key)) {
             pool.origin.breaks(text + "; use the same value, or give these servers a listener of their own");
-        } else if (pool.servers.size() > 1 && (!isPersistence || isStored(pool) || isStored(leading))) {
+        } else if (pool.servers.size() > 1 && (!isPersistence || usesTable(pool) || usesTable(primary))) {
             pool.origin.differs(text);
         }
     }
 
-    private static boolean isStored(Pool pool) {
+    private static boolean usesTable(Pool pool) {
         return pool.options.getOrDefault("session-persistence", "").startsWith("{");
     }
 
@@ -253,13 +253,13 @@ final class ProxyText {
      * Formats an :allow or :deny list. If an imported file has the same prefixes, writes the file's path instead, so
      * that later edits to the file take effect.
      */
-    private String clients(String key, List<Cidr> prefixes) {
+    private String prefixList(String key, List<Cidr> prefixes) {
         if (prefixes.isEmpty()) {
             return "";
         }
-        Set<Cidr> wanted = Set.copyOf(prefixes);
+        Set<Cidr> expected = Set.copyOf(prefixes);
         for (var file : service.files().entrySet()) {
-            if (file.getValue().equals(wanted)) {
+            if (file.getValue().equals(expected)) {
                 return "{:file " + Forms.string(file.getKey().toAbsolutePath().toString()) + "}";
             }
         }

@@ -19,14 +19,14 @@ final class Remarks {
         BREAKS
     }
 
-    record Remark(Directive about, Severity severity, String text) {
+    record Remark(Directive origin, Severity severity, String text) {
 
         Line line() {
-            return about.line;
+            return origin.line;
         }
 
         String message() {
-            return about.excerpt() + ": " + text;
+            return origin.excerpt() + ": " + text;
         }
     }
 
@@ -44,25 +44,25 @@ final class Remarks {
             "Weir hashes only the client's address; set :session-persistence true if that is enough";
     static final String NO_PROXY_HEADER =
             "Weir forwards the PROXY header without reading it; let the servers expect it, and set no :proxy-protocol";
-    static final String OWN_ADDRESS =
+    static final String NO_CHECK_ADDRESS =
             "Weir checks the server's own address; to check another address, write a check of :type :command";
 
     private final Set<Remark> remarks = new LinkedHashSet<>();
-    final Set<String> refusals = new LinkedHashSet<>();
+    final Set<String> errors = new LinkedHashSet<>();
     final Set<Directive> ignored = new LinkedHashSet<>();
     final Set<Map.Entry<Directive, Effect>> effects = new LinkedHashSet<>();
 
-    void add(Directive about, Severity severity, String text) {
-        remarks.add(new Remark(about, severity, text));
+    void add(Directive origin, Severity severity, String text) {
+        remarks.add(new Remark(origin, severity, text));
     }
 
     /** Creates a dummy directive for a remark about something that is not a directive, such as a stray brace. */
-    Directive about(Line line, String subject) {
+    Directive dummy(Line line, String subject) {
         return new Directive(this, line, List.of(subject));
     }
 
-    void refused(InvalidInput refusal) {
-        refusals.add(String.valueOf(refusal.getMessage()));
+    void addError(InvalidInput error) {
+        errors.add(String.valueOf(error.getMessage()));
     }
 
     List<Remark> all() {

@@ -95,12 +95,12 @@ record Routing(
             return pool(prefix, name).isPresent();
         }
 
-        private boolean isRoutedAlike(String name, String other) {
+        private boolean hasSameRoute(String name, String other) {
             return served.stream().allMatch(prefix -> pool(prefix, name).equals(pool(prefix, other)));
         }
 
-        private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> among) {
-            return MatchKeys.longestEnclosing(prefix, prefix.prefixLength() - 1, among);
+        private static Optional<Cidr> parent(Cidr prefix, Set<Cidr> prefixes) {
+            return MatchKeys.longestEnclosing(prefix, prefix.prefixLength() - 1, prefixes);
         }
 
         Routing routing() {
@@ -134,9 +134,9 @@ record Routing(
         private Map<String, Optional<Pool>> byName() {
             Map<String, Optional<Pool>> byName = new LinkedHashMap<>();
             for (String name : names) {
-                String wildcard = "*" + Patterns.without(name, "^[^.*]*");
-                String otherwise = names.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
-                if (!isRoutedAlike(name, otherwise)) {
+                String wildcard = "*" + Patterns.remove(name, "^[^.*]*");
+                String fallback = names.contains(wildcard) ? wildcard : Connection.OTHER_NAME;
+                if (!hasSameRoute(name, fallback)) {
                     List<Optional<Pool>> pools = served.stream()
                             .map(prefix -> pool(prefix, name))
                             .distinct()
@@ -158,7 +158,7 @@ record Routing(
         }
 
         private boolean needsHello(boolean readsHello) {
-            if (isRoutedAlike(Connection.NO_HELLO, Connection.OTHER_NAME)) {
+            if (hasSameRoute(Connection.NO_HELLO, Connection.OTHER_NAME)) {
                 return false;
             }
             if (readsHello && served.stream().noneMatch(prefix -> serves(prefix, Connection.NO_HELLO))) {

@@ -29,11 +29,11 @@ final class RuleList<T> {
         Rule<T> rule = new Rule<>(results.size(), condition, result);
         results.add(result);
         condition.keySets().stream()
-                .min(Comparator.comparingInt(this::rulesWith))
+                .min(Comparator.comparingInt(this::countRules))
                 .ifPresentOrElse(keys -> keys.forEach(key -> index(key, rule)), () -> withoutKeys.add(rule));
     }
 
-    private int rulesWith(Set<?> keys) {
+    private int countRules(Set<?> keys) {
         return keys.stream()
                 .mapToInt(key -> byKey.getOrDefault(key, List.of()).size())
                 .sum();
@@ -54,7 +54,7 @@ final class RuleList<T> {
      * Returns the result of the first matching rule. Later rules are not evaluated, because they may throw {@link
      * Unsupported}.
      */
-    Optional<T> first(Connection connection) {
+    Optional<T> firstMatch(Connection connection) {
         List<List<Rule<T>>> candidates = candidates(connection);
         int[] next = new int[candidates.size()];
         while (true) {

@@ -39,13 +39,13 @@ final class Server {
         } else if (Patterns.matches(text, "[A-Za-z0-9_.-]{1," + Destination.MAX_HOST_LENGTH + "}")) {
             host = text.equalsIgnoreCase("localhost") ? "127.0.0.1" : text.toLowerCase(Locale.ROOT);
         } else {
-            throw origin.refusal("'" + text + "' is neither an address nor a host name");
+            throw origin.invalid("'" + text + "' is neither an address nor a host name");
         }
     }
 
     /** Takes the servers from SRV records. The weight becomes a percentage: 100 keeps the records' own weights. */
-    void useSrv(String records) {
-        setHost(records);
+    void useSrv(String srvName) {
+        setHost(srvName);
         isSrv = true;
         weight = weight == 0 ? 0 : 100;
     }
@@ -58,16 +58,16 @@ final class Server {
         return Patterns.matches(text, "[0-9.]+");
     }
 
-    boolean mayServe(IpAddress.Family clients) {
-        return isNamed() || host.contains(":") == (clients == IpAddress.Family.V6);
+    boolean mayServe(IpAddress.Family family) {
+        return isNamed() || host.contains(":") == (family == IpAddress.Family.V6);
     }
 
-    String endpoint(int atPort) {
-        return (host.contains(":") ? "[" + host + "]" : host) + (atPort == 0 ? "" : ":" + atPort);
+    String endpoint(int targetPort) {
+        return (host.contains(":") ? "[" + host + "]" : host) + (targetPort == 0 ? "" : ":" + targetPort);
     }
 
     /** Returns a copy for use as the only server of a pool. The copy has the default weight and is not a backup. */
-    Server alone() {
+    Server standaloneCopy() {
         Server copy = new Server(origin);
         copy.name = name;
         copy.host = host;

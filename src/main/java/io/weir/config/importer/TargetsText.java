@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** Formats the targets of one proxy and their health checks. Check settings that all targets share are written once. */
 final class TargetsText {
 
-    private static final List<String> TIMING =
+    private static final List<String> TIMING_KEYS =
             List.of("interval-ms", "timeout-ms", "healthy-threshold", "unhealthy-threshold");
 
     private final List<Pool> pools;
@@ -44,11 +44,11 @@ final class TargetsText {
         boolean differInContent = Stream.of("command", "send", "expect", "steps")
                 .anyMatch(key -> !common.containsKey(key) && checks.stream().anyMatch(check -> check.containsKey(key)));
         if (!common.containsKey("type") || differInContent) {
-            common.keySet().retainAll(TIMING);
+            common.keySet().retainAll(TIMING_KEYS);
         }
         // Treat :interval-ms and :timeout-ms as a pair: keep both in the targets' common settings, or neither.
-        if (!common.keySet().containsAll(TIMING.subList(0, 2))) {
-            common.keySet().removeAll(Set.copyOf(TIMING.subList(0, 2)));
+        if (!common.keySet().containsAll(TIMING_KEYS.subList(0, 2))) {
+            common.keySet().removeAll(Set.copyOf(TIMING_KEYS.subList(0, 2)));
         }
         return common;
     }
@@ -110,14 +110,14 @@ final class TargetsText {
             keys.put("optional", "true");
         }
         if (isChecked) {
-            Map<String, String> own =
+            Map<String, String> overrides =
                     new LinkedHashMap<>(server.check.isEmpty() ? Map.of("type", ":none") : server.check);
-            own.entrySet().removeAll(commonCheck.entrySet());
+            overrides.entrySet().removeAll(commonCheck.entrySet());
             if (port(server) == 0 && !server.isSrv && !server.check.isEmpty() && !server.check.containsKey("port")) {
-                own.put("port", String.valueOf(ports.getFirst().first()));
+                overrides.put("port", String.valueOf(ports.getFirst().first()));
             }
-            if (!own.isEmpty()) {
-                keys.put("health-check", Forms.map(own));
+            if (!overrides.isEmpty()) {
+                keys.put("health-check", Forms.map(overrides));
             }
         }
         return keys;
@@ -127,7 +127,7 @@ final class TargetsText {
     private String target(Server server, int weight, Map<String, Integer> names) {
         Map<String, String> keys = new LinkedHashMap<>();
         if (!server.name.isEmpty()) {
-            keys.put("name", Forms.string(Forms.unique(server.name, names)));
+            keys.put("name", Forms.string(Forms.uniqueName(server.name, names)));
         }
         keys.putAll(address(server));
         if (weight >= 0) {

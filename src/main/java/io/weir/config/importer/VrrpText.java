@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class VrrpText {
 
     private static final String FIFO = "/run/weir/vrrp";
-    private static final String SCRIPT = """
+    private static final String READY_SCRIPT = """
             # A host whose Weir cannot forward gives the VIPs up.
             vrrp_script weir_ready {
                 script "/usr/bin/bash -c '/usr/libexec/keepalived/weir-ready'"
@@ -46,7 +46,7 @@ final class VrrpText {
 
     private final Draft draft;
     private final KeepalivedReader reader;
-    private final List<Directive> top;
+    private final List<Directive> topLevel;
     private final List<Directive> instances;
     private final List<Directive> trackers;
     /** Maps a line index to the text to insert before that line. */
@@ -54,12 +54,12 @@ final class VrrpText {
 
     private final BitSet removed = new BitSet();
 
-    VrrpText(Draft draft, KeepalivedReader reader, List<Directive> top) {
+    VrrpText(Draft draft, KeepalivedReader reader, List<Directive> topLevel) {
         this.draft = draft;
         this.reader = reader;
-        this.top = top;
-        this.instances = Directive.select(top, "vrrp_instance");
-        this.trackers = Directive.select(top, "vrrp_script|vrrp_track_process");
+        this.topLevel = topLevel;
+        this.instances = Directive.select(topLevel, "vrrp_instance");
+        this.trackers = Directive.select(topLevel, "vrrp_script|vrrp_track_process");
     }
 
     Optional<VrrpFile> withoutIpvs() {
@@ -73,17 +73,17 @@ final class VrrpText {
     /**
      * Adapts keepalived's file when Weir replaces HAProxy or nginx. Returns empty if the file has no VRRP instance.
      *
-     * @param stopped the replaced program, which keepalived must stop tracking; empty if the program keeps running
+     * @param replaced the replaced program, which keepalived must stop tracking; empty if the program keeps running
      */
-    Optional<VrrpFile> withoutTracking(Optional<String> stopped) {
+    Optional<VrrpFile> withoutTracking(Optional<String> replaced) {
         if (instances.isEmpty()) {
             return Optional.empty();
         }
-        List<Directive> obsolete = stopped.map(this::trackersOf).orElse(List.of());
+        List<Directive> obsolete = replaced.map(this::trackersOf).orElse(List.of());
         obsolete.forEach(this::remove);
         Set<String> names =
                 obsolete.stream().map(script -> script.wordOr(1, "")).collect(Collectors.toSet());
-        top.stream()
+        topLevel.stream()
                 .flatMap(owner -> Stream.concat(owner.all("track_script"), owner.all("track_process")))
                 .forEach(block -> untrack(block, names));
         String text = withWeir();
@@ -99,7 +99,7 @@ final class VrrpText {
     }
 
     private VrrpFile file(String text, List<String> notes) {
-        notes.add(failoverPause());
+        notes.add(failoverNote());
         return new VrrpFile(
                 text,
                 Optional.ofNullable(draft.settings.get("vrrp-notify-fifo")),
@@ -126,14 +126,14 @@ final class VrrpText {
     }
 
     private String withWeir() {
-        globals();
+        updateGlobals();
         Map<Directive, String> tracked = new HashMap<>();
         if (!hasScript("weir_ready")) {
-            insertions.merge(span(instances.getFirst()).first(), SCRIPT + "\n", String::concat);
+            insertions.merge(span(instances.getFirst()).first(), READY_SCRIPT + "\n", String::concat);
             instances.forEach(instance -> tracked.put(instance, "        weir_ready\n"));
         }
         if (!hasScript("weir_vips") && draft.settings.containsKey("vrrp-notify-fifo")) {
-            moveNewVips().ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
+            addVipsScript().ifPresent(first -> tracked.merge(first, "        weir_vips\n", String::concat));
         }
         tracked.forEach((instance, names) -> instance.all("track_script")
                 .filter(block -> !removed.get(span(block).first()))
@@ -152,7 +152,7 @@ final class VrrpText {
     }
 
     private boolean hasScript(String name) {
-        return top.stream().anyMatch(directive -> directive.words.equals(List.of("vrrp_script", name)));
+        return topLevel.stream().anyMatch(directive -> directive.words.equals(List.of("vrrp_script", name)));
     }
 
     /**
@@ -164,7 +164,7 @@ final class VrrpText {
      *
      * @return the VRRP instance that must track the script; empty if no instance has an address
      */
-    private Optional<Directive> moveNewVips() {
+    private Optional<Directive> addVipsScript() {
         String command = instances.stream()
                 .flatMap(VrrpText::addresses)
                 .distinct()
@@ -195,18 +195,18 @@ final class VrrpText {
                 draft.services.stream().map(Draft.Service::origin).collect(Collectors.toSet());
         imported.forEach(this::remove);
         if (draft.remarks.anyBreaks()
-                && top.stream().anyMatch(block -> block.is("virtual_server") && !imported.contains(block))) {
+                && topLevel.stream().anyMatch(block -> block.is("virtual_server") && !imported.contains(block))) {
             return;
         }
-        top.stream().filter(KeepalivedVirtualServers::isIpvsBlock).forEach(this::remove);
-        top.stream()
+        topLevel.stream().filter(KeepalivedVirtualServers::isIpvsBlock).forEach(this::remove);
+        topLevel.stream()
                 .flatMap(directive -> directive.block.stream())
                 .filter(line -> line.is("lvs_(sync_daemon|flush|timeouts|notify_fifo).*"))
                 .forEach(this::remove);
     }
 
-    private void globals() {
-        List<Directive> globals = Directive.select(top, "global_defs");
+    private void updateGlobals() {
+        List<Directive> globals = Directive.select(topLevel, "global_defs");
         Map<String, Directive> present = new HashMap<>();
         globals.forEach(block -> block.block.forEach(line -> present.put(line.keyword(), line)));
         Directive fifo = present.get("vrrp_notify_fifo");
@@ -229,7 +229,7 @@ final class VrrpText {
 
     /** Whether keepalived's file runs any scripts. Adding enable_script_security could break those scripts. */
     private boolean hasScripts() {
-        return top.stream()
+        return topLevel.stream()
                 .filter(block -> !KeepalivedVirtualServers.isIpvsBlock(block))
                 .flatMap(block -> block.block.stream())
                 .anyMatch(line -> line.is("notify(_.*)?|(.*_)?script") && !line.is("track_script"));
@@ -265,7 +265,7 @@ final class VrrpText {
      * Returns a note with the estimated failover time. A VRRP backup takes over after 3 + (256 - priority) / 256 advert
      * intervals (RFC 5798, section 6.1), which is 3.6 intervals at priority 100.
      */
-    private String failoverPause() {
+    private String failoverNote() {
         BigDecimal interval = instances.stream()
                 .map(instance -> instance.all("advert_int")
                         .map(line -> line.wordOr(1, ""))

@@ -45,7 +45,7 @@ final class CheckOptionKeys {
                     lines -> lines.stream()
                             .map(line -> (line + (line.contains(": ") ? "" : ": ")).split(": ", 2))
                             .collect(Collectors.toMap(
-                                    parts -> parts[0], parts -> parts[1], (one, other) -> one + ", " + other)));
+                                    parts -> parts[0], parts -> parts[1], (a, b) -> a + ", " + b)));
 
     private static final Kind<String> METHOD = Kind.text("[A-Z]{1,20}", "write a method such as \"HEAD\"");
     private static final Kind<String> QUERY = Kind.parsed(HostName::parse, "write a DNS name as a string");
@@ -135,22 +135,22 @@ final class CheckOptionKeys {
      * Parses a health check payload: a string, or a map such as {@code {:hex "0a"}}. {@code forms} lists the allowed
      * map keys.
      */
-    private static Kind<Payload> payload(List<Form> forms, String allowed) {
-        Kind<Payload> map = Structure.<Payload>of(allowed, keys -> {
+    private static Kind<Payload> payload(List<Form> forms, String hint) {
+        Kind<Payload> map = Structure.<Payload>of(hint, keys -> {
             List<Payload> found = new ArrayList<>();
             forms.forEach(form -> keys.key(Keyword.nameOf(form), "")
                     .maybe(
-                            text(form, allowed),
+                            text(form, hint),
                             "another form",
                             payload -> Optional.of(payload).filter(_ -> payload.form() == form))
                     .ifPresent(found::add));
-            long written = forms.stream().map(Keyword::nameOf).filter(keys::has).count();
-            return written == 1 ? found.stream().findFirst() : keys.refuse(allowed);
+            long count = forms.stream().map(Keyword::nameOf).filter(keys::has).count();
+            return count == 1 ? found.stream().findFirst() : keys.refuse(hint);
         });
-        return Kind.orMap(text(Form.TEXT, allowed), map, payload -> payload.form() != Form.TEXT);
+        return Kind.orMap(text(Form.TEXT, hint), map, payload -> payload.form() != Form.TEXT);
     }
 
-    private static Kind<Payload> text(Form form, String allowed) {
+    private static Kind<Payload> text(Form form, String hint) {
         Function<String, Payload> parser = text -> {
             try {
                 return new Payload(form, text);
@@ -158,6 +158,6 @@ final class CheckOptionKeys {
                 throw new IllegalArgumentException("invalid regular expression: " + invalid.getDescription(), invalid);
             }
         };
-        return Kind.parsed(parser, Payload::text, allowed);
+        return Kind.parsed(parser, Payload::text, hint);
     }
 }

@@ -26,38 +26,38 @@ public final class ClusterKeys {
     private ClusterKeys() {}
 
     private static Optional<Cluster> read(Keys<Cluster> keys) {
-        Keys<Cluster> atStart = keys.restart(Restart.YES);
-        String seed = "a seed is host:port, [v6]:port for IPv6";
-        Kind<List<Seed>> seeds = Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seed), "write a vector; " + seed);
+        Keys<Cluster> startup = keys.restart(Restart.YES);
+        String seedHint = "a seed is host:port, [v6]:port for IPv6";
+        Kind<List<Seed>> seeds = Kind.vectorOf(Kind.parsed(ClusterKeys::seed, seedHint), "write a vector; " + seedHint);
         Kind<IpAddress> advertised = Kind.address().unicast(ip -> ip, "peers connect to the address of this one");
-        boolean enabled = atStart.key("enabled", "join a cluster").flag(Cluster::enabled);
-        Optional<String> id = atStart.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
+        boolean enabled = startup.key("enabled", "join a cluster").flag(Cluster::enabled);
+        Optional<String> id = startup.key("node-id", "node name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .optional(nodeId(), Cluster::nodeId);
-        Optional<IpAddress> bind = atStart.key("bind-address", "local address for cluster traffic, or `:auto`")
+        Optional<IpAddress> bind = startup.key("bind-address", "local address for cluster traffic, or `:auto`")
                 .optional(
                         Kind.orAuto(Kind.address()),
                         cluster -> Optional.of(cluster.bindAddress()).filter(_ -> !cluster.findsBindAddress()));
-        Cluster read = new Cluster(
+        Cluster parsed = new Cluster(
                 enabled,
                 id,
                 Cluster.DEFAULT.bindAddress(),
-                atStart.key("bind-port", "TCP port for cluster traffic").optional(Kind.PORT, Cluster::bindPort),
-                atStart.key("advertise-address", "address that peers connect to")
+                startup.key("bind-port", "TCP port for cluster traffic").optional(Kind.PORT, Cluster::bindPort),
+                startup.key("advertise-address", "address that peers connect to")
                         .maybe(advertised, "the bind address", Cluster::advertiseAddress),
                 keys.key("seeds", "peers to contact when joining: `[\"host:port\" …]`")
                         .optional(seeds, Cluster::seeds),
-                gossip(atStart.part(Cluster::gossip)),
-                detection(atStart.part(Cluster::detection)),
+                gossip(startup.part(Cluster::gossip)),
+                detection(startup.part(Cluster::detection)),
                 sync(keys.part(Cluster::sync)),
                 // Turning encryption on or off needs a restart, as a live change would split the cluster.
                 keys.restart(Restart.IF_ADDED_OR_REMOVED)
                         .key("keyring-file", "file with the keys that encrypt cluster traffic")
                         .maybe(Kind.path(), "none", Cluster::keyringFile),
-                atStart.key("insecure", "allow running without a keyring, so that anyone can join")
+                startup.key("insecure", "allow running without a keyring, so that anyone can join")
                         .flag(Cluster::insecure));
-        read = read.withBindAddress(bind);
+        parsed = parsed.withBindAddress(bind);
         return Optional.of(
-                requireForwardSecrecy(keys, read.keyringFile().isPresent()) ? read.withForwardSecrecy() : read);
+                requireForwardSecrecy(keys, parsed.keyringFile().isPresent()) ? parsed.withForwardSecrecy() : parsed);
     }
 
     private static boolean requireForwardSecrecy(Keys<Cluster> keys, boolean hasKeyring) {
@@ -81,28 +81,28 @@ public final class ClusterKeys {
                 keys.key("gossip-interval-ms", "time between gossip rounds")
                         .optional(Kind.millis(50, 10_000), Gossip::interval),
                 keys.key("gossip-fanout", "number of peers per gossip round")
-                        .optional(Kind.whole("peers are", 1, 10), Gossip::fanout),
+                        .optional(Kind.integer("peers are", 1, 10), Gossip::fanout),
                 keys.key("push-pull-interval-ms", "time between full exchanges of target states")
                         .optional(Kind.millis(1000, 60_000), Gossip::pushPull));
     }
 
     private static Detection detection(Keys<Detection> keys) {
-        Detection read = new Detection(
+        Detection parsed = new Detection(
                 keys.key("ping-interval-ms", "time between pings; peers are pinged in turn")
                         .optional(Kind.millis(100, 30_000), Detection::pingInterval),
                 keys.key("ping-timeout-ms", "ping timeout, at most `:ping-interval-ms`")
                         .optional(Kind.millis(50, 10_000), Detection::pingTimeout),
                 keys.key("ping-req-count", "number of peers asked to ping an unresponsive node")
-                        .optional(Kind.whole("peers are", 1, 10), Detection::indirectPings),
+                        .optional(Kind.integer("peers are", 1, 10), Detection::indirectPings),
                 keys.key("suspicion-mult", "scales the time until a silent peer is declared dead")
-                        .optional(Kind.whole("multipliers are", 1, 10), Detection::suspicionMultiplier));
-        if (read.pingTimeout().compareTo(read.pingInterval()) > 0) {
+                        .optional(Kind.integer("multipliers are", 1, 10), Detection::suspicionMultiplier));
+        if (parsed.pingTimeout().compareTo(parsed.pingInterval()) > 0) {
             keys.refuse(
                     "ping-timeout-ms",
-                    read.pingTimeout().toMillis() + " is above the interval; it is at most the ping-interval-ms, here "
-                            + read.pingInterval().toMillis());
+                    parsed.pingTimeout().toMillis() + " is above the interval; it is at most the ping-interval-ms, here "
+                            + parsed.pingInterval().toMillis());
         }
-        return read;
+        return parsed;
     }
 
     private static Sync sync(Keys<Sync> keys) {
@@ -119,28 +119,28 @@ public final class ClusterKeys {
 
     private static OptionalInt checkers(Keys<Sync> keys, boolean sharesHealth) {
         String name = "health-check-share";
-        Optional<Integer> written = keys.key(name, "number of nodes that check each target; needs `:sync-health`")
+        Optional<Integer> count = keys.key(name, "number of nodes that check each target; needs `:sync-health`")
                 .maybe(
-                        Kind.whole("nodes that check a target are", Sync.FEWEST_CHECKERS, 100),
+                        Kind.integer("nodes that check a target are", Sync.FEWEST_CHECKERS, 100),
                         "all",
                         sync -> sync.checkers().stream().boxed().findFirst());
-        if (written.isPresent() && !sharesHealth) {
+        if (count.isPresent() && !sharesHealth) {
             keys.refuse(
                     name,
                     "needs :sync-health true: nodes that do not check a target use the results of those that do; leave it out"
                             + " and every node checks all");
             return OptionalInt.empty();
         }
-        return written.map(OptionalInt::of).orElseGet(OptionalInt::empty);
+        return count.map(OptionalInt::of).orElseGet(OptionalInt::empty);
     }
 
     /** Parses a seed peer, written as {@code address:port} or {@code hostname:port}. */
     public static Seed seed(String text) {
         int colon = text.lastIndexOf(':');
-        boolean name = colon > 0
+        boolean isHostName = colon > 0
                 && text.indexOf(':') == colon
                 && text.substring(0, colon).matches(".*[A-Za-z].*");
-        if (!name) {
+        if (!isHostName) {
             return address(text);
         }
         String port = text.substring(colon + 1);
@@ -154,8 +154,8 @@ public final class ClusterKeys {
         try {
             Endpoint endpoint = Endpoint.parse(text);
             return new Seed(endpoint.scopedAddress(), endpoint.port());
-        } catch (IllegalArgumentException noEndpoint) {
-            throw new IllegalArgumentException("'" + text + "' is no seed", noEndpoint);
+        } catch (IllegalArgumentException invalid) {
+            throw new IllegalArgumentException("'" + text + "' is no seed", invalid);
         }
     }
 }

@@ -18,8 +18,8 @@ import java.util.Optional;
 /** Value parsers that several configuration sections share. A separate class avoids static initialization cycles. */
 final class CommonKinds {
 
-    static final String NAMES = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
-    static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAMES);
+    static final String NAME_HINT = "names are 1 to 64 of A-Z a-z 0-9 . _ -";
+    static final Kind<String> NAME = Kind.text(Proxy.NAME_PATTERN, NAME_HINT);
     static final Kind<String> URL_PATH = Kind.text("/\\S*", "a path begins with /");
     static final Kind<Duration> TIMEOUT = Kind.seconds(1, ProxyOption.MAX_TIMEOUT_SECONDS);
 
@@ -49,8 +49,8 @@ final class CommonKinds {
         }
         try {
             return Optional.of(PortRange.parse(text));
-        } catch (IllegalArgumentException refused) {
-            return value.refuse(Excerpt.of(refused));
+        } catch (IllegalArgumentException invalid) {
+            return value.refuse(Excerpt.of(invalid));
         }
     }
 
@@ -64,11 +64,11 @@ final class CommonKinds {
 
     private static Optional<List<PortRange>> disjointRanges(Value value) {
         DisjointPorts<PortRange> seen = new DisjointPorts<>();
-        Kind<PortRange> disjoint = PORT_RANGE.checked((item, found) -> {
-            Optional<PortRange> other = seen.add(found, found);
+        Kind<PortRange> disjoint = PORT_RANGE.checked((item, range) -> {
+            Optional<PortRange> other = seen.add(range, range);
             return other.isPresent()
-                    ? item.refuse(found + " has ports that " + other.get() + " has already; once is enough")
-                    : Optional.of(found);
+                    ? item.refuse(range + " has ports that " + other.get() + " has already; once is enough")
+                    : Optional.of(range);
         });
         return Kind.nonEmptyVectorOf(disjoint, RANGES_HINT).read(value);
     }

@@ -65,7 +65,7 @@ public final class ControlKeys {
             keys -> Optional.of(new Bgp(
                     keys.key("enabled", "announce the VIPs through BIRD").flag(Bgp::enabled),
                     keys.key("route-table", "kernel routing table from which BIRD imports the VIPs")
-                            .optional(Kind.whole("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
+                            .optional(Kind.integer("tables are", 1, Bgp.LAST_TABLE), Bgp::routeTable),
                     keys.key("control-socket", "BIRD's control socket")
                             .optional(
                                     Kind.absolutePath("write the absolute path of BIRD's socket"),
@@ -79,11 +79,11 @@ public final class ControlKeys {
                     keys.key("format", "log format").optional(Kind.oneOf(AccessLog.Format.class), AccessLog::format),
                     keys.key("path", "log file").optional(Kind.path(), AccessLog::path),
                     keys.key("max-file-size-mb", "size in MiB at which the file is rotated")
-                            .optional(Kind.whole("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
+                            .optional(Kind.integer("megabytes are", 1, 1_048_576), AccessLog::maxFileSizeMb),
                     keys.key("max-files", "number of log files to keep")
-                            .optional(Kind.whole("files are", 1, 10_000), AccessLog::maxFiles),
+                            .optional(Kind.integer("files are", 1, 10_000), AccessLog::maxFiles),
                     keys.key("buffer-size", "maximum number of lines waiting to be written")
-                            .optional(Kind.whole("lines are", 1, 10_000_000), AccessLog::bufferSize))));
+                            .optional(Kind.integer("lines are", 1, 10_000_000), AccessLog::bufferSize))));
 
     public static final Structure<CircuitBreaker> CIRCUIT_BREAKER = Structure.of(
                     "a circuit breaker is a map such as {:enabled true}",
@@ -92,10 +92,10 @@ public final class ControlKeys {
             .named("CircuitBreaker");
 
     private static final Structure<Tls> TLS = Structure.of("write a map of :cert and :key", keys -> {
-        String allowed = "write the path of a PEM file as a string";
+        String hint = "write the path of a PEM file as a string";
         var certificate =
-                keys.key("cert", "PEM file with the certificate").required(Kind.path(), allowed, Tls::certificate);
-        var key = keys.key("key", "PEM file with the PKCS#8 private key").required(Kind.path(), allowed, Tls::key);
+                keys.key("cert", "PEM file with the certificate").required(Kind.path(), hint, Tls::certificate);
+        var key = keys.key("key", "PEM file with the PKCS#8 private key").required(Kind.path(), hint, Tls::key);
         return certificate.flatMap(cert -> key.map(secret -> new Tls(cert, secret)));
     });
 
@@ -108,19 +108,19 @@ public final class ControlKeys {
     private ControlKeys() {}
 
     private static Optional<Rate> rate(Keys<Rate> keys) {
-        Kind<Integer> rates = Kind.whole("rates are", 1, Rate.MAX);
+        Kind<Integer> rates = Kind.integer("rates are", 1, Rate.MAX);
         var perSecond = keys.key("requests-per-sec", "average rate of new connections")
                 .required(rates, "rates are 1-" + Rate.MAX, Rate::perSecond);
         var burst = keys.key("burst", "maximum burst of new connections")
                 .required(rates, "bursts are 1-" + Rate.MAX, Rate::burst);
         var count = keys.key("count", "count all connection attempts, or only completed TCP handshakes")
                 .optional(Kind.oneOf(Rate.Count.class), Rate.Count.ATTEMPTS, Rate::count);
-        return perSecond.flatMap(steady -> burst.map(atOnce -> new Rate(steady, atOnce, count)));
+        return perSecond.flatMap(average -> burst.map(peak -> new Rate(average, peak, count)));
     }
 
     private static Optional<CircuitBreaker> circuitBreaker(Keys<CircuitBreaker> keys) {
-        Kind<Integer> errors = Kind.whole("error thresholds are", 1, SettingLimits.MAX_CIRCUIT_ERRORS);
-        Kind<Integer> requests = Kind.whole("requests here are", 1, 1_000_000);
+        Kind<Integer> errors = Kind.integer("error thresholds are", 1, SettingLimits.MAX_CIRCUIT_ERRORS);
+        Kind<Integer> requests = Kind.integer("requests here are", 1, 1_000_000);
         Kind<Duration> resetTimeout = Kind.millis(100, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         Kind<Duration> window = Kind.millis(SettingLimits.MIN_CIRCUIT_WINDOW_MS, SettingLimits.MAX_CIRCUIT_PERIOD_MS);
         return Optional.of(new CircuitBreaker(
@@ -142,8 +142,8 @@ public final class ControlKeys {
     private static Kind<Double> errorRate() {
         Reader<Double> reader = value -> {
             double rate = switch (value.edn()) {
-                case Edn.Fraction fraction -> fraction.value();
-                case Edn.Whole whole -> whole.value();
+                case Edn.Decimal fraction -> fraction.value();
+                case Edn.Int whole -> whole.value();
                 default -> Double.NaN;
             };
             return rate > 0 && rate <= 1
@@ -159,7 +159,7 @@ public final class ControlKeys {
         Keys<AdminApi> listener = keys.restart(Restart.YES);
         Kind<List<String>> origins = Kind.vectorOf(ORIGIN, "write a vector of origins");
         int minLength = AdminApi.MIN_KEY_LENGTH;
-        AdminApi read = new AdminApi(
+        AdminApi api = new AdminApi(
                 listener.key("enabled", "serve the admin API and the dashboard").flag(AdminApi::enabled),
                 listener.key("bind", "listen address; a non-loopback address requires an API key")
                         .optional(Kind.address(), AdminApi::bind),
@@ -176,12 +176,12 @@ public final class ControlKeys {
         if (keys.has("api-key") && keys.has("api-key-file")) {
             keys.refuse("api-key", "found :api-key-file too; write one of them");
         }
-        if (!read.bind().isLoopback() && !keys.has("api-key") && !keys.has("api-key-file")) {
+        if (!api.bind().isLoopback() && !keys.has("api-key") && !keys.has("api-key-file")) {
             keys.refuse(
                     "bind",
-                    read.bind() + " is reachable by others; without an :api-key or :api-key-file only a loopback"
+                    api.bind() + " is reachable by others; without an :api-key or :api-key-file only a loopback"
                             + " address is allowed");
         }
-        return Optional.of(read);
+        return Optional.of(api);
     }
 }

@@ -47,7 +47,7 @@ public final class GroupKind implements Kind<Group> {
         if (count == 0 || count > Group.MAX_TARGETS) {
             return value.refuse("found " + count + " targets; a group has 1 to " + Group.MAX_TARGETS + " targets");
         }
-        return value.items(TargetKeys.ALLOWED).flatMap(this::build);
+        return value.items(TargetKeys.HINT).flatMap(this::build);
     }
 
     @Override
@@ -67,18 +67,18 @@ public final class GroupKind implements Kind<Group> {
     }
 
     public static Map<String, Object> definition() {
-        Map<String, Object> one = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
-        Map<String, Object> several =
-                JsonSchema.type("array", "items", one, "minItems", 1, "maxItems", Group.MAX_TARGETS);
+        Map<String, Object> single = Map.of("oneOf", List.of(JsonSchema.type("string"), TargetKeys.STRUCTURE.schema()));
+        Map<String, Object> array =
+                JsonSchema.type("array", "items", single, "minItems", 1, "maxItems", Group.MAX_TARGETS);
         String description = "One target or several, each as an object or as a string such as 10.0.0.1:8080";
-        return JsonSchema.inOrder("oneOf", List.of(one, several), "description", description);
+        return JsonSchema.ordered("oneOf", List.of(single, array), "description", description);
     }
 
     private Optional<Group> build(List<Value> values) {
         List<Draft> drafts = new ArrayList<>();
         for (Value value : values) {
             Optional<Keys<Member>> keys =
-                    TargetKeys.expanded(value).flatMap(map -> Keys.open(map, TargetKeys.ALLOWED, Optional.empty()));
+                    TargetKeys.expand(value).flatMap(map -> Keys.open(map, TargetKeys.HINT, Optional.empty()));
             if (keys.isPresent()) {
                 drafts.add(parser.read(keys.get()));
             }
@@ -128,13 +128,13 @@ public final class GroupKind implements Kind<Group> {
         return destination instanceof Destination.Fixed fixed ? fixed.endpoint() : destination.text();
     }
 
-    private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<?>> naming) {
+    private static void refuseDuplicates(List<Draft> drafts, Function<Draft, Optional<?>> keyOf) {
         Map<Object, Draft> seen = new HashMap<>();
         for (Draft draft : drafts) {
-            Optional<?> identity = naming.apply(draft);
+            Optional<?> identity = keyOf.apply(draft);
             Draft earlier = identity.isPresent() ? seen.putIfAbsent(identity.get(), draft) : null;
             if (earlier != null) {
-                String first = earlier.keys().place();
+                String first = earlier.keys().location();
                 draft.keys().refuse(identity.get() + " is in this group twice, first " + first);
             }
         }

@@ -19,7 +19,7 @@ public final class HealthCheckKeys {
     private static final Kind<HealthCheck.Type> TYPE = Kind.oneOf(HealthCheck.Type.class);
 
     private static final Pattern RANGE = Pattern.compile("[1-5][0-9]{2}-[1-5][0-9]{2}");
-    private static final int SHORTEST_RANGE = 20;
+    private static final int MIN_RANGE_SIZE = 20;
 
     public static final Structure<HealthCheck> STRUCTURE = Structure.of(
                     "a health check is a map such as {:type :tcp}", HealthCheck.DEFAULT, HealthCheckKeys::read)
@@ -28,7 +28,7 @@ public final class HealthCheckKeys {
     private HealthCheckKeys() {}
 
     private static Optional<HealthCheck> read(Keys<HealthCheck> keys) {
-        Kind<Integer> thresholds = Kind.whole("thresholds are", 1, HealthCheck.MAX_THRESHOLD);
+        Kind<Integer> thresholds = Kind.integer("thresholds are", 1, HealthCheck.MAX_THRESHOLD);
         var interval = Kind.millis(HealthCheck.MIN_INTERVAL_MS, HealthCheck.MAX_INTERVAL_MS);
         var timeout = Kind.millis(HealthCheck.MIN_TIMEOUT_MS, HealthCheck.MAX_TIMEOUT_MS);
         Kind<String> host = Kind.parsed(HostName::requireHeader, "write the Host header as a string");
@@ -66,7 +66,7 @@ public final class HealthCheckKeys {
     }
 
     private static Kind<List<Integer>> codes() {
-        Kind<Integer> code = Kind.whole("HTTP codes are", 100, 599);
+        Kind<Integer> code = Kind.integer("HTTP codes are", 100, 599);
         Kind<List<Integer>> range = Kind.of(
                 value -> value.edn() instanceof Edn.Text(String text, int _) && text.contains("-")
                         ? range(text).or(() -> value.refuseFor("write a range of 100-599 such as \"200-399\""))
@@ -97,7 +97,7 @@ public final class HealthCheckKeys {
             while (end < codes.size() && codes.get(end) == codes.get(end - 1) + 1) {
                 end++;
             }
-            ranges.add(codes.subList(first, end - first < SHORTEST_RANGE ? first + 1 : end));
+            ranges.add(codes.subList(first, end - first < MIN_RANGE_SIZE ? first + 1 : end));
         }
         return ranges;
     }

@@ -16,7 +16,7 @@ import java.util.Set;
 
 public final class ListenKeys {
 
-    static final String ALLOWED = "write a map such as {:address \"192.0.2.80\" :port 80}";
+    static final String HINT = "write a map such as {:address \"192.0.2.80\" :port 80}";
 
     /** Parses a list of distinct interface names, with the rules of the kernel's dev_valid_name(). */
     public static final Kind<List<String>> INTERFACES = Kind.distinct(
@@ -36,7 +36,7 @@ public final class ListenKeys {
             Kind.distinct(VIP, "write a vector of addresses, at least one");
 
     private static final Kind<List<IpAddress>> ADDRESS = Kind.of(
-            value -> value.word().filter("local"::equals).isPresent()
+            value -> value.keyword().filter("local"::equals).isPresent()
                     ? Optional.of(List.of())
                     : VIP.read(value).map(List::of),
             vips -> vips.isEmpty() ? new Keyword("local") : VIP.write(vips.getFirst()),
@@ -48,7 +48,7 @@ public final class ListenKeys {
     private static final Set<Protocol> ALL_PROTOCOLS = Set.of(Protocol.values());
 
     public static final Structure<Listen> STRUCTURE =
-            Structure.of(ALLOWED, ListenKeys::read).named("Listen", JsonSchema.exactlyOneOf(List.of("port", "ports")));
+            Structure.of(HINT, ListenKeys::read).named("Listen", JsonSchema.exactlyOneOf(List.of("port", "ports")));
 
     /**
      * A loose limit that keeps an oversized file from exhausting the parser's memory. The exact limit is checked later,
@@ -58,7 +58,7 @@ public final class ListenKeys {
 
     private ListenKeys() {}
 
-    public static String tooMany(long listeners) {
+    public static String limitError(long listeners) {
         return listeners
                 + " listeners are too many: the data path holds " + Listen.MAX_LISTENERS
                 + "; each protocol counts, and without an :address each interface";
@@ -85,36 +85,36 @@ public final class ListenKeys {
             return Optional.empty();
         }
         Set<Protocol> accepted = protocols.map(Set::copyOf).orElse(ALL_PROTOCOLS);
-        Listen anywhere = new Listen(interfaces.orElse(List.of()), ports.get(), Optional.empty(), accepted);
-        Listen listen = addresses.isPresent() ? anywhere.withAddresses(addresses.get()) : anywhere;
-        return listen.listeners() > MAX_LISTENERS ? keys.refuse(tooMany(listen.listeners())) : Optional.of(listen);
+        Listen wildcard = new Listen(interfaces.orElse(List.of()), ports.get(), Optional.empty(), accepted);
+        Listen listen = addresses.isPresent() ? wildcard.withAddresses(addresses.get()) : wildcard;
+        return listen.listeners() > MAX_LISTENERS ? keys.refuse(limitError(listen.listeners())) : Optional.of(listen);
     }
 
     /** Reads the VIPs. Returns an empty list for {@code :local}, which means every address of this host. */
     private static Optional<List<IpAddress>> addresses(Keys<Listen> keys) {
-        Optional<List<IpAddress>> one = keys.key(
+        Optional<List<IpAddress>> single = keys.key(
                         "address", "virtual IP address (VIP), or `:local` for all of this host's own addresses")
                 .maybe(
                         ADDRESS,
                         "`:local`, except in a wildcard listener",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() == 1 || listen.isLocal()));
-        Optional<List<IpAddress>> several = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
+        Optional<List<IpAddress>> list = keys.key("addresses", "several IPv4 or IPv6 VIPs, instead of `:address`")
                 .maybe(
                         ADDRESSES,
                         "none",
                         listen -> Optional.of(listen.addresses()).filter(vips -> vips.size() > 1));
         return keys.has("address") && keys.has("addresses")
                 ? keys.refuse("found both :address and :addresses; a listener has one of them")
-                : one.or(() -> several);
+                : single.or(() -> list);
     }
 
     private static Optional<List<PortRange>> ports(Keys<Listen> keys) {
-        Optional<PortRange> one = keys.key("port", "port or port range, such as `\"10000-10100\"`")
+        Optional<PortRange> single = keys.key("port", "port or port range, such as `\"10000-10100\"`")
                 .maybe(
                         CommonKinds.PORT_RANGE,
                         "required unless `:ports` is set",
                         listen -> Optional.of(listen.ports().getFirst()).filter(_ -> !listen.hasPorts()));
-        Optional<List<PortRange>> several = keys.key(
+        Optional<List<PortRange>> list = keys.key(
                         "ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
                 .maybe(
                         CommonKinds.PORT_RANGES,
@@ -126,6 +126,6 @@ public final class ListenKeys {
         if (!keys.has("port") && !keys.has("ports")) {
             return keys.refuse("port", "is missing; ports are 1-65535");
         }
-        return one.map(List::of).or(() -> several);
+        return single.map(List::of).or(() -> list);
     }
 }

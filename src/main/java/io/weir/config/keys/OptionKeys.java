@@ -21,17 +21,17 @@ final class OptionKeys {
     }
 
     /** Like {@link Keys#key}. */
-    Declaration key(String name, String meaning) {
-        return new Declaration(name, meaning);
+    Declaration key(String name, String help) {
+        return new Declaration(name, help);
     }
 
     final class Declaration {
         private final String name;
-        private final String meaning;
+        private final String help;
 
-        private Declaration(String name, String meaning) {
+        private Declaration(String name, String help) {
             this.name = name;
-            this.meaning = meaning;
+            this.help = help;
         }
 
         boolean flag(ProxyOption<Boolean> option) {
@@ -50,13 +50,13 @@ final class OptionKeys {
                     ? fallback
                     : set(
                             option,
-                            keys.key(name, meaning).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
+                            keys.key(name, help).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
         }
 
-        <T> Optional<T> maybe(Kind<T> kind, String otherwise, ProxyOption<Optional<T>> option) {
+        <T> Optional<T> maybe(Kind<T> kind, String defaultDoc, ProxyOption<Optional<T>> option) {
             return keys.skipIfMissing(name)
                     ? Optional.empty()
-                    : set(option, keys.key(name, meaning).maybe(kind, otherwise, proxy -> proxy.option(option)));
+                    : set(option, keys.key(name, help).maybe(kind, defaultDoc, proxy -> proxy.option(option)));
         }
     }
 
@@ -67,7 +67,7 @@ final class OptionKeys {
         return value;
     }
 
-    Proxy applied(Proxy plain) {
-        return withOptions.apply(plain);
+    Proxy applyTo(Proxy base) {
+        return withOptions.apply(base);
     }
 }

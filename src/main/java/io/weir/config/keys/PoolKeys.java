@@ -13,8 +13,8 @@ import java.util.Optional;
 /** Declares a proxy's configuration keys for access control and target selection. */
 public final class PoolKeys {
     private static final Kind<Algorithm> ALGORITHM = Kind.oneOf(Algorithm.class);
-    private static final Kind<Integer> MIN_TARGETS = Kind.whole("targets are", 1, Group.MAX_TARGETS);
-    private static final Kind<Integer> RETRIES = Kind.whole("retries are", 0, ProxyOption.MAX_RETRIES);
+    private static final Kind<Integer> MIN_TARGETS = Kind.integer("targets are", 1, Group.MAX_TARGETS);
+    private static final Kind<Integer> RETRIES = Kind.integer("retries are", 0, ProxyOption.MAX_RETRIES);
 
     public static final Structure<StoredPersistence> STORED = Structure.of(
             "write true, false or a map such as {:timeout-sec 600}",
@@ -23,9 +23,9 @@ public final class PoolKeys {
                     keys.key("timeout-sec", "how long a client keeps its server after its last connection")
                             .optional(CommonKinds.TIMEOUT, StoredPersistence::timeout),
                     keys.key("prefix-v4", "prefix length by which IPv4 clients are grouped")
-                            .optional(Kind.whole("prefixes are", 0, 32), StoredPersistence::prefixV4),
+                            .optional(Kind.integer("prefixes are", 0, 32), StoredPersistence::prefixV4),
                     keys.key("prefix-v6", "prefix length by which IPv6 clients are grouped")
-                            .optional(Kind.whole("prefixes are", 0, 128), StoredPersistence::prefixV6),
+                            .optional(Kind.integer("prefixes are", 0, 128), StoredPersistence::prefixV6),
                     keys.key("group", "proxies with the same group name send a client to the same server")
                             .maybe(CommonKinds.NAME, "the proxy's name", StoredPersistence::group))));
 
@@ -34,11 +34,11 @@ public final class PoolKeys {
         static final Persistence NONE = new Persistence(false, Optional.empty());
 
         static final Kind<Persistence> KIND = Kind.orMap(
-                Kind.flag(STORED.allowed()).as(flag -> new Persistence(flag, Optional.empty()), Persistence::isHashed),
+                Kind.flag(STORED.hint()).as(flag -> new Persistence(flag, Optional.empty()), Persistence::isHashed),
                 STORED.as(
                         stored -> new Persistence(false, Optional.of(stored)),
-                        both -> both.stored().orElseThrow()),
-                both -> both.stored().isPresent());
+                        value -> value.stored().orElseThrow()),
+                value -> value.stored().isPresent());
 
         static Persistence of(Proxy proxy) {
             return new Persistence(proxy.sessionPersistence(), proxy.option(ProxyOption.STORED_PERSISTENCE));

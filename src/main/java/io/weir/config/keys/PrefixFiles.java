@@ -34,22 +34,22 @@ public final class PrefixFiles {
 
     private static final ScopedValue<UnaryOperator<Prefixes>> SOURCE = ScopedValue.newInstance();
 
-    private static final String ALLOWED =
+    private static final String HINT =
             "write a vector of prefixes such as [\"10.0.0.0/8\"], or {:file \"/etc/weir/clients.txt\"}";
 
     private static final Kind<Path> PATH = Kind.absolutePath("write the absolute path of the file");
     private static final Kind<String> CHECKSUM = Kind.text("[0-9a-f]{16}", "leave it out");
-    private static final Kind<Prefixes> LISTED = Kind.vectorOf(
-                    Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), ALLOWED)
+    private static final Kind<Prefixes> INLINE = Kind.vectorOf(
+                    Kind.parsed(Cidr::parse, "write a prefix or an address as a string"), HINT)
             .as(Prefixes::of, Prefixes::all);
 
     /**
      * Parses {@code {:file "path"}}. The optional {@code :checksum} is written by Weir, so that a reload can report
      * that the file has changed.
      */
-    private static final Kind<Prefixes> NAMED = Structure.<Prefixes>of(ALLOWED, keys -> {
+    private static final Kind<Prefixes> FILE = Structure.<Prefixes>of(HINT, keys -> {
         Optional<Path> file =
-                keys.key("file", "").required(PATH, ALLOWED, list -> list.file().orElseThrow());
+                keys.key("file", "").required(PATH, HINT, list -> list.file().orElseThrow());
         Optional<String> checksum = keys.key("checksum", "")
                 .maybe(CHECKSUM, "none", list -> Optional.of(HexFormat.of().toHexDigits(list.checksum())));
         return file.map(path -> Prefixes.unread(
@@ -61,7 +61,7 @@ public final class PrefixFiles {
      * file. It can only refer to a file that Weir has already loaded.
      */
     static final Kind<Prefixes> KIND = Kind.orMap(
-            LISTED, NAMED.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
+            INLINE, FILE.checked(PrefixFiles::contentOf), list -> list.file().isPresent());
 
     private PrefixFiles() {}
 
@@ -70,23 +70,23 @@ public final class PrefixFiles {
      *
      * @param source called once per file for its content. May throw IllegalArgumentException with a user-facing message
      */
-    public static <T> T from(Function<Path, Prefixes> source, Supplier<T> parsing) {
-        Map<Path, Prefixes> known = new HashMap<>();
+    public static <T> T withSource(Function<Path, Prefixes> source, Supplier<T> parser) {
+        Map<Path, Prefixes> cache = new HashMap<>();
         return ScopedValue.where(
-                        SOURCE, named -> known.computeIfAbsent(named.file().orElseThrow(), source))
-                .call(parsing::get);
+                        SOURCE, ref -> cache.computeIfAbsent(ref.file().orElseThrow(), source))
+                .call(parser::get);
     }
 
-    public static <T> T unread(Supplier<T> parsing) {
-        return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parsing::get);
+    public static <T> T withoutReading(Supplier<T> parser) {
+        return ScopedValue.where(SOURCE, UnaryOperator.identity()).call(parser::get);
     }
 
-    private static Optional<Prefixes> contentOf(Value value, Prefixes named) {
+    private static Optional<Prefixes> contentOf(Value value, Prefixes ref) {
         if (value.edn().line() == Edn.NO_LINE) {
-            return Optional.of(named);
+            return Optional.of(ref);
         }
         return value.attempt(() ->
-                SOURCE.isBound() ? SOURCE.get().apply(named) : read(named.file().orElseThrow()));
+                SOURCE.isBound() ? SOURCE.get().apply(ref) : read(ref.file().orElseThrow()));
     }
 
     /** @throws IllegalArgumentException if the file cannot be read or has an invalid line */
@@ -112,9 +112,9 @@ public final class PrefixFiles {
      */
     private static List<Cidr> parse(String text) {
         List<Cidr> prefixes = new ArrayList<>();
-        int number = 0;
+        int lineNumber = 0;
         for (String line : (Iterable<String>) text.lines()::iterator) {
-            number++;
+            lineNumber++;
             int comment = line.replace(';', '#').indexOf('#');
             String prefix = (comment < 0 ? line : line.substring(0, comment)).strip();
             if (prefix.isEmpty()) {
@@ -128,7 +128,7 @@ public final class PrefixFiles {
                 prefixes.add(Cidr.parse(prefix));
             } catch (IllegalArgumentException invalid) {
                 throw new IllegalArgumentException(
-                        "line " + number + " is no prefix; write one in each line, such as 10.0.0.0/8", invalid);
+                        "line " + lineNumber + " is no prefix; write one in each line, such as 10.0.0.0/8", invalid);
             }
             if (prefixes.size() > Prefixes.MAX) {
                 throw new IllegalArgumentException("it has more than " + Prefixes.MAX + " prefixes");

@@ -36,62 +36,62 @@ public final class ProxyKeys {
 
     /** Accepts a list of source NAT addresses, or {@code :auto}, which is read as an empty list. */
     static final Kind<List<IpAddress>> SOURCE_ADDRESSES = Kind.orAuto(LISTED_SOURCES)
-            .as(some -> some.orElse(List.of()), CommonKinds::nonEmpty)
+            .as(list -> list.orElse(List.of()), CommonKinds::nonEmpty)
             .checked((value, addresses) -> value.attempt(
                     () -> Settings.DEFAULT.withSourceAddresses(addresses).sourceAddresses()));
 
-    public static final Structure<Proxy> STRUCTURE = under(Settings.DEFAULT).named("Proxy");
+    public static final Structure<Proxy> STRUCTURE = parser(Settings.DEFAULT).named("Proxy");
 
     private final HealthCheck healthDefaults;
-    private final Targets targets;
+    private final TargetKinds targets;
     private final Kind<CircuitBreaker> circuitBreaker;
 
     private ProxyKeys(Settings settings) {
         healthDefaults = settings.control().health().defaults();
-        targets = new Targets(new GroupKind(healthDefaults, Optional.empty()));
-        circuitBreaker = ControlKeys.CIRCUIT_BREAKER.over(
+        targets = new TargetKinds(new GroupKind(healthDefaults, Optional.empty()));
+        circuitBreaker = ControlKeys.CIRCUIT_BREAKER.withDefaults(
                 settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT));
     }
 
-    private static final class Targets {
+    private static final class TargetKinds {
         private final Kind<Group> group;
         private final Kind<List<SourceRoute>> sourceRoutes;
         private final Kind<List<SniRoute>> sniRoutes;
 
-        Targets(GroupKind group) {
+        TargetKinds(GroupKind group) {
             this.group = group;
             sourceRoutes =
-                    Kind.vectorOf(RouteKeys.ofSources(group), "write a vector of {:source \"10.0.0.0/8\" :target {…}}");
+                    Kind.vectorOf(RouteKeys.sourceRoute(group), "write a vector of {:source \"10.0.0.0/8\" :target {…}}");
             sniRoutes = Kind.vectorOf(
-                    RouteKeys.ofNames(group), "write a vector of {:sni-hostname \"example.com\" :target {…}}");
+                    RouteKeys.sniRoute(group), "write a vector of {:sni-hostname \"example.com\" :target {…}}");
         }
     }
 
     /** Returns the parser for a proxy. Keys that the proxy omits get their defaults from {@code settings}. */
-    public static Structure<Proxy> under(Settings settings) {
+    public static Structure<Proxy> parser(Settings settings) {
         return Structure.of("a proxy is a map with :name, :listen and :default-target", new ProxyKeys(settings)::read);
     }
 
-    private Targets targets(Optional<Listen> listen, Optional<HealthCheck> check) {
+    private TargetKinds targets(Optional<Listen> listen, Optional<HealthCheck> check) {
         boolean needsOwnReaders =
                 check.isPresent() || listen.filter(Listen::hasPorts).isPresent();
-        return needsOwnReaders ? new Targets(new GroupKind(check.orElse(healthDefaults), listen)) : targets;
+        return needsOwnReaders ? new TargetKinds(new GroupKind(check.orElse(healthDefaults), listen)) : targets;
     }
 
     private Optional<Proxy> read(Keys<Proxy> keys) {
         Optional<String> name = keys.key("name", "unique name, 1–64 characters of `[A-Za-z0-9._-]`")
-                .required(CommonKinds.NAME, CommonKinds.NAMES, Proxy::name);
+                .required(CommonKinds.NAME, CommonKinds.NAME_HINT, Proxy::name);
         Optional<Listen> listen =
-                keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.ALLOWED, Proxy::listen);
+                keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.HINT, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
         options.key("local-clients", "also serve clients that run on this host").flag(ProxyOption.LOCAL_CLIENTS);
         Optional<HealthCheck> check = options.key(
                         "health-check", "a HEALTH-CHECK map, which turns on checks for this proxy")
                 .maybe(
-                        HealthCheckKeys.STRUCTURE.over(healthDefaults),
+                        HealthCheckKeys.STRUCTURE.withDefaults(healthDefaults),
                         "no checks, unless `:health-check-enabled` is set",
                         ProxyOption.HEALTH_CHECK);
-        Targets kinds = targets(listen, check);
+        TargetKinds kinds = targets(listen, check);
         Optional<Group> defaultGroup = keys.key("default-target", "backend servers: a TARGET, or a vector of them")
                 .required(kinds.group, "write where clients go, such as \"10.0.0.1:8080\"", Proxy::defaultGroup);
         List<SourceRoute> bySource = keys.key(
@@ -116,8 +116,8 @@ public final class ProxyKeys {
                         "when-no-target",
                         "if no target is available, `:drop` discards packets, and `:reject` sends a TCP reset or ICMP error")
                 .optional(WHEN_NO_TARGET, WhenNoTarget.DROP, Proxy::whenNoTarget);
-        forwarding(keys, options, listen);
-        perDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
+        readForwarding(keys, options, listen);
+        readPerDatagram(keys, options, listen, !persistence.equals(Persistence.NONE));
         PoolKeys.read(options);
         keys.close();
         if (lacks(listen, Protocol.TCP) && !byName.isEmpty()) {
@@ -127,13 +127,13 @@ public final class ProxyKeys {
             return Optional.empty();
         }
         boolean isHashed = persistence.isHashed();
-        Proxy proxy = options.applied(new Proxy(
+        Proxy proxy = options.applyTo(new Proxy(
                 name.get(), listen.get(), defaultGroup.get(), bySource, byName, isHashed, breaker, whenNoTarget));
         checkSourceFamily(keys, proxy);
         return Optional.of(proxy);
     }
 
-    private static void forwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
+    private static void readForwarding(Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen) {
         Mode mode = options.key("mode", "forwarding mode: destination NAT, full NAT or direct server return")
                 .oneOf(ProxyOption.MODE);
         options.key(
@@ -162,7 +162,7 @@ public final class ProxyKeys {
         }
     }
 
-    private static void perDatagram(
+    private static void readPerDatagram(
             Keys<Proxy> keys, OptionKeys options, Optional<Listen> listen, boolean isPersistent) {
         if (!options.key("per-datagram", "balance each UDP datagram separately").flag(ProxyOption.PER_DATAGRAM)) {
             return;

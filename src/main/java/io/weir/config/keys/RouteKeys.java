@@ -26,13 +26,13 @@ public final class RouteKeys {
     private static final Map<String, Object> TARGETS_ONCE = JsonSchema.exactlyOneOf(List.of("target", "targets"));
 
     /** For printing source routes and for the JSON schema. Unfit for parsing, as it lacks the proxy's defaults. */
-    public static final Structure<SourceRoute> SOURCE_ROUTE = ofSources(GroupKind.ANY);
+    public static final Structure<SourceRoute> SOURCE_ROUTE = sourceRoute(GroupKind.ANY);
 
-    public static final Structure<SniRoute> SNI_ROUTE = ofNames(GroupKind.ANY);
+    public static final Structure<SniRoute> SNI_ROUTE = sniRoute(GroupKind.ANY);
 
     private RouteKeys() {}
 
-    public static Structure<SourceRoute> ofSources(Kind<Group> group) {
+    public static Structure<SourceRoute> sourceRoute(Kind<Group> group) {
         Structure<SourceRoute> structure = Structure.of("a source route is a map with :source and :target", keys -> {
             Optional<Source> source = keys.key(
                             "source", "client prefix, address or host name; names are resolved when the file is loaded")
@@ -46,7 +46,7 @@ public final class RouteKeys {
         return structure.named("SourceRoute", TARGETS_ONCE);
     }
 
-    public static Structure<SniRoute> ofNames(Kind<Group> group) {
+    public static Structure<SniRoute> sniRoute(Kind<Group> group) {
         Structure<SniRoute> structure = Structure.of("an SNI route is a map with :sni-hostname and :target", keys -> {
             Optional<String> hostname = keys.key(
                             "sni-hostname",
@@ -54,22 +54,22 @@ public final class RouteKeys {
                     .required(HOSTNAME, HOSTNAME_HINT, SniRoute::hostname);
             Optional<Group> targets = targets(keys, group, route -> Optional.of(route.group()));
             boolean persistent = persistence(keys, SniRoute::sessionPersistence);
-            return hostname.flatMap(name -> targets.map(to -> new SniRoute(name, to, persistent)));
+            return hostname.flatMap(name -> targets.map(pool -> new SniRoute(name, pool, persistent)));
         });
         return structure.named("SniRoute", TARGETS_ONCE);
     }
 
     /** Parses {@code :target} or its synonym {@code :targets}. Generated configurations use {@code :targets}. */
     private static <R> Optional<Group> targets(Keys<R> keys, Kind<Group> group, Function<R, Optional<Group>> value) {
-        Optional<Group> one = keys.key("target", "the route's backend servers: one or more TARGETs")
+        Optional<Group> singular = keys.key("target", "the route's backend servers: one or more TARGETs")
                 .maybe(group, "required", _ -> Optional.empty());
-        Optional<Group> several =
+        Optional<Group> plural =
                 keys.key("targets", "another spelling of `:target`").maybe(group, "none", value);
         if (keys.has("target") == keys.has("targets")) {
             String found = keys.has("target") ? "both :target and :targets" : "neither :target nor :targets";
             return keys.refuse("found " + found + "; a route has one of them");
         }
-        return one.isPresent() ? one : several;
+        return singular.isPresent() ? singular : plural;
     }
 
     private static <R> boolean persistence(Keys<R> keys, Function<R, Boolean> value) {
@@ -79,7 +79,7 @@ public final class RouteKeys {
 
     /** Parses a prefix or a host name. A bad address such as 10.0.0.300 is reported as an invalid prefix. */
     private static Source source(String text) {
-        boolean address = text.indexOf('/') >= 0 || text.indexOf(':') >= 0 || text.matches("[0-9.]*");
-        return address ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));
+        boolean isAddress = text.indexOf('/') >= 0 || text.indexOf(':') >= 0 || text.matches("[0-9.]*");
+        return isAddress ? new Source.Prefix(Cidr.parse(text)) : new Source.Host(HostName.parse(text));
     }
 }

@@ -46,20 +46,20 @@ public final class SettingsKeys {
     private SettingsKeys() {}
 
     private static Optional<Settings> read(Keys<Settings> keys) {
-        Keys<Settings> atStart = keys.restart(Restart.YES);
+        Keys<Settings> startup = keys.restart(Restart.YES);
         Settings settings = new Settings(
                 keys.key("stats-enabled", "count packets and bytes per connection, and publish connection events")
                         .flag(Settings::statsEnabled),
                 timeouts(keys.part(Settings::timeouts)),
-                atStart.key("max-connections", "size of the flow table, which tracks connections")
-                        .optional(Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
+                startup.key("max-connections", "size of the flow table, which tracks connections")
+                        .optional(Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
                 keys.key("xdp-mode", "how Weir attaches to interfaces")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key("reply-interfaces", "interfaces that receive the targets' replies, such as `[\"eth1\"]`")
                         .optional(Kind.orAuto(ListenKeys.INTERFACES), Settings::replyInterfaces),
-                atStart.key("route-localnet", "allow forwarding to 127.0.0.0/8: `:auto`, `true` or `false`")
+                startup.key("route-localnet", "allow forwarding to 127.0.0.0/8: `:auto`, `true` or `false`")
                         .optional(Kind.orAuto(Kind.flag("write :auto, true or false")), Settings::routeLocalnet),
-                atStart.key("pin-path", "bpffs directory for Weir's BPF maps and links")
+                startup.key("pin-path", "bpffs directory for Weir's BPF maps and links")
                         .optional(
                                 Kind.absolutePath("write the absolute path of a directory in bpffs"),
                                 Settings::pinPath),
@@ -83,17 +83,17 @@ public final class SettingsKeys {
                 .withAddressHook(
                         keys.key("address-hook", "name of the entry in `:commands` that moves the VIPs in a cloud")
                                 .maybe(CommonKinds.NAME, "none", Settings::addressHook))
-                .withRevisions(atStart.key("revisions", "keep a versioned configuration that all nodes share")
+                .withRevisions(startup.key("revisions", "keep a versioned configuration that all nodes share")
                         .flag(Settings::revisions)));
     }
 
     private static Guards guards(Keys<Guards> keys) {
         Kind<HashSeed> seed = Kind.secret("a hash-seed", HashSeed.SHORTEST).as(HashSeed::new, HashSeed::text);
-        String meaning = "secret that stops clients from predicting their target; use the same value on all nodes";
+        String help = "secret that stops clients from predicting their target; use the same value on all nodes";
         return new Guards(
                 keys.key("protect-targets", "drop packets that clients send directly to targets")
                         .flag(Guards::protectTargets),
-                keys.key("hash-seed", meaning).maybe(seed, "none", Guards::hashSeed));
+                keys.key("hash-seed", help).maybe(seed, "none", Guards::hashSeed));
     }
 
     private static Timeouts timeouts(Keys<Timeouts> keys) {

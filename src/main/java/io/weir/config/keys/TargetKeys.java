@@ -30,21 +30,21 @@ import java.util.regex.Pattern;
 /** Declares the configuration keys of a target. An instance parses the targets of one proxy. */
 public final class TargetKeys {
 
-    static final String ALLOWED =
+    static final String HINT =
             "a target is a string such as \"10.0.0.1:8080\" or a map such as {:ip \"10.0.0.1\" :port 8080}, or a vector of them";
 
     private static final Duration DNS_REFRESH = Duration.ofSeconds(30);
 
     private static final String DNS_REFRESH_TEXT = Long.toString(DNS_REFRESH.toSeconds());
-    private static final Kind<Integer> WEIGHT = Kind.whole("weights are", 0, Target.MAX_WEIGHT);
+    private static final Kind<Integer> WEIGHT = Kind.integer("weights are", 0, Target.MAX_WEIGHT);
     public static final int DEFAULT_WEIGHT = 100;
 
-    private static final Kind<Integer> CONNECTIONS = Kind.whole("connections are", 1, Settings.MAX_CONNECTIONS);
+    private static final Kind<Integer> CONNECTIONS = Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS);
 
     private static final Pattern NUMERIC = Pattern.compile("[0-9./ ]+");
 
     /** The short form of a target: a host name or address (IPv6 in brackets), with an optional port. */
-    private static final Pattern SHORT =
+    private static final Pattern SHORT_FORM =
             Pattern.compile("(?:\\[(?<v6>[^\\]]+)]|(?<host>[^:\\[\\]]+))(?::(?<port>[0-9]{1,9}))?");
 
     private static final Kind<Duration> REFRESH = Kind.seconds(1, 86_400);
@@ -71,11 +71,11 @@ public final class TargetKeys {
 
     /** Only for serializing targets and generating their JSON schema. To parse a target, use {@link #read}. */
     public static final Structure<Member> STRUCTURE = Structure.<Member>of(
-                    ALLOWED,
+                    HINT,
                     keys -> new TargetKeys(HealthCheck.DEFAULT, Optional.empty())
                             .read(keys)
                             .member())
-            .first(DESTINATION_KEYS)
+            .withKeysFirst(DESTINATION_KEYS)
             .named("Target", schemaRules());
 
     private final Kind<HealthCheck> healthCheck;
@@ -85,7 +85,7 @@ public final class TargetKeys {
     private final List<PortRange> listenerPorts;
 
     TargetKeys(HealthCheck healthDefaults, Optional<Listen> listen) {
-        this.healthCheck = HealthCheckKeys.STRUCTURE.over(healthDefaults);
+        this.healthCheck = HealthCheckKeys.STRUCTURE.withDefaults(healthDefaults);
         this.listenerPorts = listen.filter(Listen::hasPorts).map(Listen::ports).orElse(List.of());
     }
 
@@ -113,11 +113,11 @@ public final class TargetKeys {
             Keys<Member> keys, Optional<Destination> destination, TargetOptions options, Optional<Member> member) {}
 
     /** Converts a target in its short form, such as "10.0.0.1:80", to the equivalent map. */
-    static Optional<Value> expanded(Value value) {
+    static Optional<Value> expand(Value value) {
         if (!(value.edn() instanceof Edn.Text(String text, int line))) {
             return Optional.of(value);
         }
-        Matcher parts = SHORT.matcher(text);
+        Matcher parts = SHORT_FORM.matcher(text);
         if (!parts.matches()) {
             return value.refuseFor(
                     "write a target as \"10.0.0.1:8080\", \"[2001:db8::1]:8080\" or \"db.example.com:5432\"");
@@ -127,7 +127,7 @@ public final class TargetKeys {
         String key = parts.group("v6") != null || NUMERIC.matcher(host).matches() ? "ip" : "host";
         entries.add(new Edn.Entry(key, new Edn.Text(host, line)));
         if (parts.group("port") != null) {
-            entries.add(new Edn.Entry("port", new Edn.Whole(Long.parseLong(parts.group("port")), line)));
+            entries.add(new Edn.Entry("port", new Edn.Int(Long.parseLong(parts.group("port")), line)));
         }
         return Optional.of(value.with(new Edn.Table(entries, line)));
     }
@@ -235,7 +235,7 @@ public final class TargetKeys {
         return srv.or(() -> file)
                 .<Destination>map(source -> source.destination(refresh.orElse(DNS_REFRESH)))
                 .or(() -> host.flatMap(
-                        name -> port.map(at -> new Destination.Named(name, at, refresh.orElse(DNS_REFRESH)))));
+                        name -> port.map(number -> new Destination.Named(name, number, refresh.orElse(DNS_REFRESH)))));
     }
 
     private static Optional<TargetSource> source(Target target, TargetSource.Kind kind) {
@@ -244,17 +244,17 @@ public final class TargetKeys {
     }
 
     private static Optional<Path> refuseInvalidPath(Value value, Path path) {
-        Path plain = path.normalize();
-        return plain.startsWith("..")
-                        || TargetSource.parse("file:" + plain).isEmpty()
-                        || !plain.toString().matches("\\P{Cntrl}*[^/\\p{Cntrl}]")
+        Path normalized = path.normalize();
+        return normalized.startsWith("..")
+                        || TargetSource.parse("file:" + normalized).isEmpty()
+                        || !normalized.toString().matches("\\P{Cntrl}*[^/\\p{Cntrl}]")
                 ? value.refuseFor(
                         "write the absolute path of the file, or its path below the directory of the configuration file")
-                : Optional.of(plain);
+                : Optional.of(normalized);
     }
 
     private static Optional<Endpoint> endpoint(Target target) {
-        return target.destination() instanceof Destination.Fixed(Endpoint at) ? Optional.of(at) : Optional.empty();
+        return target.destination() instanceof Destination.Fixed(Endpoint value) ? Optional.of(value) : Optional.empty();
     }
 
     private static Optional<String> hostName(Target target) {

@@ -28,7 +28,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         Rules.check(List.copyOf(proxies.values()), settings, proxy -> Optional.empty(), contradictions::report);
         PoolRules rules = new PoolRules(settings);
         proxies.forEach((index, proxy) -> rules.violations(proxy)
-                .forEach(found -> findings.add("proxies[" + index + "]." + found.key(), found.text())));
+                .forEach(violation -> findings.add("proxies[" + index + "]." + violation.key(), violation.text())));
         rules.addressHookError().ifPresent(error -> findings.add("settings.address-hook", error));
         contradictions.refuseSharedPort(
                 settings.control().metrics(), settings.control().adminApi());
@@ -64,7 +64,7 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
                 String message = "the name " + taken.hostname() + " is routed twice";
                 duplicate("sni-hostname", sniRoute(path, taken.route()), sniRoute(path, taken.first()), message);
             }
-            case Contradiction.FamilyUnserved unserved -> unserved(path, unserved.group(), unserved.clients());
+            case Contradiction.FamilyUnserved unserved -> reportUnserved(path, unserved.group(), unserved.clients());
             case Contradiction.LinkLocal target -> findings.add(path, target.text());
             case Contradiction.Loopback target -> findings.add(path, target.text());
             case Contradiction.NoPort target -> findings.add(path, target.text());
@@ -74,16 +74,16 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
         }
     }
 
-    private void unserved(String path, GroupPlace group, Family clients) {
-        String place = switch (group) {
+    private void reportUnserved(String path, GroupPlace group, Family clients) {
+        String location = switch (group) {
             case GroupPlace.Default _ -> path + ".default-target";
             case GroupPlace.OfSourceRoute(int route) -> sourceRoute(path, route);
             case GroupPlace.OfSniRoute(int route) -> sniRoute(path, route);
         };
-        String whose = group instanceof GroupPlace.OfSourceRoute ? "its clients'" : "the VIP's";
+        String owner = group instanceof GroupPlace.OfSourceRoute ? "its clients'" : "the VIP's";
         findings.add(
-                place,
-                "none of its targets is " + name(clients) + ", " + whose
+                location,
+                "none of its targets is " + name(clients) + ", " + owner
                         + " family; add one, or write :mode :full-nat and :cross-family true");
     }
 
@@ -96,11 +96,11 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
     }
 
     private static String text(Listener listener) {
-        String place = switch (listener.place()) {
+        String location = switch (listener.place()) {
             case Place.Vip(var address) -> address.toString();
             case Place.Interface(String name) -> "interface " + name;
         };
-        return place + " " + listener.portsText() + " " + Keyword.nameOf(listener.protocol());
+        return location + " " + listener.portsText() + " " + Keyword.nameOf(listener.protocol());
     }
 
     private static String name(Family family) {
@@ -108,11 +108,11 @@ public record Contradictions(List<Integer> indices, Lines lines, ConfigFindings 
     }
 
     private void refuseSharedPort(Metrics metrics, AdminApi adminApi) {
-        boolean both = metrics.enabled() && adminApi.enabled() && metrics.port() == adminApi.port();
-        boolean samePlace = metrics.bind().equals(adminApi.bind())
+        boolean samePort = metrics.enabled() && adminApi.enabled() && metrics.port() == adminApi.port();
+        boolean sameAddress = metrics.bind().equals(adminApi.bind())
                 || metrics.bind().isUnspecified()
                 || adminApi.bind().isUnspecified();
-        if (both && samePlace) {
+        if (samePort && sameAddress) {
             findings.add(
                     "settings.admin-api.port",
                     adminApi.port() + " is the port of the metrics too; they need two ports");

@@ -43,7 +43,7 @@ public final class IneffectiveSettings {
     private static final String NEVER_RUNS =
             " never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
-    private static final int NEAR_MISS = 10;
+    private static final int SUM_TOLERANCE = 10;
 
     private static final String NO_HELLO = "does nothing without :sni-routes, because no hello is read";
     private static final String NO_SOURCE = "does nothing without :mode :full-nat, :hairpin true or a tunnel";
@@ -61,21 +61,21 @@ public final class IneffectiveSettings {
     }
 
     /** @param hosts the configured host names, keyed by their paths in the configuration */
-    public static List<ConfigFinding> in(Desired desired, Map<String, String> hosts, Lines lines) {
-        IneffectiveSettings found = new IneffectiveSettings(desired, lines);
-        found.sections();
-        found.checks();
-        found.forEachProxy(found::helloKeys);
-        found.forEachProxy(found::sourceKeys);
-        found.commonSourceAddresses();
-        found.sourceNetworks();
-        found.forEachProxy(found::addressHook);
-        found.forEachProxy(found::localClients);
-        found.forEachProxy(found::poolKeys);
-        found.origins();
-        found.metricsPath();
-        hosts.forEach(found::mistypedAddress);
-        return found.warnings.errors();
+    public static List<ConfigFinding> find(Desired desired, Map<String, String> hosts, Lines lines) {
+        IneffectiveSettings lint = new IneffectiveSettings(desired, lines);
+        lint.checkSections();
+        lint.checkHealth();
+        lint.forEachProxy(lint::checkHelloKeys);
+        lint.forEachProxy(lint::checkSourceKeys);
+        lint.checkGlobalSources();
+        lint.checkSourceNetworks();
+        lint.forEachProxy(lint::checkAddressHook);
+        lint.forEachProxy(lint::checkLocalClients);
+        lint.forEachProxy(lint::checkPoolKeys);
+        lint.checkOrigins();
+        lint.checkMetricsPath();
+        hosts.forEach(lint::checkHostName);
+        return lint.warnings.errors();
     }
 
     /** Returns a note for each proxy with SNI routes that also accepts UDP, because HTTP/3 bypasses those routes. */
@@ -113,7 +113,7 @@ public final class IneffectiveSettings {
                 .toList();
         return Rules.wrongSum(weights).stream()
                 .filter(sum ->
-                        Math.abs(sum - 100) <= NEAR_MISS && Set.copyOf(weights).size() > 1)
+                        Math.abs(sum - 100) <= SUM_TOLERANCE && Set.copyOf(weights).size() > 1)
                 .mapToObj(sum -> "proxy '" + proxy.name() + "' has the weights " + weights + ", which sum to " + sum
                         + ": they count relative to each other. If they are meant as percentages, correct one");
     }
@@ -124,7 +124,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void poolKeys(String path, Proxy proxy) {
+    private void checkPoolKeys(String path, Proxy proxy) {
         boolean hasTcp = proxy.listen().protocols().contains(Protocol.TCP);
         if (proxy.groups().noneMatch(IneffectiveSettings::hasBackup)) {
             // Do not warn if the proxy uses SRV records, because their priorities can also define backups.
@@ -171,19 +171,19 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void sections() {
-        OPT_IN_SECTIONS.forEach(name -> section("settings." + name));
+    private void checkSections() {
+        OPT_IN_SECTIONS.forEach(name -> checkSection("settings." + name));
         if (!settings.control().circuitBreaker().orElse(CircuitBreaker.DEFAULT).enabled()) {
             forEachProxy((path, proxy) -> {
                 if (proxy.circuitBreaker().isPresent()) {
-                    section(path + ".circuit-breaker");
+                    checkSection(path + ".circuit-breaker");
                 }
             });
         }
     }
 
     /** Warns if a section has settings but no :enabled key. An explicit {@code :enabled false} causes no warning. */
-    private void section(String path) {
+    private void checkSection(String path) {
         if (lines.at(path) instanceof Edn.Table table
                 && !table.entries().isEmpty()
                 && table.find("enabled").isEmpty()) {
@@ -191,7 +191,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void helloKeys(String path, Proxy proxy) {
+    private void checkHelloKeys(String path, Proxy proxy) {
         if (proxy.sniRoutes().isEmpty()) {
             proxy.option(ProxyOption.HELLO_TIMEOUT).ifPresent(_ -> warnings.add(path + ".hello-timeout-ms", NO_HELLO));
             if (proxy.option(ProxyOption.WHEN_NO_NAME) == WhenNoName.REJECT) {
@@ -200,11 +200,11 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void localClients(String path, Proxy proxy) {
+    private void checkLocalClients(String path, Proxy proxy) {
         boolean hasKey = proxy.option(ProxyOption.LOCAL_CLIENTS);
-        boolean takesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
+        boolean servesLoopback = proxy.listen().addresses().stream().anyMatch(IpAddress::isLoopback)
                 || (hasKey && proxy.listen().address().isEmpty());
-        if (takesLoopback
+        if (servesLoopback
                 && proxy.option(ProxyOption.MODE) == Mode.NAT
                 && !proxy.translatesSource()
                 && !proxy.targets().allMatch(IneffectiveSettings::isLoopback)) {
@@ -219,7 +219,7 @@ public final class IneffectiveSettings {
                 && fixed.endpoint().address().isLoopback();
     }
 
-    private void sourceKeys(String path, Proxy proxy) {
+    private void checkSourceKeys(String path, Proxy proxy) {
         if (!proxy.translatesSource()
                 && !proxy.hasTunnel()
                 && proxy.option(ProxyOption.SOURCE_ADDRESSES).isPresent()) {
@@ -260,7 +260,7 @@ public final class IneffectiveSettings {
         return proxy.groups().anyMatch(group -> Rules.mayServe(group, family));
     }
 
-    private void commonSourceAddresses() {
+    private void checkGlobalSources() {
         if (!settings.sourceAddresses().isEmpty()
                 && !proxiesAreInRevisions()
                 && desired.proxies().stream().noneMatch(Proxy::translatesSource)) {
@@ -273,7 +273,7 @@ public final class IneffectiveSettings {
         return settings.revisions() && desired.proxies().isEmpty();
     }
 
-    private void sourceNetworks() {
+    private void checkSourceNetworks() {
         if (settings.sourceNetworks().isEmpty()) {
             return;
         }
@@ -284,13 +284,13 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void addressHook(String path, Proxy proxy) {
+    private void checkAddressHook(String path, Proxy proxy) {
         if (settings.addressHook().isPresent() && proxy.listen().addresses().isEmpty()) {
             warnings.add(path + ".listen", "has no VIP for :address-hook to move: write its :address");
         }
     }
 
-    private void origins() {
+    private void checkOrigins() {
         List<String> origins = settings.control().adminApi().allowedOrigins().orElse(List.of());
         for (int i = 0; i < origins.size(); i++) {
             if (!origins.get(i).equals("*")
@@ -303,13 +303,13 @@ public final class IneffectiveSettings {
     }
 
     /** Warns about a metrics path that can never match, because request paths are decoded and normalised first. */
-    private void metricsPath() {
+    private void checkMetricsPath() {
         if (settings.control().metrics().path().matches(".*([?#;]|%\\p{XDigit}{2}|//|/\\.\\.?(/|$)).*")) {
             warnings.add("settings.metrics.path", "matches no request: write a plain path, as in \"/metrics\"");
         }
     }
 
-    private void checks() {
+    private void checkHealth() {
         if (!settings.control().health().enabled()
                 && !lines.has("settings.health-check-enabled") // do not warn if checks are explicitly off
                 && !proxiesAreInRevisions()
@@ -322,21 +322,21 @@ public final class IneffectiveSettings {
                     .ifPresent(check -> warnOfHttpOnlyKeys(path + ".health-check", check.type()));
             // Finding targets in the configuration text is slow, so skip the proxy if no target has its own check.
             if (proxy.targets().anyMatch(target -> target.healthCheck().isPresent())) {
-                lines.forEachGroup(path, proxy, (place, group) -> checks(place, proxy, group));
+                lines.forEachGroup(path, proxy, (keyPath, group) -> checkHealth(keyPath, proxy, group));
             }
         });
     }
 
-    private void checks(String path, Proxy proxy, Group group) {
+    private void checkHealth(String path, Proxy proxy, Group group) {
         boolean isVector = lines.at(path) instanceof Edn.Vector;
         for (int i = 0; i < group.targets().size(); i++) {
             Optional<HealthCheck> check = group.targets().get(i).healthCheck();
-            String place = path + (isVector ? "[" + i + "]" : "") + ".health-check";
+            String keyPath = path + (isVector ? "[" + i + "]" : "") + ".health-check";
             if (check.isPresent() && !proxy.isChecked(settings) && check.get().type() != HealthCheck.Type.NONE) {
-                warnings.add(place, "this check" + NEVER_RUNS);
+                warnings.add(keyPath, "this check" + NEVER_RUNS);
                 return; // warn once per group, because its targets usually have the same check
             }
-            check.ifPresent(found -> warnOfHttpOnlyKeys(place, found.type()));
+            check.ifPresent(value -> warnOfHttpOnlyKeys(keyPath, value.type()));
         }
     }
 
@@ -353,7 +353,7 @@ public final class IneffectiveSettings {
         }
     }
 
-    private void mistypedAddress(String path, String host) {
+    private void checkHostName(String path, String host) {
         if (AddressText.isMistyped(host)) {
             warnings.add(path, host + " is taken for a host name; if an address is meant, correct it");
         }

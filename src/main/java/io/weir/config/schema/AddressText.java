@@ -15,10 +15,10 @@ public final class AddressText {
         return IpAddress.tryParse(text).isPresent();
     }
 
-    private static boolean isName(String text) {
+    private static boolean isHostName(String text) {
         try {
             return HostName.parse(text).matches(".*[A-Za-z].*") && !isMistyped(text);
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException invalid) {
             return false;
         }
     }
@@ -35,14 +35,14 @@ public final class AddressText {
     public static <T> T parse(String text, Function<String, T> parser, String adviceForName) {
         try {
             return parser.apply(text);
-        } catch (IllegalArgumentException noAddress) {
+        } catch (IllegalArgumentException invalid) {
             Optional<String> advice = advice(text, adviceForName);
-            throw advice.isPresent() ? new AdvisingException(advice.get()) : noAddress;
+            throw advice.isPresent() ? new AdvisingException(advice.get()) : invalid;
         }
     }
 
     private static Optional<String> advice(String text, String adviceForName) {
-        if (isName(text)) {
+        if (isHostName(text)) {
             return Optional.of("'" + text + "' is a name: " + adviceForName);
         }
         String bare = text.replaceFirst("^\\[(.*)]$", "$1").strip();
@@ -56,7 +56,7 @@ public final class AddressText {
             Endpoint endpoint = Endpoint.parse(text);
             return Optional.of("'" + text + "' has a port, too: write \"" + endpoint.scopedAddress() + "\", and :port "
                     + endpoint.port());
-        } catch (IllegalArgumentException other) {
+        } catch (IllegalArgumentException invalid) {
             return Optional.empty();
         }
     }

@@ -9,10 +9,10 @@ public final class JsonSchema {
 
     private JsonSchema() {}
 
-    /** Returns a JSON schema for the type {@code name}. {@code more} holds alternating schema keywords and values. */
-    public static Map<String, Object> type(String name, Object... more) {
-        Map<String, Object> schema = inOrder("type", name);
-        schema.putAll(inOrder(more));
+    /** Returns a JSON schema for the type {@code name}. {@code keywords} holds alternating schema keywords and values. */
+    public static Map<String, Object> type(String name, Object... keywords) {
+        Map<String, Object> schema = ordered("type", name);
+        schema.putAll(ordered(keywords));
         return schema;
     }
 
@@ -21,7 +21,7 @@ public final class JsonSchema {
     }
 
     /** Builds a map from alternating names and values. It keeps their order, so that the document is reproducible. */
-    public static Map<String, Object> inOrder(Object... entries) {
+    public static Map<String, Object> ordered(Object... entries) {
         Map<String, Object> map = new LinkedHashMap<>();
         for (int i = 0; i < entries.length; i += 2) {
             map.put(String.valueOf(entries[i]), entries[i + 1]);
@@ -34,7 +34,7 @@ public final class JsonSchema {
     }
 
     public static Map<String, Object> exactlyOneOf(List<String> keys) {
-        return inOrder(
+        return ordered(
                 "oneOf",
                 keys.stream().map(key -> Map.of("required", List.of(key))).toList());
     }

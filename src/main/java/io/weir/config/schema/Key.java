@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes one configuration key. A key without a default is required.
  *
- * @param value gets the key's value for writing a configuration; an empty result omits the key
+ * @param getter gets the key's value for writing a configuration; an empty result omits the key
  * @param fallback the default value, if any
- * @param otherwise the default in words, which the manual shows instead of a value; may be empty
- * @param meaning the key's description in the manual
+ * @param defaultDoc the default in words, which the manual shows instead of a value; may be empty
+ * @param help the key's description in the manual
  */
 public record Key<R, T>(
         String name,
         Kind<T> kind,
-        Function<R, Optional<T>> value,
+        Function<R, Optional<T>> getter,
         Optional<T> fallback,
-        String otherwise,
-        String meaning,
+        String defaultDoc,
+        String help,
         Restart restart) {
 
     public enum Restart {
@@ -33,18 +33,18 @@ public record Key<R, T>(
     }
 
     public boolean isRequired() {
-        return fallback.isEmpty() && otherwise.isEmpty();
+        return fallback.isEmpty() && defaultDoc.isEmpty();
     }
 
     void write(R record, Map<String, Object> tree) {
-        Optional<T> found = value.apply(record);
-        if (found.isPresent()) {
-            tree.put(name, kind.write(found.get()));
+        Optional<T> current = getter.apply(record);
+        if (current.isPresent()) {
+            tree.put(name, kind.write(current.get()));
         }
     }
 
     /** Adapts this key to an enclosing record {@code W}. {@code part} extracts the nested record from {@code W}. */
     <W> Key<W, T> within(Function<W, R> part) {
-        return new Key<>(name, kind, part.andThen(value), fallback, otherwise, meaning, restart);
+        return new Key<>(name, kind, part.andThen(getter), fallback, defaultDoc, help, restart);
     }
 }

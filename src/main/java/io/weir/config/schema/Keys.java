@@ -24,26 +24,26 @@ public final class Keys<R> {
 
     /** The parsing state of one configuration map. Several {@code Keys} objects can share it. */
     private static final class Section {
-        final Value whole;
+        final Value map;
         final Map<String, Value> entries = new LinkedHashMap<>();
         final List<String> known = new ArrayList<>(16); // large enough for a target's 12 keys
         boolean isClosed;
 
-        Section(Value whole) {
-            this.whole = whole;
+        Section(Value map) {
+            this.map = map;
         }
 
         void add(Edn.Entry entry) {
             if (!(entry.key() instanceof Edn.Word key)) {
-                String found = whole.description(entry.key());
-                whole.with(entry.key()).refuse("found " + found + " as a key; keys are keywords such as :port");
+                String found = map.description(entry.key());
+                map.with(entry.key()).refuse("found " + found + " as a key; keys are keywords such as :port");
                 return;
             }
-            Value value = whole.at(key.name(), entry.value());
+            Value value = map.child(key.name(), entry.value());
             Value earlier = entries.putIfAbsent(key.name(), value);
             if (earlier != null) {
                 value.with(key)
-                        .refuse("the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.place());
+                        .refuse("the key :" + Excerpt.of(key.name()) + " is there twice, first " + earlier.location());
             }
         }
     }
@@ -53,18 +53,18 @@ public final class Keys<R> {
     private final Restart restart;
 
     /** Collects the key declarations for {@link #declaredBy}. Null during normal parsing. */
-    private final @Nullable Consumer<Key<R, ?>> declared;
+    private final @Nullable Consumer<Key<R, ?>> collector;
 
-    private Keys(Section section, Optional<R> defaults, Restart restart, @Nullable Consumer<Key<R, ?>> declared) {
+    private Keys(Section section, Optional<R> defaults, Restart restart, @Nullable Consumer<Key<R, ?>> collector) {
         this.section = section;
         this.defaults = defaults;
         this.restart = restart;
-        this.declared = declared;
+        this.collector = collector;
     }
 
-    public static <R> Optional<Keys<R>> open(Value value, String allowed, Optional<R> defaults) {
+    public static <R> Optional<Keys<R>> open(Value value, String hint, Optional<R> defaults) {
         if (!(value.edn() instanceof Edn.Table table)) {
-            return value.refuseFor(allowed);
+            return value.refuseFor(hint);
         }
         Section section = new Section(value);
         for (Edn.Entry entry : table.entries()) {
@@ -74,27 +74,27 @@ public final class Keys<R> {
     }
 
     /** Lists the keys that a parsing function declares. It finds them by running the function on an empty map. */
-    static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> record, Optional<R> defaults) {
+    static <R> List<Key<R, ?>> declaredBy(Function<Keys<R>, ?> parser, Optional<R> defaults) {
         List<Key<R, ?>> keys = new ArrayList<>();
         Section empty = new Section(new Value(Lines.NONE.document(), "", new ConfigFindings(Lines.NONE)));
-        var _ = record.apply(new Keys<>(empty, defaults, Restart.NO, keys::add));
+        var _ = parser.apply(new Keys<>(empty, defaults, Restart.NO, keys::add));
         return List.copyOf(keys);
     }
 
     /** Sets whether changing a key needs a restart. Applies to the keys declared through the returned object. */
     public Keys<R> restart(Restart needed) {
-        return new Keys<>(section, defaults, needed, declared);
+        return new Keys<>(section, defaults, needed, collector);
     }
 
     /** Returns a view for declaring the keys of a nested record. {@code part} is the getter for that record. */
     public <P> Keys<P> part(Function<R, P> part) {
-        Consumer<Key<R, ?>> outer = declared;
+        Consumer<Key<R, ?>> outer = collector;
         return new Keys<>(
                 section, defaults.map(part), restart, outer == null ? null : key -> outer.accept(key.within(part)));
     }
 
-    public Declaration key(String name, String meaning) {
-        return new Declaration(name, meaning);
+    public Declaration key(String name, String help) {
+        return new Declaration(name, help);
     }
 
     public Optional<R> defaults() {
@@ -103,10 +103,10 @@ public final class Keys<R> {
 
     /** Whether the map has the key, even with an invalid value. */
     public boolean has(String name) {
-        return written(name).isPresent();
+        return lookup(name).isPresent();
     }
 
-    private Optional<Value> written(String name) {
+    private Optional<Value> lookup(String name) {
         Value value = section.entries.get(name);
         return value == null || value.edn() instanceof Edn.Nil ? Optional.empty() : Optional.of(value);
     }
@@ -114,7 +114,7 @@ public final class Keys<R> {
     /** Reads a key without adding it to the configuration schema. A nil value counts as missing. */
     public <T> Optional<T> read(String name, Reader<T> reader) {
         section.known.add(name);
-        Optional<Value> value = written(name);
+        Optional<Value> value = lookup(name);
         return value.isEmpty() ? Optional.empty() : reader.read(value.get());
     }
 
@@ -123,24 +123,24 @@ public final class Keys<R> {
      * key's name as valid. Returns false during {@link #declaredBy}, which must visit every key.
      */
     public boolean skipIfMissing(String name) {
-        if (declared != null || has(name)) {
+        if (collector != null || has(name)) {
             return false;
         }
         section.known.add(name);
         return true;
     }
 
-    public String place() {
-        return section.whole.place();
+    public String location() {
+        return section.map.location();
     }
 
     public <T> Optional<T> refuse(String message) {
-        return section.whole.refuse(message);
+        return section.map.refuse(message);
     }
 
     public <T> Optional<T> refuse(String name, String message) {
-        Value whole = section.whole;
-        return written(name).orElseGet(() -> whole.at(name, whole.edn())).refuse(message);
+        Value map = section.map;
+        return lookup(name).orElseGet(() -> map.child(name, map.edn())).refuse(message);
     }
 
     /** Reports each unknown key once. Call this before other checks, so that these errors are listed first. */
@@ -162,22 +162,22 @@ public final class Keys<R> {
     public final class Declaration {
 
         private final String name;
-        private final String meaning;
+        private final String help;
 
-        private Declaration(String name, String meaning) {
+        private Declaration(String name, String help) {
             this.name = name;
-            this.meaning = meaning;
+            this.help = help;
         }
 
-        private <T> void declare(Kind<T> kind, Optional<T> fallback, String otherwise, Function<R, Optional<T>> value) {
-            if (declared != null) {
-                declared.accept(new Key<>(name, kind, value, fallback, otherwise, meaning, restart));
+        private <T> void declare(Kind<T> kind, Optional<T> fallback, String defaultDoc, Function<R, Optional<T>> value) {
+            if (collector != null) {
+                collector.accept(new Key<>(name, kind, value, fallback, defaultDoc, help, restart));
             }
         }
 
         /** Wraps a getter's result in an Optional. During parsing, getters are unused, so this returns a cheap stub. */
-        private <T> Function<R, Optional<T>> always(Function<R, T> value) {
-            return declared == null ? _ -> Optional.empty() : value.andThen(Optional::of);
+        private <T> Function<R, Optional<T>> wrap(Function<R, T> value) {
+            return collector == null ? _ -> Optional.empty() : value.andThen(Optional::of);
         }
 
         /** Reads a key with a default. An invalid value is reported, and parsing continues with the default. */
@@ -186,30 +186,30 @@ public final class Keys<R> {
         }
 
         public <T> T optional(Kind<T> kind, T fallback, Function<R, T> value) {
-            declare(kind, Optional.of(fallback), "", always(value));
+            declare(kind, Optional.of(fallback), "", wrap(value));
             return read(name, kind).orElse(fallback);
         }
 
         /**
          * Reads a key that may be missing or nil.
          *
-         * @param otherwise the text that the manual shows as the key's default
+         * @param defaultDoc the text that the manual shows as the key's default
          */
-        public <T> Optional<T> maybe(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
-            declare(kind, Optional.empty(), otherwise, value);
+        public <T> Optional<T> maybe(Kind<T> kind, String defaultDoc, Function<R, Optional<T>> value) {
+            declare(kind, Optional.empty(), defaultDoc, value);
             return read(name, kind);
         }
 
         /**
          * Reads an optional key. When a configuration is written, the key is left out if it equals {@code fallback}.
          *
-         * @param otherwise describes the default in the manual. If it is empty, the manual shows {@code fallback}
+         * @param defaultDoc describes the default in the manual. If it is empty, the manual shows {@code fallback}
          */
-        public <T> T omitDefault(Kind<T> kind, T fallback, String otherwise, Function<R, T> value) {
-            if (declared != null) {
+        public <T> T omitDefault(Kind<T> kind, T fallback, String defaultDoc, Function<R, T> value) {
+            if (collector != null) {
                 Function<T, Optional<T>> unlessDefault =
                         found -> fallback.equals(found) ? Optional.empty() : Optional.of(found);
-                declare(kind, Optional.of(fallback), otherwise, value.andThen(unlessDefault));
+                declare(kind, Optional.of(fallback), defaultDoc, value.andThen(unlessDefault));
             }
             return read(name, kind).orElse(fallback);
         }
@@ -222,16 +222,16 @@ public final class Keys<R> {
          * Reads a key whose default is inherited from another section. Omitting the key means "inherit", and nil means
          * "no value". So an empty value is written out as nil, never omitted.
          */
-        public <T> Optional<T> inherited(Kind<T> kind, String otherwise, Function<R, Optional<T>> value) {
-            declare(Kind.orNil(kind), Optional.empty(), otherwise, always(value));
-            Optional<T> own = read(name, kind);
-            return section.entries.containsKey(name) ? own : value.apply(defaults.orElseThrow());
+        public <T> Optional<T> inherited(Kind<T> kind, String defaultDoc, Function<R, Optional<T>> value) {
+            declare(Kind.orNil(kind), Optional.empty(), defaultDoc, wrap(value));
+            Optional<T> explicit = read(name, kind);
+            return section.entries.containsKey(name) ? explicit : value.apply(defaults.orElseThrow());
         }
 
-        public <T> Optional<T> required(Kind<T> kind, String allowed, Function<R, T> value) {
-            declare(kind, Optional.empty(), "", always(value));
+        public <T> Optional<T> required(Kind<T> kind, String hint, Function<R, T> value) {
+            declare(kind, Optional.empty(), "", wrap(value));
             Optional<T> found = read(name, kind);
-            return has(name) ? found : refuse(name, "is missing; " + allowed);
+            return has(name) ? found : refuse(name, "is missing; " + hint);
         }
     }
 }

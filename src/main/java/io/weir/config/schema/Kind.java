@@ -29,7 +29,7 @@ import java.util.regex.Pattern;
 public interface Kind<T> extends Reader<T> {
 
     Kind<Boolean> FLAG = flag("write true or false");
-    Kind<Integer> PORT = whole("ports are", 1, PortRange.MAX_PORT);
+    Kind<Integer> PORT = integer("ports are", 1, PortRange.MAX_PORT);
 
     /** Converts a value to its {@link io.weir.config.ConfigTree} form. Reading that form returns an equal value. */
     Object write(T value);
@@ -74,7 +74,7 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /** Accepts an integer from min to max. {@code subject} precedes the range in errors, for example "weights are". */
-    static Kind<Integer> whole(String subject, int min, int max) {
+    static Kind<Integer> integer(String subject, int min, int max) {
         return number(subject, min, max, Math::toIntExact, number -> number);
     }
 
@@ -87,64 +87,64 @@ public interface Kind<T> extends Reader<T> {
     }
 
     private static <T> Kind<T> number(
-            String subject, long min, long max, LongFunction<T> as, Function<T, Object> writer) {
+            String subject, long min, long max, LongFunction<T> convert, Function<T, Object> writer) {
         Reader<T> reader = value -> {
-            if (value.edn() instanceof Edn.Whole(long found, int _) && found >= min && found <= max) {
-                return Optional.of(as.apply(found));
+            if (value.edn() instanceof Edn.Int(long found, int _) && found >= min && found <= max) {
+                return Optional.of(convert.apply(found));
             }
-            String allowed = subject + " " + min + "-" + max;
+            String hint = subject + " " + min + "-" + max;
             return switch (value.edn()) {
-                case Edn.Whole(long found, int _) ->
-                    value.refuse(found + (found < min ? " is below " + min : " is above " + max) + "; " + allowed);
+                case Edn.Int(long found, int _) ->
+                    value.refuse(found + (found < min ? " is below " + min : " is above " + max) + "; " + hint);
                 case Edn.Text(String text, int _)
-                when text.matches("[0-9]+") -> value.refuseFor("write the number without quotes; " + allowed);
-                case Edn.Fraction _ -> value.refuseFor("write a whole number; " + allowed);
-                default -> value.refuseFor(allowed);
+                when text.matches("[0-9]+") -> value.refuseFor("write the number without quotes; " + hint);
+                case Edn.Decimal _ -> value.refuseFor("write a whole number; " + hint);
+                default -> value.refuseFor(hint);
             };
         };
         return of(reader, writer, () -> JsonSchema.type("integer", "minimum", min, "maximum", max));
     }
 
-    static Kind<Boolean> flag(String allowed) {
+    static Kind<Boolean> flag(String hint) {
         return of(
-                value -> value.edn() instanceof Edn.Flag flag ? Optional.of(flag.value()) : value.refuseFor(allowed),
+                value -> value.edn() instanceof Edn.Bool flag ? Optional.of(flag.value()) : value.refuseFor(hint),
                 flag -> flag,
                 () -> JsonSchema.type("boolean"));
     }
 
     /** Accepts a string that passes a test. {@code schema} has alternating JSON schema keywords and values. */
-    private static Kind<String> textWhere(Predicate<String> isValid, String allowed, Object... schema) {
+    private static Kind<String> textWhere(Predicate<String> isValid, String hint, Object... schema) {
         Reader<String> reader = value -> value.edn() instanceof Edn.Text(String text, int _) && isValid.test(text)
                 ? Optional.of(text)
-                : value.refuseFor(allowed);
+                : value.refuseFor(hint);
         return of(reader, text -> text, () -> JsonSchema.type("string", schema));
     }
 
     /** Accepts a secret string. Error messages hide the value, and show a label instead, such as "an api-key". */
-    static Kind<String> secret(String what, int minLength) {
-        String allowed = what + " is a string of at least " + minLength + " characters without blanks";
+    static Kind<String> secret(String label, int minLength) {
+        String hint = label + " is a string of at least " + minLength + " characters without blanks";
         String pattern = "[\\x21-\\x7e]{" + minLength + "," + AdminApi.MAX_KEY_LENGTH + "}";
         Reader<String> reader = value -> {
             if (!(value.edn() instanceof Edn.Text(String text, int _))) {
-                return value.refuse("found no string; " + allowed);
+                return value.refuse("found no string; " + hint);
             }
             return text.matches(pattern)
                     ? Optional.of(text)
-                    : value.refuse("found a string of " + Plural.of(text.length(), "character") + "; " + allowed);
+                    : value.refuse("found a string of " + Plural.of(text.length(), "character") + "; " + hint);
         };
         return of(
                 reader, key -> key, () -> JsonSchema.type("string", "pattern", "^" + pattern + "$", "writeOnly", true));
     }
 
-    static Kind<String> text(String expression, String allowed) {
-        return textWhere(Pattern.compile(expression).asMatchPredicate(), allowed, "pattern", "^" + expression + "$");
+    static Kind<String> text(String expression, String hint) {
+        return textWhere(Pattern.compile(expression).asMatchPredicate(), hint, "pattern", "^" + expression + "$");
     }
 
     static <E extends Enum<E>> Kind<E> oneOf(Class<E> type) {
         List<E> constants = List.of(type.getEnumConstants());
         List<String> words = constants.stream().map(Keyword::nameOf).toList();
         Reader<E> reader = value -> {
-            int index = words.indexOf(value.word().orElse(""));
+            int index = words.indexOf(value.keyword().orElse(""));
             return index < 0
                     ? value.refuseFor("write :" + String.join(" or :", words))
                     : Optional.of(constants.get(index));
@@ -158,7 +158,7 @@ public interface Kind<T> extends Reader<T> {
     static <T> Kind<Optional<T>> orAuto(Kind<T> kind) {
         Keyword auto = new Keyword("auto");
         return of(
-                value -> value.word().filter(auto.name()::equals).isPresent()
+                value -> value.keyword().filter(auto.name()::equals).isPresent()
                         ? Optional.of(Optional.empty())
                         : kind.read(value).map(Optional::of),
                 found -> found.map(kind::write).orElse(auto),
@@ -176,25 +176,25 @@ public interface Kind<T> extends Reader<T> {
     /**
      * Accepts a string and converts it with {@code parser}.
      *
-     * @param allowed a hint to append to parse errors; not used for an {@link AdvisingException}, which has its own
+     * @param hint a hint to append to parse errors; not used for an {@link AdvisingException}, which has its own
      */
-    static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String allowed) {
+    static <T> Kind<T> parsed(Function<String, T> parser, Function<T, Object> writer, String hint) {
         Reader<T> reader = value -> {
             if (!(value.edn() instanceof Edn.Text text)) {
-                return value.refuseFor(allowed);
+                return value.refuseFor(hint);
             }
             try {
                 return Optional.of(parser.apply(text.value()));
-            } catch (IllegalArgumentException refused) {
-                String message = Excerpt.of(refused);
-                return value.refuse(refused instanceof AdvisingException ? message : message + "; " + allowed);
+            } catch (IllegalArgumentException invalid) {
+                String message = Excerpt.of(invalid);
+                return value.refuse(invalid instanceof AdvisingException ? message : message + "; " + hint);
             }
         };
         return of(reader, writer, () -> JsonSchema.type("string"));
     }
 
-    static <T> Kind<T> parsed(Function<String, T> parser, String allowed) {
-        return parsed(parser, Object::toString, allowed);
+    static <T> Kind<T> parsed(Function<String, T> parser, String hint) {
+        return parsed(parser, Object::toString, hint);
     }
 
     static Kind<IpAddress> address() {
@@ -205,11 +205,11 @@ public interface Kind<T> extends Reader<T> {
 
     default Kind<T> unicast(Function<T, IpAddress> address, String hint) {
         return refusing(
-                found -> !isOfOneHost(address.apply(found)),
+                found -> !isUnicast(address.apply(found)),
                 found -> address.apply(found) + " is not a host address; " + hint);
     }
 
-    static boolean isOfOneHost(IpAddress address) {
+    static boolean isUnicast(IpAddress address) {
         boolean isBroadcast = address.family() == IpAddress.Family.V4 && address.low() == 0xffffffffL;
         return !address.isUnspecified() && !address.isMulticast() && !isBroadcast;
     }
@@ -219,74 +219,74 @@ public interface Kind<T> extends Reader<T> {
         Reader<Path> reader = value -> {
             try {
                 return text.read(value).map(Path::of);
-            } catch (InvalidPathException unnamable) {
+            } catch (InvalidPathException invalid) {
                 return value.refuse("the file name cannot be encoded in this locale: start weir with LC_ALL=C.UTF-8");
             }
         };
         return of(reader, Path::toString, text::schema);
     }
 
-    static Kind<Path> absolutePath(String allowed) {
+    static Kind<Path> absolutePath(String hint) {
         return path().checked(
                         (value, path) -> path.isAbsolute() && path.normalize().getNameCount() > 0
                                 ? Optional.of(path.normalize())
-                                : value.refuseFor(allowed));
+                                : value.refuseFor(hint));
     }
 
-    static <T> Kind<List<T>> vectorOf(Kind<T> kind, String allowed) {
+    static <T> Kind<List<T>> vectorOf(Kind<T> kind, String hint) {
         Function<T, Object> writer = kind::write; // MappedLists compare faster if they share one writer object
         return of(
-                value -> readItems(value, kind, allowed),
+                value -> readItems(value, kind, hint),
                 items -> MappedList.of(items, writer),
                 () -> JsonSchema.type("array", "items", kind.schema()));
     }
 
-    private static <T> Optional<List<T>> readItems(Value vector, Reader<T> reader, String allowed) {
-        Optional<List<Value>> items = vector.items(allowed);
+    private static <T> Optional<List<T>> readItems(Value vector, Reader<T> reader, String hint) {
+        Optional<List<Value>> items = vector.items(hint);
         if (items.isEmpty()) {
             return Optional.empty();
         }
         List<T> valid = new ArrayList<>();
         for (Value item : items.get()) { // continue after an invalid item, so that all errors are reported
-            Optional<T> read = reader.read(item);
-            if (read.isPresent()) {
-                valid.add(read.get());
+            Optional<T> parsed = reader.read(item);
+            if (parsed.isPresent()) {
+                valid.add(parsed.get());
             }
         }
         return valid.size() == items.get().size() ? Optional.of(valid) : Optional.empty();
     }
 
     /** Accepts a map whose keys are user-defined strings or keywords. The output is sorted by key. */
-    static <T> Kind<Map<String, T>> mapOf(Kind<T> kind, String allowed) {
+    static <T> Kind<Map<String, T>> mapOf(Kind<T> kind, String hint) {
         Reader<Map<String, T>> reader = value -> {
             if (!(value.edn() instanceof Edn.Table table)) {
-                return value.refuseFor(allowed);
+                return value.refuseFor(hint);
             }
-            Map<String, T> read = new TreeMap<>();
+            Map<String, T> parsed = new TreeMap<>();
             for (Edn.Entry entry : table.entries()) {
                 String name = switch (entry.key()) {
                     case Edn.Text text -> text.value();
                     case Edn.Word word -> word.name();
                     default -> "";
                 };
-                if (!name.matches("[A-Za-z][A-Za-z0-9._-]{0,63}") || read.containsKey(name)) {
+                if (!name.matches("[A-Za-z][A-Za-z0-9._-]{0,63}") || parsed.containsKey(name)) {
                     return value.refuse("found " + entry.key().description()
                             + " as a name; each is there once, and is a letter and up to 63 of A-Z a-z 0-9 . _ -");
                 }
-                kind.read(value.at(name, entry.value())).ifPresent(found -> read.put(name, found));
+                kind.read(value.child(name, entry.value())).ifPresent(found -> parsed.put(name, found));
             }
-            return read.size() == table.entries().size() ? Optional.of(read) : Optional.empty();
+            return parsed.size() == table.entries().size() ? Optional.of(parsed) : Optional.empty();
         };
         Function<Map<String, T>, Object> writer = map -> {
-            Map<String, Object> written = new TreeMap<>();
-            map.forEach((name, item) -> written.put(name, kind.write(item)));
-            return written;
+            Map<String, Object> tree = new TreeMap<>();
+            map.forEach((name, item) -> tree.put(name, kind.write(item)));
+            return tree;
         };
         return of(reader, writer, () -> JsonSchema.type("object", "additionalProperties", kind.schema()));
     }
 
-    default <U> Kind<U> as(Function<T, U> forth, Function<U, T> back) {
-        return of(value -> read(value).map(forth), found -> write(back.apply(found)), this::schema);
+    default <U> Kind<U> as(Function<T, U> decode, Function<U, T> encode) {
+        return of(value -> read(value).map(decode), found -> write(encode.apply(found)), this::schema);
     }
 
     static <T> Kind<T> orMap(Kind<T> plain, Kind<T> map, Predicate<T> isMap) {
@@ -297,16 +297,16 @@ public interface Kind<T> extends Reader<T> {
     }
 
     /** Accepts a vector with at least one item and no duplicates. */
-    static <T> Kind<List<T>> distinct(Kind<T> kind, String allowed) {
-        return nonEmptyVectorOf(kind, allowed).withReader(value -> {
+    static <T> Kind<List<T>> distinct(Kind<T> kind, String hint) {
+        return nonEmptyVectorOf(kind, hint).withReader(value -> {
             Set<T> seen = new HashSet<>();
-            Kind<T> once = kind.refusing(item -> !seen.add(item), _ -> "is there twice; once is enough");
-            return nonEmptyVectorOf(once, allowed).read(value);
+            Kind<T> unique = kind.refusing(item -> !seen.add(item), _ -> "is there twice; once is enough");
+            return nonEmptyVectorOf(unique, hint).read(value);
         });
     }
 
-    static <T> Kind<List<T>> nonEmptyVectorOf(Kind<T> kind, String allowed) {
-        Kind<List<T>> some = vectorOf(kind, allowed).refusing(List::isEmpty, _ -> "found an empty vector; " + allowed);
-        return of(some, some::write, () -> JsonSchema.type("array", "items", kind.schema(), "minItems", 1));
+    static <T> Kind<List<T>> nonEmptyVectorOf(Kind<T> kind, String hint) {
+        Kind<List<T>> list = vectorOf(kind, hint).refusing(List::isEmpty, _ -> "found an empty vector; " + hint);
+        return of(list, list::write, () -> JsonSchema.type("array", "items", kind.schema(), "minItems", 1));
     }
 }

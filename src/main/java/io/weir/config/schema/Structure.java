@@ -11,47 +11,47 @@ import java.util.function.Function;
 /**
  * Describes how a map in the configuration is parsed into a Java record.
  *
- * @param allowed the expected format, for the error message if the value is not a map
- * @param record builds the record from the keys. Returns empty if a required value is invalid
+ * @param hint the expected format, for the error message if the value is not a map
+ * @param parser builds the record from the keys. Returns empty if a required value is invalid
  * @param defaults supplies the values of omitted keys. Empty if the map has required keys
  * @param keys the keys in output order
  * @param name the name of the JSON schema; empty if the schema is inlined
  * @param rules additional JSON schema keywords
  */
 public record Structure<R>(
-        String allowed,
-        Function<Keys<R>, Optional<R>> record,
+        String hint,
+        Function<Keys<R>, Optional<R>> parser,
         Optional<R> defaults,
         List<Key<R, ?>> keys,
         String name,
         Map<String, Object> rules)
         implements Kind<R> {
 
-    public static <R> Structure<R> of(String allowed, R defaults, Function<Keys<R>, Optional<R>> record) {
-        return of(allowed, Optional.of(defaults), record);
+    public static <R> Structure<R> of(String hint, R defaults, Function<Keys<R>, Optional<R>> parser) {
+        return of(hint, Optional.of(defaults), parser);
     }
 
-    public static <R> Structure<R> of(String allowed, Function<Keys<R>, Optional<R>> record) {
-        return of(allowed, Optional.empty(), record);
+    public static <R> Structure<R> of(String hint, Function<Keys<R>, Optional<R>> parser) {
+        return of(hint, Optional.empty(), parser);
     }
 
-    private static <R> Structure<R> of(String allowed, Optional<R> defaults, Function<Keys<R>, Optional<R>> record) {
-        return new Structure<>(allowed, record, defaults, Keys.declaredBy(record, defaults), "", Map.of());
+    private static <R> Structure<R> of(String hint, Optional<R> defaults, Function<Keys<R>, Optional<R>> parser) {
+        return new Structure<>(hint, parser, defaults, Keys.declaredBy(parser, defaults), "", Map.of());
     }
 
-    public Structure<R> over(R base) {
-        return new Structure<>(allowed, record, Optional.of(base), keys, name, rules);
+    public Structure<R> withDefaults(R base) {
+        return new Structure<>(hint, parser, Optional.of(base), keys, name, rules);
     }
 
-    public Structure<R> first(List<String> names) {
+    public Structure<R> withKeysFirst(List<String> names) {
         List<Key<R, ?>> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparing(key -> !names.contains(key.name())));
-        return new Structure<>(allowed, record, defaults, List.copyOf(sorted), name, rules);
+        return new Structure<>(hint, parser, defaults, List.copyOf(sorted), name, rules);
     }
 
-    /** Returns a copy with a named JSON schema, for use in $ref. {@code more} adds keywords to the schema. */
-    public Structure<R> named(String schemaName, Map<String, Object> more) {
-        return new Structure<>(allowed, record, defaults, keys, schemaName, more);
+    /** Returns a copy with a named JSON schema, for use in $ref. {@code extraRules} adds keywords to the schema. */
+    public Structure<R> named(String schemaName, Map<String, Object> extraRules) {
+        return new Structure<>(hint, parser, defaults, keys, schemaName, extraRules);
     }
 
     public Structure<R> named(String schemaName) {
@@ -60,10 +60,10 @@ public record Structure<R>(
 
     @Override
     public Optional<R> read(Value value) {
-        Optional<Keys<R>> map = Keys.open(value, allowed, defaults);
-        Optional<R> read = map.flatMap(record);
+        Optional<Keys<R>> map = Keys.open(value, hint, defaults);
+        Optional<R> parsed = map.flatMap(parser);
         map.ifPresent(Keys::close);
-        return read;
+        return parsed;
     }
 
     @Override

@@ -42,11 +42,11 @@ public final class Value {
     }
 
     String path() {
-        String above = parent == null ? "" : parent.path();
+        String parentPath = parent == null ? "" : parent.path();
         if (key == null) {
-            return above + "[" + index + "]";
+            return parentPath + "[" + index + "]";
         }
-        return above.isEmpty() ? key : above + "." + key;
+        return parentPath.isEmpty() ? key : parentPath + "." + key;
     }
 
     public Value with(Edn other) {
@@ -62,28 +62,28 @@ public final class Value {
     public <T> Optional<T> attempt(Supplier<T> conversion) {
         try {
             return Optional.of(conversion.get());
-        } catch (IllegalArgumentException refused) {
-            return refuse(String.valueOf(refused.getMessage()));
+        } catch (IllegalArgumentException invalid) {
+            return refuse(String.valueOf(invalid.getMessage()));
         }
     }
 
-    /** Reports that the value has the wrong type. {@code allowed} tells the user what is accepted. */
-    public <T> Optional<T> refuseFor(String allowed) {
-        return refuse("found " + description(edn) + "; " + allowed);
+    /** Reports that the value has the wrong type. {@code hint} tells the user what is accepted. */
+    public <T> Optional<T> refuseFor(String hint) {
+        return refuse("found " + description(edn) + "; " + hint);
     }
 
     /** Describes a value for an error message. Omits the value's text if it may be an API key or command argument. */
     String description(Edn part) {
         String path = path();
         boolean mayBeSecret = path.equals("settings.admin-api") || path.startsWith(Secrets.COMMANDS);
-        if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Foreign || part instanceof Edn.Whole)) {
+        if (path.startsWith(Secrets.COMMANDS) && (part instanceof Edn.Other || part instanceof Edn.Int)) {
             return "a value without quotes";
         }
         return mayBeSecret && part instanceof Edn.Text ? "a string" : part.description();
     }
 
     /** Returns the name of a keyword. JSON has no keywords, so a string from JSON is accepted too. */
-    public Optional<String> word() {
+    public Optional<String> keyword() {
         return switch (edn) {
             case Edn.Word word -> Optional.of(word.name());
             case Edn.Text text when text.line() == Edn.NO_LINE -> Optional.of(text.value());
@@ -91,13 +91,13 @@ public final class Value {
         };
     }
 
-    String place() {
+    String location() {
         return edn.line() == Edn.NO_LINE ? "as " + path() : "on line " + edn.line();
     }
 
-    public Optional<List<Value>> items(String allowed) {
+    public Optional<List<Value>> items(String hint) {
         if (!(edn instanceof Edn.Vector vector)) {
-            return refuseFor(allowed);
+            return refuseFor(hint);
         }
         List<Value> items = new ArrayList<>(vector.items().size());
         for (Edn item : vector.items()) {
@@ -106,7 +106,7 @@ public final class Value {
         return Optional.of(items);
     }
 
-    Value at(String name, Edn below) {
-        return new Value(below, findings, this, name, 0);
+    Value child(String name, Edn node) {
+        return new Value(node, findings, this, name, 0);
     }
 }

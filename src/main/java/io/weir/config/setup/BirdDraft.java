@@ -11,9 +11,9 @@ final class BirdDraft {
 
     private BirdDraft() {}
 
-    /** @param own a unique address of this host, from which the router id is derived */
-    static String of(SetupRequest.Peering peering, IpAddress own, RoutedSources sources) {
-        IpAddress routerId = new IpAddress(Family.V4, 0, own.low() & 0xffffffffL);
+    /** @param localAddress a unique address of this host, from which the router id is derived */
+    static String of(SetupRequest.Peering peering, IpAddress localAddress, RoutedSources sources) {
+        IpAddress routerId = new IpAddress(Family.V4, 0, localAddress.low() & 0xffffffffL);
         StringBuilder text = new StringBuilder("""
                 # BIRD for Weir, written by `weir setup`.
                 router id %s;

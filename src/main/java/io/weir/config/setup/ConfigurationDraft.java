@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Generates the configuration file {@code weir.edn} from the options of {@code weir setup}. */
-record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
+record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
 
-    static final String OPTIONS = ";; `weir setup --join` reads this: ";
+    static final String OPTIONS_MARKER = ";; `weir setup --join` reads this: ";
     private static final String KEYRING = ":keyring-file \"/etc/weir/keyring\"";
     private static final String SOURCE_NETWORKS =
             "\n  ;; The same on all nodes. Each node has its own :source-addresses in these networks.\n  :source-networks";
@@ -47,13 +47,13 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
     private String proxy(IpAddress vip) {
         // In a pair, omit the interface name unless the user gave one. The peer gets a copy of this file, and its
         // interface names may differ.
-        boolean namesInterface = request.peer().isEmpty() || request.clients().isPresent();
+        boolean namesInterface = request.peer().isEmpty() || request.clientInterface().isPresent();
         return """
                     {:name "%s"
                        :listen {%s%s :address "%s" :protocols [:%s]}%s
                        :default-target [%s]}""".formatted(
                         name(vip),
-                        namesInterface ? ":interfaces [\"" + place.clients.get(vip) + "\"] " : "",
+                        namesInterface ? ":interfaces [\"" + layout.vipDevices.get(vip) + "\"] " : "",
                         ports(request.ports()),
                         vip,
                         request.protocol().name().toLowerCase(Locale.ROOT),
@@ -63,7 +63,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
 
     private String forwarding(IpAddress vip) {
         if (request.mode() == Mode.DSR) {
-            return "\n   :mode :dsr" + (place.hasRoutedBackend(vip) ? "\n   :encapsulation :ipip" : "");
+            return "\n   :mode :dsr" + (layout.hasRoutedBackend(vip) ? "\n   :encapsulation :ipip" : "");
         }
         String local = "\n   :local-clients true";
         if (!translatesSource(vip)) {
@@ -81,15 +81,15 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
      */
     private List<IpAddress> sources(IpAddress vip) {
         Family family = request.backendFamily(vip);
-        List<IpAddress> given = request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways();
-        List<IpAddress> named = given.stream()
+        List<IpAddress> requested = request.mode() == Mode.FULL_NAT ? request.sources() : request.gateways();
+        List<IpAddress> matching = requested.stream()
                 .filter(source -> source.family() == family && !source.isLinkLocal())
                 .toList();
-        if (!named.isEmpty()) {
-            return named;
+        if (!matching.isEmpty()) {
+            return matching;
         }
         Optional<IpAddress> fallback = request.usesBgp()
-                ? place.towardsTargets(family)
+                ? layout.sourceForTargets(family)
                 : request.peer().flatMap(_ -> request.vipForBackends(vip));
         return fallback.stream().toList();
     }
@@ -103,7 +103,7 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
     }
 
     private boolean translatesSource(IpAddress vip) {
-        return request.mode() == Mode.FULL_NAT || place.needsHairpin(vip);
+        return request.mode() == Mode.FULL_NAT || layout.needsHairpin(vip);
     }
 
     static String vector(String key, List<?> values) {
@@ -179,11 +179,11 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement place) {
         if (request.peer().isEmpty()) {
             return "";
         }
-        List<String> seeds = place.nodes().stream()
+        List<String> seeds = layout.nodes().stream()
                 .map(node -> node.beforePort() + ":" + Cluster.DEFAULT.bindPort())
                 .toList();
         String keys =
                 String.join("\n            ", ":enabled true", ":bind-address :auto", vector(":seeds", seeds), KEYRING);
-        return "\n  " + OPTIONS + options + "\n  :cluster {" + keys + "}";
+        return "\n  " + OPTIONS_MARKER + options + "\n  :cluster {" + keys + "}";
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.config.setup;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.config.setup.SetupRequest.Part;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -21,14 +21,14 @@ final class InterfacePlacement {
     private static final int LINK_LOCAL_PREFIX = 64;
 
     /** Maps each VIP to the name of the interface on which its clients arrive. */
-    final Map<IpAddress, String> clients = new LinkedHashMap<>();
+    final Map<IpAddress, String> vipDevices = new LinkedHashMap<>();
     /** The local address from which this host reaches the other Weir node; empty if there is no other node. */
-    final Optional<IpAddress> own;
+    final Optional<IpAddress> localAddress;
     /** The backends' default gateway addresses, with their interfaces and subnets. */
-    final List<Held> gateways = new ArrayList<>();
+    final List<IfAddress> gateways = new ArrayList<>();
 
     /** The NAT source addresses to add to interfaces. Excludes VIPs, and addresses that are announced by BGP. */
-    final List<Held> sources = new ArrayList<>();
+    final List<IfAddress> sources = new ArrayList<>();
     /** The BGP router id: an address of this host, preferably IPv4. Empty without BGP. */
     final Optional<IpAddress> routerId;
 
@@ -40,30 +40,30 @@ final class InterfacePlacement {
         this.request = request;
         this.network = network;
         RequestConflicts conflicts = new RequestConflicts(request);
-        conflicts.refuse();
+        conflicts.check();
         request.vips().forEach(vip -> requireHostAddress(vip, Part.VIPS));
         request.gateways().forEach(gateway -> requireHostAddress(gateway, Part.GATEWAYS));
         request.targets().forEach(target -> requireHostAddress(target.address(), Part.TARGETS));
         request.peer().ifPresent(peer -> requireHostAddress(peer, Part.PEER));
-        request.vips().forEach(vip -> clients.put(vip, request.clients().orElseGet(() -> clientInterface(vip))));
-        clients.values().forEach(this::requireAddress);
+        request.vips().forEach(vip -> vipDevices.put(vip, request.clientInterface().orElseGet(() -> clientInterface(vip))));
+        vipDevices.values().forEach(this::requireAddress);
         request.targets().forEach(this::requireBackend);
-        own = request.peer().map(this::ownAddress);
+        localAddress = request.peer().map(this::ownAddress);
         if (request.peer().isPresent() && request.mode() == Mode.NAT) {
             request.vips().forEach(vip -> requireGateway(request.backendFamily(vip)));
             request.gateways().forEach(gateway -> gateways.add(placeGateway(gateway)));
         }
         request.targets().forEach(conflicts::requireVip);
         if (request.isPair() && request.mode() == Mode.FULL_NAT) {
-            request.vips().forEach(this::requireMovingSource);
+            request.vips().forEach(this::requireFloatingSource);
         }
-        routerId = request.routers().stream().map(this::besideRouter).min(Comparator.naturalOrder());
+        routerId = request.routers().stream().map(this::addressOnRouterLink).min(Comparator.naturalOrder());
         request.sources().forEach(this::placeSource);
     }
 
     /** Returns the addresses that must be added to an interface. VIPs that BGP announces need no interface. */
-    List<Held> serviceAddresses() {
-        Stream<Held> vips = clients.entrySet().stream().map(vip -> Held.single(vip.getValue(), vip.getKey()));
+    List<IfAddress> serviceAddresses() {
+        Stream<IfAddress> vips = vipDevices.entrySet().stream().map(vip -> IfAddress.single(vip.getValue(), vip.getKey()));
         return request.usesBgp()
                 ? sources
                 : Stream.concat(vips, sources.stream()).toList();
@@ -75,7 +75,7 @@ final class InterfacePlacement {
                 && request.targets(vip.family())
                         .filter(target -> !isOnThisHost(target))
                         .flatMap(target -> network.subnetOf(target.address()).stream())
-                        .anyMatch(held -> held.interfaceName().equals(clients.get(vip)));
+                        .anyMatch(local -> local.interfaceName().equals(vipDevices.get(vip)));
     }
 
     boolean hasRoutedBackend(IpAddress vip) {
@@ -85,20 +85,20 @@ final class InterfacePlacement {
     }
 
     /** Returns this host's source address for reaching the backends of the given address family. */
-    Optional<IpAddress> towardsTargets(Family family) {
+    Optional<IpAddress> sourceForTargets(Family family) {
         return request.targets(family)
-                .flatMap(target -> towards(target.address()).stream())
+                .flatMap(target -> sourceFor(target.address()).stream())
                 .findFirst();
     }
 
     /** The addresses of all load balancers, sorted so that every host computes the same order. */
     List<IpAddress> nodes() {
-        return Stream.concat(own.stream(), request.peers().stream()).sorted().toList();
+        return Stream.concat(localAddress.stream(), request.peers().stream()).sorted().toList();
     }
 
-    private IpAddress besideRouter(IpAddress router) {
+    private IpAddress addressOnRouterLink(IpAddress router) {
         return network.subnetOf(router)
-                .map(Held::address)
+                .map(IfAddress::address)
                 .filter(address -> !address.equals(router))
                 .orElseThrow(() -> new SetupException("the router " + router + " is not directly connected to this"
                         + " host: name its address in one of this host's networks with --bgp"));
@@ -106,7 +106,7 @@ final class InterfacePlacement {
 
     private void placeSource(IpAddress source) {
         requireHostAddress(source, Part.TARGETS);
-        if (request.isPair() && own.equals(Optional.of(source))) {
+        if (request.isPair() && localAddress.equals(Optional.of(source))) {
             throw new SetupException(source
                     + " stays with this host: --source-address is an address that moves between the load balancers");
         }
@@ -114,36 +114,36 @@ final class InterfacePlacement {
                 || request.sourceNetworks().stream().anyMatch(prefix -> prefix.contains(source))) {
             return;
         }
-        String withBgp = ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28";
+        String bgpHint = ", or add the length of a prefix that BGP routes to the nodes, as in 10.9.0.1/28";
         String link = network.subnetOf(source)
-                .map(Held::interfaceName)
-                .or(() -> routedByHook(source))
+                .map(IfAddress::interfaceName)
+                .or(() -> hookInterface(source))
                 .orElseThrow(() -> new SetupException("the source address " + source
                         + " is not in any network of this host: name a free address in the backends' network"
-                        + (request.usesBgp() ? withBgp : "")));
-        sources.add(Held.single(link, source));
+                        + (request.usesBgp() ? bgpHint : "")));
+        sources.add(IfAddress.single(link, source));
     }
 
     /**
      * Finds the interface for a NAT source address outside this host's subnets. Such an address needs --address-hook,
      * which makes a cloud provider route it here. It is normal in clouds, where a host's subnet may be just a /32.
      */
-    private Optional<String> routedByHook(IpAddress source) {
-        Optional<String> holder = network.find(source).map(Held::interfaceName);
-        return request.cloud().addressHook().flatMap(_ -> holder.or(() -> network.interfaceTo(source)));
+    private Optional<String> hookInterface(IpAddress source) {
+        Optional<String> device = network.find(source).map(IfAddress::interfaceName);
+        return request.cloud().addressHook().flatMap(_ -> device.or(() -> network.interfaceTo(source)));
     }
 
     /**
      * Throws unless there is a NAT source address that moves with the VIP in a failover. The VIP itself qualifies if it
      * is on the interface that leads to the backends. Otherwise the operator must supply an address.
      */
-    private void requireMovingSource(IpAddress vip) {
+    private void requireFloatingSource(IpAddress vip) {
         Family family = request.backendFamily(vip);
         if (request.sources().stream().anyMatch(source -> source.family() == family)) {
             return;
         }
         for (Endpoint target : request.targets(family).toList()) {
-            if (!interfaceOf(target).equals(request.vipForBackends(vip).map(clients::get))) {
+            if (!interfaceOf(target).equals(request.vipForBackends(vip).map(vipDevices::get))) {
                 throw new SetupException("a pair needs an address that moves with the VIP and that "
                         + target.scopedAddress() + " can answer: name a free one of its network with --source-address");
             }
@@ -151,20 +151,20 @@ final class InterfacePlacement {
     }
 
     private Optional<String> interfaceOf(Endpoint target) {
-        return network.find(target.address()).map(Held::interfaceName).or(() -> network.interfaceTo(target));
+        return network.find(target.address()).map(IfAddress::interfaceName).or(() -> network.interfaceTo(target));
     }
 
     private void requireHostAddress(IpAddress address, Part part) {
-        network.subnetOf(address).filter(held -> held.isReserved(address)).ifPresent(held -> {
+        network.subnetOf(address).filter(local -> local.isReserved(address)).ifPresent(local -> {
             throw new SetupException(
-                    address + " is the " + (address.equals(held.network().address()) ? "network" : "broadcast")
-                            + " address on " + held.interfaceName() + ", which no host can have: name another one",
+                    address + " is the " + (address.equals(local.network().address()) ? "network" : "broadcast")
+                            + " address on " + local.interfaceName() + ", which no host can have: name another one",
                     part);
         });
     }
 
     private void requireAddress(String interfaceName) {
-        if (network.addresses().stream().noneMatch(held -> held.interfaceName().equals(interfaceName))) {
+        if (network.addresses().stream().noneMatch(local -> local.interfaceName().equals(interfaceName))) {
             throw new SetupException(
                     "the interface " + interfaceName + " has no address: bring it up first, or name"
                             + " another one with --interface",
@@ -188,7 +188,7 @@ final class InterfacePlacement {
     }
 
     private boolean isOnThisHost(Endpoint target) {
-        return target.address().isLoopback() || network.holds(target.address());
+        return target.address().isLoopback() || network.hasAddress(target.address());
     }
 
     private void requireRoute(Endpoint target) {
@@ -211,24 +211,24 @@ final class InterfacePlacement {
                 + ": name the one where clients come in with --interface";
         return network.subnetOf(vip)
                 .or(() -> network.find(vip))
-                .map(Held::interfaceName)
+                .map(IfAddress::interfaceName)
                 .or(() -> network.interfaceTo(vip))
                 .orElseThrow(() -> new SetupException(error, Part.VIPS, Part.INTERFACE));
     }
 
     private IpAddress ownAddress(IpAddress peer) {
-        if (network.holds(peer)) {
+        if (network.hasAddress(peer)) {
             throw new SetupException(
                     peer + " is an address of this host: --peer is the other load balancer's own address", Part.PEER);
         }
         String error = "this host has no address of its own towards its peer " + peer
                 + ": give its interface one, beside the VIPs";
-        return towards(peer).orElseThrow(() -> new SetupException(error, Part.PEER));
+        return sourceFor(peer).orElseThrow(() -> new SetupException(error, Part.PEER));
     }
 
-    private Optional<IpAddress> towards(IpAddress other) {
+    private Optional<IpAddress> sourceFor(IpAddress other) {
         Stream<IpAddress> floating = Stream.concat(request.vips().stream(), request.gateways().stream());
-        return network.addressTowards(other, floating.toList());
+        return network.sourceFor(other, floating.toList());
     }
 
     private void requireGateway(Family family) {
@@ -241,20 +241,20 @@ final class InterfacePlacement {
         }
     }
 
-    private Held placeGateway(IpAddress gateway) {
+    private IfAddress placeGateway(IpAddress gateway) {
         if (gateway.isLinkLocal()) {
             String error = "the gateway " + gateway
                     + " is link-local, and no backend of its family specifies an interface: name one with --target";
             return request.targets(gateway.family())
                     .flatMap(target -> network.interfaceTo(target).stream())
                     .findFirst()
-                    .map(name -> new Held(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
+                    .map(name -> new IfAddress(name, gateway, new Cidr(gateway, LINK_LOCAL_PREFIX)))
                     .orElseThrow(() -> new SetupException(error, Part.GATEWAYS, Part.TARGETS));
         }
         String error =
                 "the gateway " + gateway + " is not in any network of this host: it must be in the backends' network";
         return network.subnetOf(gateway)
-                .map(subnet -> new Held(subnet.interfaceName(), gateway, subnet.network()))
+                .map(subnet -> new IfAddress(subnet.interfaceName(), gateway, subnet.network()))
                 .orElseThrow(() -> new SetupException(error, Part.GATEWAYS));
     }
 }

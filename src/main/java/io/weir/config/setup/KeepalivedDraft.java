@@ -1,6 +1,6 @@
 package io.weir.config.setup;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.IpAddress;
 import io.weir.model.IpAddress.Family;
 import java.io.IOException;
@@ -17,11 +17,11 @@ import java.util.stream.Stream;
  * Generates {@code keepalived.conf} for two load balancers that fail over by VRRP. Everything before the VRRP instances
  * is copied from the example in the manual.
  */
-record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network network) {
+record KeepalivedDraft(SetupRequest request, InterfacePlacement layout, Network network) {
 
     private static final String EXAMPLE = "/io/weir/config/setup/keepalived-lb-1.conf";
 
-    private static final String FOLLOWER = """
+    private static final String VIPS_SCRIPT = """
             # Moves the addresses that revisions add, together with the addresses in this file. The script never fails.
             vrrp_script weir_vips {
                 script %s
@@ -32,16 +32,16 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
             """;
 
     String text(boolean isShared) {
-        String hostName = word(network.hostName());
-        List<Held> vips = place.serviceAddresses();
-        List<Held> gateways = place.gateways;
-        int clients = routerId(request.vips().getFirst());
+        String hostName = sanitize(network.hostName());
+        List<IfAddress> vips = layout.serviceAddresses();
+        List<IfAddress> gateways = layout.gateways;
+        int clientId = routerId(request.vips().getFirst());
         String example = example();
         String head = "# keepalived on " + hostName + ", written by `weir setup`.\n\n"
                 + example.substring(example.indexOf("global_defs"), example.indexOf("vrrp_instance "))
                         .replace("router_id lb-1", "router_id " + hostName);
         String command = Stream.concat(vips.stream(), gateways.stream())
-                .map(held -> held.address().toString())
+                .map(entry -> entry.address().toString())
                 .collect(Collectors.joining(" ", "\"/usr/bin/bash -c '/usr/libexec/keepalived/weir-vips ", "'\""));
         // The VRRP sync group normally tracks the weir_ready script. Without gateways there is no such group, so the
         // VRRP instance tracks the script.
@@ -50,21 +50,21 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
                 .map(state -> "    notify_" + state + " " + command + "\n")
                 .collect(Collectors.joining());
         String scripts = (isShared ? notify : "") + block("track_script", tracked);
-        String first = (isShared ? FOLLOWER.formatted(command) : "") + instance("clients", clients, vips, scripts);
+        String first = (isShared ? VIPS_SCRIPT.formatted(command) : "") + instance("clients", clientId, vips, scripts);
         if (gateways.isEmpty()) {
             return head.substring(0, head.lastIndexOf("\n\n", head.indexOf("vrrp_sync_group")) + 2) + first;
         }
-        int backends = routerId(gateways.getFirst().address());
+        int backendId = routerId(gateways.getFirst().address());
         return head
                 + first
                 + "\n# The backends' default gateway. Replies must return through the node that forwards the connection.\n"
-                + instance("backends", backends == clients ? backends % 255 + 1 : backends, gateways, "");
+                + instance("backends", backendId == clientId ? backendId % 255 + 1 : backendId, gateways, "");
     }
 
     /** Makes a host name safe for keepalived, which splits words at blanks and starts comments at # and !. */
-    private static String word(String hostName) {
-        String word = hostName.replaceAll("[^A-Za-z0-9._-]+", "-");
-        return word.isEmpty() ? "weir" : word;
+    private static String sanitize(String hostName) {
+        String safe = hostName.replaceAll("[^A-Za-z0-9._-]+", "-");
+        return safe.isEmpty() ? "weir" : safe;
     }
 
     /** Derives the VRRP router ID from an address, so that both hosts agree and other VRRP pairs rarely collide. */
@@ -72,23 +72,23 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
         return Math.max(1, (int) address.low() & 0xff);
     }
 
-    private String instance(String name, int routerId, List<Held> addresses, String scripts) {
-        IpAddress own = place.own.orElseThrow();
+    private String instance(String name, int routerId, List<IfAddress> addresses, String scripts) {
+        IpAddress local = layout.localAddress.orElseThrow();
         IpAddress peer = request.peer().orElseThrow();
-        Held first = addresses.stream()
-                .filter(held -> held.address().family() == Family.V4)
+        IfAddress first = addresses.stream()
+                .filter(entry -> entry.address().family() == Family.V4)
                 .findFirst()
                 .orElse(addresses.getFirst());
         // Unicast VRRP adverts must leave through the interface that leads to the peer's address.
-        Held sender = request.unicast() ? network.find(own).orElseThrow() : first;
-        Predicate<Held> isOfFamily =
-                held -> held.address().family() == sender.address().family();
-        String unicast = "    unicast_src_ip " + own + "\n" + block("unicast_peer", "        " + peer + "\n");
+        IfAddress sender = request.unicast() ? network.find(local).orElseThrow() : first;
+        Predicate<IfAddress> isOfFamily =
+                entry -> entry.address().family() == sender.address().family();
+        String unicast = "    unicast_src_ip " + local + "\n" + block("unicast_peer", "        " + peer + "\n");
         String blocks = (request.unicast() ? unicast : "")
                 + block("virtual_ipaddress", lines(addresses, isOfFamily))
                 + block("virtual_ipaddress_excluded", lines(addresses, isOfFamily.negate()));
         // Give the two hosts different VRRP priorities, so that one wins the election if both start together.
-        int priority = own.compareTo(peer) < 0 ? 254 : 253;
+        int priority = local.compareTo(peer) < 0 ? 254 : 253;
         String interval = request.cloud().hasVmTimers() ? "1" : "0.05";
         return """
                 vrrp_instance %s {
@@ -106,10 +106,10 @@ record KeepalivedDraft(SetupRequest request, InterfacePlacement place, Network n
         return lines.isEmpty() ? "" : "    " + keyword + " {\n" + lines + "    }\n";
     }
 
-    private static String lines(List<Held> addresses, Predicate<Held> wanted) {
+    private static String lines(List<IfAddress> addresses, Predicate<IfAddress> filter) {
         return addresses.stream()
-                .filter(wanted)
-                .map(held -> "        " + held.text() + "\n")
+                .filter(filter)
+                .map(entry -> "        " + entry.text() + "\n")
                 .collect(Collectors.joining());
     }
 

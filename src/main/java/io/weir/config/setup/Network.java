@@ -19,7 +19,7 @@ public interface Network {
     }
 
     /** The addresses of all interfaces but the loopback. */
-    List<Held> addresses();
+    List<IfAddress> addresses();
 
     /** Returns the outgoing interface for an address; empty if there is no route or the address is this host's. */
     Optional<String> interfaceTo(IpAddress address);
@@ -29,57 +29,57 @@ public interface Network {
     }
 
     /** Whether another host on the interface's link answers ARP or neighbour discovery for the address. */
-    default boolean isAnswered(IpAddress address, String interfaceName) {
+    default boolean answersArpOrNdp(IpAddress address, String interfaceName) {
         return false;
     }
 
-    default boolean accepts(Endpoint endpoint) {
+    default boolean canConnect(Endpoint endpoint) {
         return false;
     }
 
     /**
      * Finds the smallest local subnet that contains {@code address}, and returns this host's address in that subnet.
      */
-    default Optional<Held> subnetOf(IpAddress address) {
+    default Optional<IfAddress> subnetOf(IpAddress address) {
         return addresses().stream()
-                .filter(held -> held.isNeighbour(address))
-                .max(Comparator.comparing(held -> held.network().prefixLength()));
+                .filter(local -> local.isOnLink(address))
+                .max(Comparator.comparing(local -> local.network().prefixLength()));
     }
 
     /** Probes whether another host on a local subnet uses the address. This can take two seconds. */
-    default boolean isTaken(IpAddress address) {
-        return !holds(address)
+    default boolean isUsedElsewhere(IpAddress address) {
+        return !hasAddress(address)
                 && subnetOf(address)
-                        .filter(held -> isAnswered(address, held.interfaceName()))
+                        .filter(local -> answersArpOrNdp(address, local.interfaceName()))
                         .isPresent();
     }
 
-    default Optional<Held> find(IpAddress address) {
+    default Optional<IfAddress> find(IpAddress address) {
         return addresses().stream()
-                .filter(held -> held.address().equals(address))
+                .filter(local -> local.address().equals(address))
                 .findFirst();
     }
 
-    default boolean holds(IpAddress address) {
+    default boolean hasAddress(IpAddress address) {
         return find(address).isPresent();
     }
 
     /** Returns this host's source address for reaching the given address. Skips floating addresses, such as VIPs. */
-    default Optional<IpAddress> addressTowards(IpAddress other, Collection<IpAddress> floating) {
-        List<Held> fixed = addresses().stream()
-                .filter(held -> !floating.contains(held.address()))
+    default Optional<IpAddress> sourceFor(IpAddress other, Collection<IpAddress> floating) {
+        List<IfAddress> fixed = addresses().stream()
+                .filter(local -> !floating.contains(local.address()))
                 .toList();
-        Stream<Held> onLink = fixed.stream().filter(held -> held.isNeighbour(other));
-        Stream<Held> onRoute = fixed.stream()
-                .filter(held -> held.address().family() == other.family())
-                .filter(held -> interfaceTo(other).equals(Optional.of(held.interfaceName())));
-        return onLink.findFirst().or(onRoute::findFirst).map(Held::address);
+        Stream<IfAddress> onLink = fixed.stream().filter(local -> local.isOnLink(other));
+        Stream<IfAddress> onRoute = fixed.stream()
+                .filter(local -> local.address().family() == other.family())
+                .filter(local -> interfaceTo(other).equals(Optional.of(local.interfaceName())));
+        return onLink.findFirst().or(onRoute::findFirst).map(IfAddress::address);
     }
 
-    record Held(String interfaceName, IpAddress address, Cidr network) {
+    record IfAddress(String interfaceName, IpAddress address, Cidr network) {
 
-        public static Held single(String interfaceName, IpAddress address) {
-            return new Held(interfaceName, address, Cidr.of(address));
+        public static IfAddress single(String interfaceName, IpAddress address) {
+            return new IfAddress(interfaceName, address, Cidr.of(address));
         }
 
         /** Returns {@code ADDRESS/BITS dev INTERFACE}, the syntax of ip(8) and keepalived. */
@@ -87,7 +87,7 @@ public interface Network {
             return address + "/" + network.prefixLength() + " dev " + interfaceName;
         }
 
-        public boolean isNeighbour(IpAddress other) {
+        public boolean isOnLink(IpAddress other) {
             return hasNeighbours() && network.contains(other);
         }
 
@@ -96,12 +96,12 @@ public interface Network {
         }
 
         /** Whether an address is this IPv4 subnet's network or broadcast address. A /31 has neither (RFC 3021). */
-        public boolean isReserved(IpAddress member) {
-            if (member.family() != IpAddress.Family.V4 || network.prefixLength() >= 31) {
+        public boolean isReserved(IpAddress candidate) {
+            if (candidate.family() != IpAddress.Family.V4 || network.prefixLength() >= 31) {
                 return false;
             }
             int hostBits = -1 >>> network.prefixLength();
-            int host = (int) member.low() & hostBits;
+            int host = (int) candidate.low() & hostBits;
             return host == 0 || host == hostBits;
         }
     }

@@ -13,12 +13,12 @@ record RequestConflicts(SetupRequest request) {
     static final String NODES_AS_BACKENDS =
             "setup accepts load balancers as backends only with --mode full-nat and without --bgp";
 
-    void refuse() {
+    void check() {
         request.vips().forEach(this::requireTarget);
-        refuseCloud();
-        request.peering().ifPresent(this::refusePeering);
+        checkCloud();
+        request.peering().ifPresent(this::checkPeering);
         if (request.unicast()) {
-            refuseUnicast();
+            checkUnicast();
         }
         if (request.mode() != Mode.NAT && !request.gateways().isEmpty()) {
             throw new SetupException("in this mode the backends keep their default gateway: leave --gateway out");
@@ -52,7 +52,7 @@ record RequestConflicts(SetupRequest request) {
         refuseOverlap(Part.GATEWAYS, Part.TARGETS, "a backend: --gateway" + floating);
     }
 
-    private void refuseCloud() {
+    private void checkCloud() {
         boolean hasHook = request.cloud().addressHook().isPresent();
         if (hasHook && request.usesBgp()) {
             throw new SetupException(
@@ -68,7 +68,7 @@ record RequestConflicts(SetupRequest request) {
         }
     }
 
-    private void refusePeering(SetupRequest.Peering peering) {
+    private void checkPeering(SetupRequest.Peering peering) {
         if (request.mode() == Mode.NAT) {
             throw new SetupException(
                     "with --bgp, replies would not return through the node that got the request: add --mode dsr or --mode full-nat");
@@ -98,14 +98,14 @@ record RequestConflicts(SetupRequest request) {
         };
     }
 
-    private void refuseOverlap(Part one, Part other, String what) {
-        refuseShared(addresses(one), other, what, one, other);
+    private void refuseOverlap(Part part, Part other, String reason) {
+        refuseShared(addresses(part), other, reason, part, other);
     }
 
-    private void refuseShared(List<IpAddress> some, Part other, String what, Part... parts) {
-        for (IpAddress address : some) {
+    private void refuseShared(List<IpAddress> candidates, Part other, String reason, Part... parts) {
+        for (IpAddress address : candidates) {
             if (addresses(other).contains(address)) {
-                throw new SetupException(address + " is " + what, parts);
+                throw new SetupException(address + " is " + reason, parts);
             }
         }
     }
@@ -119,7 +119,7 @@ record RequestConflicts(SetupRequest request) {
     }
 
     /** Unicast VRRP requires at least one VIP in the same address family as the peer. */
-    private void refuseUnicast() {
+    private void checkUnicast() {
         String noPeer = "--unicast is for a pair: name the other load balancer with --peer, or leave it out";
         IpAddress peer = request.peer().orElseThrow(() -> new SetupException(noPeer, Part.PEER));
         if (request.vips().stream().noneMatch(vip -> vip.family() == peer.family())) {

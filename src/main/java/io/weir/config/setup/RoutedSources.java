@@ -18,21 +18,21 @@ import java.util.stream.Stream;
 public final class RoutedSources {
 
     private final SetupRequest request;
-    private final InterfacePlacement place;
+    private final InterfacePlacement placement;
     private final Network network;
 
     /** @throws SetupException if the targets' replies to the NAT source addresses could not reach this host */
-    RoutedSources(SetupRequest request, InterfacePlacement place, Network network) {
+    RoutedSources(SetupRequest request, InterfacePlacement placement, Network network) {
         this.request = request;
-        this.place = place;
+        this.placement = placement;
         this.network = network;
         request.sourceNetworks().forEach(this::requireRoutable);
     }
 
     private void requireRoutable(Cidr prefix) {
         if (network.addresses().stream()
-                .filter(Network.Held::hasNeighbours)
-                .anyMatch(held -> held.network().contains(prefix.address()) || prefix.contains(held.address()))) {
+                .filter(Network.IfAddress::hasNeighbours)
+                .anyMatch(local -> local.network().contains(prefix.address()) || prefix.contains(local.address()))) {
             throw new SetupException("the source network " + prefix
                     + " overlaps a network of this host, but must be reached through a router: name an unused prefix");
         }
@@ -44,12 +44,12 @@ public final class RoutedSources {
                             "the source network " + prefix + " contains " + used + ": name an unused prefix");
                 });
         IpAddress.Family family = prefix.address().family();
-        String towardsTargets = targetInterfaces(family)
+        String targetInterface = targetInterfaces(family)
                 .findFirst()
                 .orElseThrow(() -> new SetupException(
                         "no backend on another host has the address family of " + prefix + ": leave it out"));
         if (routers(family).noneMatch(this::carriesReplies)) {
-            throw new SetupException("replies to " + prefix + " must arrive on " + towardsTargets
+            throw new SetupException("replies to " + prefix + " must arrive on " + targetInterface
                     + ", which leads to the backends: name their router on that interface with another --bgp");
         }
     }
@@ -79,7 +79,7 @@ public final class RoutedSources {
             return " && net !~ [ " + prefixes + " ]";
         }
         boolean carriesClients =
-                network.interfaceTo(router).filter(place.clients::containsValue).isPresent();
+                network.interfaceTo(router).filter(placement.vipDevices::containsValue).isPresent();
         return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
     }
 
@@ -123,27 +123,27 @@ public final class RoutedSources {
      *
      * @throws SetupException if an address is missing, is outside those networks, or belongs to the inviting node
      */
-    public static List<String> ofJoiningNode(Settings peer, List<IpAddress> own) {
-        String again = ". The token is used up, so run 'weir cluster invite' again";
+    public static List<String> ofJoiningNode(Settings peer, List<IpAddress> sources) {
+        String retryHint = ". The token is used up, so run 'weir cluster invite' again";
         for (Cidr prefix : peer.sourceNetworks()) {
-            if (own.stream().noneMatch(one -> one.family() == prefix.address().family())) {
+            if (sources.stream().noneMatch(source -> source.family() == prefix.address().family())) {
                 throw new SetupException(
-                        "this node needs an address of its own in " + prefix + ": add --source-address" + again);
+                        "this node needs an address of its own in " + prefix + ": add --source-address" + retryHint);
             }
         }
-        List<String> words = new ArrayList<>();
-        for (IpAddress address : own) {
+        List<String> withPrefixes = new ArrayList<>();
+        for (IpAddress address : sources) {
             Cidr prefix = peer.sourceNetworks().stream()
                     .filter(candidate -> candidate.contains(address))
                     .findFirst()
                     .orElseThrow(() -> new SetupException(
-                            address + " is not in the cluster's :source-networks " + peer.sourceNetworks() + again));
+                            address + " is not in the cluster's :source-networks " + peer.sourceNetworks() + retryHint));
             if (peer.sourceAddresses().contains(address)) {
                 throw new SetupException(
-                        address + " is the inviting node's source address: name another one in " + prefix + again);
+                        address + " is the inviting node's source address: name another one in " + prefix + retryHint);
             }
-            words.add(address + "/" + prefix.prefixLength());
+            withPrefixes.add(address + "/" + prefix.prefixLength());
         }
-        return words;
+        return withPrefixes;
     }
 }

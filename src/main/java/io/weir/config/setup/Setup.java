@@ -1,6 +1,6 @@
 package io.weir.config.setup;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.Mode;
@@ -14,17 +14,17 @@ import java.util.stream.Stream;
 public final class Setup {
 
     private final SetupRequest request;
-    private final InterfacePlacement place;
+    private final InterfacePlacement placement;
     private final Network network;
     private final RoutedSources routedSources;
     private final boolean isShared;
 
-    private Setup(SetupRequest request, InterfacePlacement place, Network network, boolean isShared) {
+    private Setup(SetupRequest request, InterfacePlacement placement, Network network, boolean isShared) {
         this.isShared = isShared;
         this.request = request;
-        this.place = place;
+        this.placement = placement;
         this.network = network;
-        this.routedSources = new RoutedSources(request, place, network);
+        this.routedSources = new RoutedSources(request, placement, network);
     }
 
     /** Plans the setup. Throws {@link SetupException} if the request is inconsistent or does not fit this host. */
@@ -33,23 +33,23 @@ public final class Setup {
     }
 
     /** Returns a copy in which the cluster replicates configuration changes ({@code :revisions}). */
-    public Setup shared() {
-        return new Setup(request, place, network, true);
+    public Setup withRevisions() {
+        return new Setup(request, placement, network, true);
     }
 
     public String configuration() {
-        return new ConfigurationDraft(request, place).text(isShared, options(place.nodes()));
+        return new ConfigurationDraft(request, placement).text(isShared, options(placement.nodes()));
     }
 
     /** Returns the NAT source addresses that belong to this node alone. Only a BGP setup has any. */
     public List<IpAddress> ownSources() {
-        return new ConfigurationDraft(request, place).ownSources();
+        return new ConfigurationDraft(request, placement).ownSources();
     }
 
     /** Puts this node's own :source-addresses, if it has any, into a configuration that was copied from a peer. */
-    public static String withSources(String ofPeer, List<IpAddress> own) {
-        String key = ConfigurationDraft.vector(":source-addresses", own);
-        return own.isEmpty() ? ofPeer : ofPeer.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
+    public static String withSources(String peerConfig, List<IpAddress> sources) {
+        String key = ConfigurationDraft.vector(":source-addresses", sources);
+        return sources.isEmpty() ? peerConfig : peerConfig.replaceAll(":source-addresses\\s*\\[[^]]*]", key);
     }
 
     public List<String> networkNotes() {
@@ -64,14 +64,14 @@ public final class Setup {
         return configuration
                 .lines()
                 .map(String::strip)
-                .filter(line -> line.startsWith(ConfigurationDraft.OPTIONS))
+                .filter(line -> line.startsWith(ConfigurationDraft.OPTIONS_MARKER))
                 .findFirst()
-                .map(line -> line.substring(ConfigurationDraft.OPTIONS.length()))
+                .map(line -> line.substring(ConfigurationDraft.OPTIONS_MARKER.length()))
                 .map(options -> List.of(options.replace("'", "").split(" ")));
     }
 
-    public Optional<String> keepalived() {
-        KeepalivedDraft draft = new KeepalivedDraft(request, place, network);
+    public Optional<String> keepalivedConfig() {
+        KeepalivedDraft draft = new KeepalivedDraft(request, placement, network);
         return request.isPair() ? Optional.of(draft.text(isShared)) : Optional.empty();
     }
 
@@ -87,19 +87,19 @@ public final class Setup {
      */
     public List<String> sourceWarnings() {
         List<String> warnings = new ArrayList<>();
-        for (IpAddress source : place.sources.stream().map(Held::address).toList()) {
-            Optional<String> fixed = SourceWarnings.fixed(source, network);
+        for (IpAddress source : placement.sources.stream().map(IfAddress::address).toList()) {
+            Optional<String> fixed = SourceWarnings.staticAddress(source, network);
             if (fixed.isPresent() && request.isPair()) {
                 warnings.add(fixed.get());
-            } else if (request.cloud().addressHook().isEmpty() && network.isTaken(source)) {
-                warnings.add(SourceWarnings.taken(source));
+            } else if (request.cloud().addressHook().isEmpty() && network.isUsedElsewhere(source)) {
+                warnings.add(SourceWarnings.alreadyInUse(source));
             }
         }
         return List.copyOf(warnings);
     }
 
-    public Optional<String> bird() {
-        return request.peering().map(peering -> BirdDraft.of(peering, place.routerId.orElseThrow(), routedSources));
+    public Optional<String> birdConfig() {
+        return request.peering().map(peering -> BirdDraft.of(peering, placement.routerId.orElseThrow(), routedSources));
     }
 
     /**
@@ -109,9 +109,9 @@ public final class Setup {
      * @param added the addresses that this host has only because the service assigned them; they stay in the result
      */
     public List<String> addressesToAdd(List<String> added) {
-        return ownAddresses()
-                .filter(own -> isOnLink(own.address()) && (!network.holds(own.address()) || added.contains(own.text())))
-                .map(Held::text)
+        return staticAddresses()
+                .filter(own -> isOnLink(own.address()) && (!network.hasAddress(own.address()) || added.contains(own.text())))
+                .map(IfAddress::text)
                 .toList();
     }
 
@@ -120,26 +120,26 @@ public final class Setup {
      * operator must add them, or route them to this host.
      */
     public List<String> missingAddresses() {
-        return ownAddresses()
-                .filter(own -> !isOnLink(own.address()) && !network.holds(own.address()))
-                .map(Held::text)
+        return staticAddresses()
+                .filter(own -> !isOnLink(own.address()) && !network.hasAddress(own.address()))
+                .map(IfAddress::text)
                 .toList();
     }
 
     /** Returns the addresses to configure statically. A VRRP pair has none, because keepalived adds its addresses. */
-    private Stream<Held> ownAddresses() {
-        return request.isPair() ? Stream.empty() : place.serviceAddresses().stream();
+    private Stream<IfAddress> staticAddresses() {
+        return request.isPair() ? Stream.empty() : placement.serviceAddresses().stream();
     }
 
     private boolean isOnLink(IpAddress address) {
-        return network.addresses().stream().anyMatch(held -> held.network().contains(address));
+        return network.addresses().stream().anyMatch(local -> local.network().contains(address));
     }
 
     /** Returns the {@code weir setup} options for the peer host. Omits interface names, which may differ there. */
-    public Optional<String> optionsOfPeer() {
+    public Optional<String> peerOptions() {
         Stream<IpAddress> peers =
-                Stream.concat(place.own.stream(), request.peers().stream().skip(1));
-        return place.own.map(_ -> options(peers.toList()) + RoutedSources.placeholders(request.sourceNetworks()));
+                Stream.concat(placement.localAddress.stream(), request.peers().stream().skip(1));
+        return placement.localAddress.map(_ -> options(peers.toList()) + RoutedSources.placeholders(request.sourceNetworks()));
     }
 
     private String options(List<IpAddress> peers) {

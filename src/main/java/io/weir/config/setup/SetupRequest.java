@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * @param name the name of the service
  * @param vips the addresses that clients use, at least one
  * @param ports single ports and ranges, as in {@code 443} and {@code 10000-10100}
- * @param clients the client-facing interface; empty to detect it
+ * @param clientInterface the client-facing interface; empty to detect it
  * @param peer the other load balancer's own address; empty for a single node
  * @param gateways the backends' default gateways, which move with the VIPs; required for a pair in NAT mode
  * @param unicast whether VRRP uses unicast instead of multicast
@@ -29,7 +29,7 @@ public record SetupRequest(
         List<String> ports,
         Protocol protocol,
         List<Endpoint> targets,
-        Optional<String> clients,
+        Optional<String> clientInterface,
         Optional<IpAddress> peer,
         List<IpAddress> gateways,
         boolean unicast,
@@ -58,14 +58,14 @@ public record SetupRequest(
      * @param routers this host's BGP neighbours
      * @param as this host's AS number
      * @param routerAs the routers' AS number; empty to accept any AS except this host's
-     * @param morePeers the addresses of the other load balancers, in addition to {@link SetupRequest#peer}
+     * @param otherPeers the addresses of the other load balancers, in addition to {@link SetupRequest#peer}
      * @param sourceNetworks the prefixes that contain the nodes' NAT source addresses; every node announces them
      */
     public record Peering(
             List<IpAddress> routers,
             long as,
             Optional<Long> routerAs,
-            List<IpAddress> morePeers,
+            List<IpAddress> otherPeers,
             List<Cidr> sourceNetworks) {}
 
     List<Cidr> sourceNetworks(IpAddress.Family family) {
@@ -119,7 +119,7 @@ public record SetupRequest(
     }
 
     public List<IpAddress> peers() {
-        return Stream.concat(peer.stream(), peering.stream().flatMap(all -> all.morePeers().stream()))
+        return Stream.concat(peer.stream(), peering.stream().flatMap(bgp -> bgp.otherPeers().stream()))
                 .distinct()
                 .toList();
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.config.setup;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Desired;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
@@ -29,7 +29,7 @@ public final class SourceWarnings {
             for (IpAddress source : proxy.sourceAddresses(desired.settings())) {
                 if (proxy.option(ProxyOption.MODE) == Mode.FULL_NAT && !isRouted(source, desired.settings(), network)) {
                     proxy.fixedEndpoints()
-                            .filter(server -> !server.address().isLoopback() && !network.holds(server.address()))
+                            .filter(server -> !server.address().isLoopback() && !network.hasAddress(server.address()))
                             .filter(server -> server.address().family() == source.family())
                             .flatMap(server -> outsideSubnet(source, server, network).stream())
                             .findFirst()
@@ -52,25 +52,25 @@ public final class SourceWarnings {
      * back. If the server is behind a router, any subnet of the outgoing interface is accepted.
      */
     private static Optional<String> outsideSubnet(IpAddress source, Endpoint server, Network network) {
-        Optional<Held> own = network.subnetOf(server.address());
-        Optional<String> link = own.map(Held::interfaceName).or(() -> network.interfaceTo(server));
-        List<Held> subnets = own.map(List::of)
+        Optional<IfAddress> onLink = network.subnetOf(server.address());
+        Optional<String> link = onLink.map(IfAddress::interfaceName).or(() -> network.interfaceTo(server));
+        List<IfAddress> subnets = onLink.map(List::of)
                 .orElseGet(() -> network.addresses().stream()
-                        .filter(held -> link.equals(Optional.of(held.interfaceName())))
-                        .filter(held -> held.hasNeighbours() && held.address().family() == source.family())
+                        .filter(local -> link.equals(Optional.of(local.interfaceName())))
+                        .filter(local -> local.hasNeighbours() && local.address().family() == source.family())
                         .toList());
         if (subnets.isEmpty()
-                || subnets.stream().anyMatch(held -> held.network().contains(source))) {
+                || subnets.stream().anyMatch(local -> local.network().contains(source))) {
             return Optional.empty();
         }
-        Held held = subnets.getFirst();
-        return Optional.of("warning: the source address " + source + " is outside " + held.network()
+        IfAddress local = subnets.getFirst();
+        return Optional.of("warning: the source address " + source + " is outside " + local.network()
                 + ", the subnet that leads to the server " + server.scopedAddress()
                 + ": name a free address in that subnet with --source-address, or route the server's replies to "
-                + source + " through " + held.interfaceName() + " of this host");
+                + source + " through " + local.interfaceName() + " of this host");
     }
 
-    public static String taken(IpAddress source) {
+    public static String alreadyInUse(IpAddress source) {
         return "warning: another host already has the source address " + source
                 + ": name a free address with --source-address. Ignore this warning if the peer already uses the address as Weir's source address";
     }
@@ -79,11 +79,11 @@ public final class SourceWarnings {
      * Warns if the source address is a permanent address of this host, which cannot fail over. A /32 or /128 is assumed
      * to be a floating address.
      */
-    static Optional<String> fixed(IpAddress source, Network network) {
+    static Optional<String> staticAddress(IpAddress source, Network network) {
         return network.addresses().stream()
-                .filter(held -> held.address().equals(source) && held.hasNeighbours())
+                .filter(local -> local.address().equals(source) && local.hasNeighbours())
                 .findFirst()
-                .map(held -> "warning: this host has the source address " + source + " on " + held.interfaceName()
+                .map(local -> "warning: this host has the source address " + source + " on " + local.interfaceName()
                         + ", and the peer will add it too as the master: name a free address with --source-address,"
                         + " unless keepalived has added it here");
     }

@@ -39,11 +39,11 @@ public record TunnelPath(List<Cidr> senders, int mtu) {
             for (NetworkInterface link : linksToTargets(proxy)) {
                 mtu = Math.min(mtu, link.getMTU());
                 link.getInterfaceAddresses().stream()
-                        .map(own -> new Cidr(IpAddress.of(own.getAddress()), own.getNetworkPrefixLength()))
+                        .map(local -> new Cidr(IpAddress.of(local.getAddress()), local.getNetworkPrefixLength()))
                         .forEach(senders::add);
             }
-        } catch (SocketException failed) {
-            throw new UncheckedIOException("cannot read this host's interfaces", failed);
+        } catch (SocketException e) {
+            throw new UncheckedIOException("cannot read this host's interfaces", e);
         }
         proxy.sourceAddresses(settings).forEach(source -> senders.add(Cidr.of(source)));
         for (var seed : settings.control().cluster().seeds()) {

@@ -29,13 +29,13 @@ final class TunnelRules {
 
     /** Returns the nft commands. A systemd unit quotes them, so they must contain no single quote, $ or backslash. */
     static List<String> commands(BackendDraft draft) {
-        String own = "from_" + draft.proxy();
+        String proxyChain = "from_" + draft.proxy();
         List<String> commands = new ArrayList<>(List.of(
                 "command -v nft >/dev/null || { echo \"the tunnel needs nft: install nftables\" >&2; exit 1; }",
                 "nft \"add table " + TABLE + "; add chain " + TABLE + " senders\"",
-                chain(own, "", draft.tunnels().stream().map(outer -> accept(outer, draft.path()))),
+                chain(proxyChain, "", draft.tunnels().stream().map(outer -> accept(outer, draft.path()))),
                 "nft list chain %s senders | grep -qx \"[[:space:]]*jump %s\" || nft add rule %1$s senders jump %s"
-                        .formatted(TABLE, own.replace(".", "[.]"), own)));
+                        .formatted(TABLE, proxyChain.replace(".", "[.]"), proxyChain)));
         int guePort = draft.directReturn().guePort();
         for (Family outer : draft.tunnels()) {
             for (Family inner : Family.values()) {
@@ -51,7 +51,7 @@ final class TunnelRules {
             }
         }
         commands.add(chain(
-                "mss_" + draft.proxy(), hook("output"), draft.vips().stream().map(vip -> clamp(vip, draft))));
+                "mss_" + draft.proxy(), hook("output"), draft.vips().stream().map(vip -> clampMss(vip, draft))));
         return commands;
     }
 
@@ -68,7 +68,7 @@ final class TunnelRules {
     }
 
     /** Returns the rule that lowers the TCP MSS to fit the tunnel. The rule never raises an MSS. */
-    private static String clamp(IpAddress vip, BackendDraft draft) {
+    private static String clampMss(IpAddress vip, BackendDraft draft) {
         int outerHeaders = headerBytes(draft.tunnels().contains(Family.V6) ? Family.V6 : Family.V4)
                 + (draft.directReturn().guePort() == 0 ? 0 : UDP_HEADER);
         int mss = draft.path().mtu() - outerHeaders - headerBytes(vip.family()) - TCP_HEADER;

@@ -7,7 +7,7 @@ import java.util.List;
 public final class Abi {
 
     public static final int PORT_BITS = 4;
-    public static final int PORTS_IN_WORD = Long.SIZE / PORT_BITS;
+    public static final int PORTS_PER_WORD = Long.SIZE / PORT_BITS;
 
     /** The BTF of all shared structs, enums and maps. */
     static final Btf TYPES = Btf.ofObject(ObjectFiles.read("weir_abi"));

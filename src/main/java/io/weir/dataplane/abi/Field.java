@@ -43,12 +43,12 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public long get(MemorySegment struct, int index) {
-        long at = offset(index);
+        long position = offset(index);
         return switch (width) {
-            case 1 -> struct.get(ValueLayout.JAVA_BYTE, at) & 0xffL;
-            case 2 -> ordered(struct.get(SHORT, at)) & 0xffffL;
-            case 4 -> ordered(struct.get(INT, at)) & 0xffffffffL;
-            case 8 -> ordered(struct.get(LONG, at));
+            case 1 -> struct.get(ValueLayout.JAVA_BYTE, position) & 0xffL;
+            case 2 -> swapIfNeeded(struct.get(SHORT, position)) & 0xffffL;
+            case 4 -> swapIfNeeded(struct.get(INT, position)) & 0xffffffffL;
+            case 8 -> swapIfNeeded(struct.get(LONG, position));
             default -> throw new IllegalStateException(name + " is not a number");
         };
     }
@@ -60,12 +60,12 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * @param struct the struct's offset in the array
      */
     public long get(byte[] bytes, int struct, int index) {
-        int at = struct + offset(index);
+        int position = struct + offset(index);
         return switch (width) {
-            case 1 -> bytes[at] & 0xffL;
-            case 2 -> ordered((short) SHORTS.get(bytes, at)) & 0xffffL;
-            case 4 -> ordered((int) INTS.get(bytes, at)) & 0xffffffffL;
-            case 8 -> ordered((long) LONGS.get(bytes, at));
+            case 1 -> bytes[position] & 0xffL;
+            case 2 -> swapIfNeeded((short) SHORTS.get(bytes, position)) & 0xffffL;
+            case 4 -> swapIfNeeded((int) INTS.get(bytes, position)) & 0xffffffffL;
+            case 8 -> swapIfNeeded((long) LONGS.get(bytes, position));
             default -> throw new IllegalStateException(name + " is not a number");
         };
     }
@@ -80,12 +80,12 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(byte[] struct, int index, long value) {
-        int at = offset(index);
+        int position = offset(index);
         switch (width) {
-            case 1 -> struct[at] = (byte) value;
-            case 2 -> SHORTS.set(struct, at, ordered((short) value));
-            case 4 -> INTS.set(struct, at, ordered((int) value));
-            case 8 -> LONGS.set(struct, at, ordered(value));
+            case 1 -> struct[position] = (byte) value;
+            case 2 -> SHORTS.set(struct, position, swapIfNeeded((short) value));
+            case 4 -> INTS.set(struct, position, swapIfNeeded((int) value));
+            case 8 -> LONGS.set(struct, position, swapIfNeeded(value));
             default -> throw new IllegalStateException(name + " is not a number");
         }
     }
@@ -95,12 +95,12 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
     }
 
     public void set(MemorySegment struct, int index, long value) {
-        long at = offset(index);
+        long position = offset(index);
         switch (width) {
-            case 1 -> struct.set(ValueLayout.JAVA_BYTE, at, (byte) value);
-            case 2 -> struct.set(SHORT, at, ordered((short) value));
-            case 4 -> struct.set(INT, at, ordered((int) value));
-            case 8 -> struct.set(LONG, at, ordered(value));
+            case 1 -> struct.set(ValueLayout.JAVA_BYTE, position, (byte) value);
+            case 2 -> struct.set(SHORT, position, swapIfNeeded((short) value));
+            case 4 -> struct.set(INT, position, swapIfNeeded((int) value));
+            case 8 -> struct.set(LONG, position, swapIfNeeded(value));
             default -> throw new IllegalStateException(name + " is not a number");
         }
     }
@@ -109,15 +109,15 @@ public record Field(String name, int offset, int width, int count, boolean bigEn
      * Swaps the bytes of a big-endian field. Choosing a ValueLayout at run time would be slower, because the JIT
      * inlines only constant layouts.
      */
-    private long ordered(long value) {
+    private long swapIfNeeded(long value) {
         return bigEndian && LITTLE_ENDIAN ? Long.reverseBytes(value) : value;
     }
 
-    private int ordered(int value) {
+    private int swapIfNeeded(int value) {
         return bigEndian && LITTLE_ENDIAN ? Integer.reverseBytes(value) : value;
     }
 
-    private short ordered(short value) {
+    private short swapIfNeeded(short value) {
         return bigEndian && LITTLE_ENDIAN ? Short.reverseBytes(value) : value;
     }
 

@@ -12,8 +12,8 @@ import io.weir.model.IpAddress;
  */
 public record FlowBuckets(int buckets, long key) {
 
-    private static final long MIX = 0xbf58476d1ce4e5b9L;
-    private static final long FINISH = 0x94d049bb133111ebL;
+    private static final long MIX_MULTIPLIER = 0xbf58476d1ce4e5b9L;
+    private static final long FINAL_MULTIPLIER = 0x94d049bb133111ebL;
 
     public int bucket(Flow.Peer client, int protocol) {
         IpAddress address = client.address();
@@ -25,12 +25,12 @@ public record FlowBuckets(int buckets, long key) {
             hash = mix(hash, word(address.high()) << 32 | word(address.low() >>> 32));
             hash = mix(hash, word(address.low()));
         }
-        return (int) ((hash * FINISH >>> 32) * buckets >>> 32);
+        return (int) ((hash * FINAL_MULTIPLIER >>> 32) * buckets >>> 32);
     }
 
     /** The same function as {@code hash_mix} in {@code bpf/packet/hash.h}. */
     public static long mix(long hash, long word) {
-        long mixed = (hash ^ word) * MIX;
+        long mixed = (hash ^ word) * MIX_MULTIPLIER;
         return mixed ^ mixed >>> 32;
     }
 

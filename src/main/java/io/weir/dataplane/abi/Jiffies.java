@@ -12,27 +12,27 @@ public record Jiffies(int hz) {
 
     public static final Jiffies FASTEST = new Jiffies(1000);
 
-    private static final int[] POSSIBLE = {100, 250, 300, 1000};
+    private static final int[] HZ_VALUES = {100, 250, 300, 1000};
     private static final long BEFORE_BOOT_SECONDS = 300;
-    private static final long NANOS = 1_000_000_000L;
-    private static final long MILLIS = 1000;
-    private static final long WORD = 0xffffffffL;
+    private static final long NANOS_PER_SEC = 1_000_000_000L;
+    private static final long MILLIS_PER_SEC = 1000;
+    private static final long MASK_32 = 0xffffffffL;
 
     /** Derives the kernel's HZ from two simultaneous readings: jiffies (low 32 bits) and the monotonic clock. */
-    public static Jiffies at(long jiffies, long nanos) {
-        int best = POSSIBLE[0];
-        long least = Long.MAX_VALUE;
-        for (int hz : POSSIBLE) {
-            long counted = jiffies + BEFORE_BOOT_SECONDS * hz & WORD;
-            long expected = (nanos / NANOS * hz + nanos % NANOS * hz / NANOS) & WORD;
+    public static Jiffies calibrate(long jiffies, long nanos) {
+        int bestHz = HZ_VALUES[0];
+        long minErrorMs = Long.MAX_VALUE;
+        for (int hz : HZ_VALUES) {
+            long actual = jiffies + BEFORE_BOOT_SECONDS * hz & MASK_32;
+            long expected = (nanos / NANOS_PER_SEC * hz + nanos % NANOS_PER_SEC * hz / NANOS_PER_SEC) & MASK_32;
             // The counter wraps after 49 days at 1000 Hz, so compare modulo 2^32.
-            long distance = Math.abs((int) (counted - expected)) * MILLIS / hz;
-            if (distance < least) {
-                least = distance;
-                best = hz;
+            long errorMs = Math.abs((int) (actual - expected)) * MILLIS_PER_SEC / hz;
+            if (errorMs < minErrorMs) {
+                minErrorMs = errorMs;
+                bestHz = hz;
             }
         }
-        return new Jiffies(best);
+        return new Jiffies(bestHz);
     }
 
     public long of(Duration duration) {
@@ -40,7 +40,7 @@ public record Jiffies(int hz) {
     }
 
     public long ofMillis(long millis) {
-        return Math.clamp(divide(millis * hz, MILLIS), 1, Integer.MAX_VALUE);
+        return Math.clamp(divide(millis * hz, MILLIS_PER_SEC), 1, Integer.MAX_VALUE);
     }
 
     public Duration duration(long jiffies) {
@@ -48,7 +48,7 @@ public record Jiffies(int hz) {
     }
 
     public long millis(long jiffies) {
-        return divide(jiffies * MILLIS, hz);
+        return divide(jiffies * MILLIS_PER_SEC, hz);
     }
 
     /**
@@ -59,19 +59,19 @@ public record Jiffies(int hz) {
         return (long) (dividend / divisor);
     }
 
-    public long later(long jiffies, long nanos) {
-        return jiffies + nanos / NANOS * hz + nanos % NANOS * hz / NANOS & WORD;
+    public long plusNanos(long jiffies, long nanos) {
+        return jiffies + nanos / NANOS_PER_SEC * hz + nanos % NANOS_PER_SEC * hz / NANOS_PER_SEC & MASK_32;
     }
 
     /**
      * Returns the jiffies since a timestamp, or 0 if the timestamp is in the future. That happens if a packet updates
      * the timestamp after the caller has read the clock.
      */
-    public static int elapsed(long then, long now) {
-        return Math.max(0, (int) (now - then));
+    public static int elapsed(long timestamp, long now) {
+        return Math.max(0, (int) (now - timestamp));
     }
 
-    public Duration since(long then, long now) {
-        return duration(elapsed(then, now));
+    public Duration since(long timestamp, long now) {
+        return duration(elapsed(timestamp, now));
     }
 }

@@ -27,9 +27,9 @@ public record Layout(String name, int size, List<Field> fields) {
         return fields.stream().filter(field -> field.name().equals(fieldName)).findFirst();
     }
 
-    private static DataplaneException missing(String what) {
+    private static DataplaneException missing(String description) {
         return new DataplaneException(
-                "the BPF objects come from another build: they have no " + what + "; rebuild them", 0);
+                "the BPF objects come from another build: they have no " + description + "; rebuild them", 0);
     }
 
     public MemorySegment allocate(Arena arena) {

@@ -18,7 +18,7 @@ public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) 
 
     public static final List<String> NAMES = List.of("weir_xdp", "weir_tc", "weir_expire", "weir_order", "weir_hello");
 
-    public static ObjectFiles shipped() {
+    public static ObjectFiles bundled() {
         return new ObjectFiles(NAMES, Map.of());
     }
 
@@ -34,8 +34,8 @@ public record ObjectFiles(List<String> names, Map<String, byte[]> replacements) 
                         "the BPF object " + resource + " is not on the class path: rebuild weir", 0);
             }
             return stream.readAllBytes();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

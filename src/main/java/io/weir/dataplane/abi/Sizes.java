@@ -10,17 +10,17 @@ import java.util.Optional;
  *
  * @param totals whether to reserve traffic counters for all flows. If false, there is still room for up to 65,536
  *     flows, in case statistics are enabled later. Running out of counters is reported as {@code no_memory}
- * @param shadows the maximum number of flows replicated from peers
+ * @param maxReplicas the maximum number of flows replicated from peers
  */
-public record Sizes(int maxConnections, boolean totals, int shadows) {
+public record Sizes(int maxConnections, boolean totals, int maxReplicas) {
 
-    private static final int WAYS = FlowAbi.FlowBucket.FLOWS.count();
+    private static final int SLOTS_PER_BUCKET = FlowAbi.FlowBucket.FLOWS.count();
 
     /** The number of buckets that are searched for one flow: {@code BUCKETS_TRIED} in {@code bpf/flow/table.h}. */
-    public static final int NEIGHBOURS = 16;
+    public static final int BUCKETS_TRIED = 16;
 
     private static final int MIN_BUCKETS = 256;
-    private static final int MIN_PORT_SETS = 8192;
+    private static final int MIN_PORT_BUCKETS = 8192;
     private static final int RESERVED_TOTALS = 65536;
 
     /** Caps the size of the session persistence map, because each entry costs 16 bytes even while it is unused. */
@@ -40,23 +40,23 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
 
     public static Sizes of(Settings settings) {
         Cluster cluster = settings.control().cluster();
-        boolean shadows = cluster.enabled() && cluster.sync().conntrack();
+        boolean replicates = cluster.enabled() && cluster.sync().conntrack();
         return new Sizes(
-                settings.maxConnections(), settings.keepsStatistics(), shadows ? settings.maxConnections() : 0);
+                settings.maxConnections(), settings.keepsStatistics(), replicates ? settings.maxConnections() : 0);
     }
 
     public int buckets() {
-        long places = 28L * maxConnections / 10 + 14L * shadows / 10;
-        long groups = Math.ceilDiv(places, (long) WAYS * NEIGHBOURS);
-        return Math.toIntExact(Math.max(MIN_BUCKETS, groups * NEIGHBOURS));
+        long slots = 28L * maxConnections / 10 + 14L * maxReplicas / 10;
+        long groups = Math.ceilDiv(slots, (long) SLOTS_PER_BUCKET * BUCKETS_TRIED);
+        return Math.toIntExact(Math.max(MIN_BUCKETS, groups * BUCKETS_TRIED));
     }
 
     /**
      * Returns the number of buckets in the map of NAT source ports, which is resized along with the flow table. The map
      * has a minimum size, because even a node with few open connections can have many ports in TIME-WAIT.
      */
-    public int portSets() {
-        return Math.max(MIN_PORT_SETS, buckets() / 2 * 7);
+    public int portBuckets() {
+        return Math.max(MIN_PORT_BUCKETS, buckets() / 2 * 7);
     }
 
     /** The flow count at or above which new UDP and DSR flows stay evictable, because they are easy to spoof. */
@@ -68,7 +68,7 @@ public record Sizes(int maxConnections, boolean totals, int shadows) {
         return switch (map) {
             case MapShape.FLOWS -> Optional.of(buckets());
             case MapShape.PERSISTENCE -> Optional.of(Math.clamp(maxConnections, MIN_PERSISTENCE, MAX_PERSISTENCE));
-            case MapShape.ROUTE_MARKS -> Optional.of(buckets() << StoredFlow.WAY_BITS);
+            case MapShape.ROUTE_MARKS -> Optional.of(buckets() << StoredFlow.SLOT_BITS);
             case MapShape.TOTALS -> Optional.of(totals ? maxConnections : Math.min(maxConnections, RESERVED_TOTALS));
             default -> Optional.empty();
         };

@@ -19,37 +19,37 @@ public final class StoredFlow {
     /**
      * The number of low bits in a flow table index that select the slot within a bucket. See {@code bpf/flow/table.h}.
      */
-    static final int WAY_BITS = 5;
+    static final int SLOT_BITS = 5;
 
     public static final int BOTH_FINS = FlowAbi.FLOW_FIN_CLIENT | FlowAbi.FLOW_FIN_TARGET;
 
-    private static final Field WAYS = FlowAbi.FlowBucket.FLOWS;
+    private static final Field SLOTS = FlowAbi.FlowBucket.FLOWS;
 
-    private final byte[] bucket = new byte[WAYS.size()];
+    private final byte[] bucket = new byte[SLOTS.size()];
 
     /** The byte offset of the current record in the bucket. */
-    private int start;
+    private int recordOffset;
 
     /** The flow table index at which {@link #bucket} starts. */
-    private int firstPlace;
+    private int firstIndex;
 
     /** Loads the answer to an {@code ORDER_READ} command. Returns false if the data path did not find the flow. */
-    public boolean loadAnswer(byte[] answer) {
-        System.arraycopy(answer, 0, bucket, 0, answer.length);
-        start = 0;
+    public boolean loadResponse(byte[] response) {
+        System.arraycopy(response, 0, bucket, 0, response.length);
+        recordOffset = 0;
         // The BPF program returns the flow's table index in the padding field.
-        firstPlace = (int) FlowAbi.FlowAddresses.PAD.get(bucket, WAYS.width(), 0);
+        firstIndex = (int) FlowAbi.FlowAddresses.PAD.get(bucket, SLOTS.width(), 0);
         return state() != FlowState.NONE;
     }
 
     /** Visits each record of a bucket. Returns false as soon as the visitor does, leaving the cursor on that record. */
-    public boolean each(MemorySegment key, MemorySegment value, Predicate<StoredFlow> visitor) {
-        MemorySegment.copy(value, ValueLayout.JAVA_BYTE, WAYS.offset(), bucket, 0, bucket.length);
-        firstPlace = key.get(ValueLayout.JAVA_INT, 0) << WAY_BITS;
-        int state = FlowAbi.Flow.STATE.offset();
-        for (int at = 0; at < bucket.length; at += WAYS.width()) {
-            if (bucket[at + state] != 0) { // state 0 is a free slot, or the second half of an IPv6 record
-                start = at;
+    public boolean forEach(MemorySegment key, MemorySegment value, Predicate<StoredFlow> visitor) {
+        MemorySegment.copy(value, ValueLayout.JAVA_BYTE, SLOTS.offset(), bucket, 0, bucket.length);
+        firstIndex = key.get(ValueLayout.JAVA_INT, 0) << SLOT_BITS;
+        int stateOffset = FlowAbi.Flow.STATE.offset();
+        for (int offset = 0; offset < bucket.length; offset += SLOTS.width()) {
+            if (bucket[offset + stateOffset] != 0) { // state 0 is a free slot, or the second half of an IPv6 record
+                recordOffset = offset;
                 if (!visitor.test(this)) {
                     return false;
                 }
@@ -91,15 +91,15 @@ public final class StoredFlow {
         return isV4 ? IpAddress.Family.V4 : IpAddress.Family.V6;
     }
 
-    private IpAddress address(IpAddress.Family family, Field word, Field whole) {
+    private IpAddress address(IpAddress.Family family, Field v4Field, Field v6Field) {
         if (family == IpAddress.Family.V4) {
-            return new IpAddress(IpAddress.Family.V4, 0, get(word));
+            return new IpAddress(IpAddress.Family.V4, 0, get(v4Field));
         }
-        int line = start | WAYS.width(); // an IPv6 record fills two slots; the second has the full addresses
+        int secondSlot = recordOffset | SLOTS.width(); // an IPv6 record fills two slots; the second has the full addresses
         return new IpAddress(
                 IpAddress.Family.V6,
-                whole.get(bucket, line, 0) << 32 | whole.get(bucket, line, 1),
-                whole.get(bucket, line, 2) << 32 | whole.get(bucket, line, 3));
+                v6Field.get(bucket, secondSlot, 0) << 32 | v6Field.get(bucket, secondSlot, 1),
+                v6Field.get(bucket, secondSlot, 2) << 32 | v6Field.get(bucket, secondSlot, 3));
     }
 
     public int protocol() {
@@ -128,8 +128,8 @@ public final class StoredFlow {
     }
 
     public int proxy() {
-        int at = start + FlowAbi.Flow.PROXY.offset();
-        return bucket[at] & 0xff | (bucket[at + 1] & 0xff) << 8 | (bucket[at + 2] & 0xff) << 16;
+        int offset = recordOffset + FlowAbi.Flow.PROXY.offset();
+        return bucket[offset] & 0xff | (bucket[offset + 1] & 0xff) << 8 | (bucket[offset + 2] & 0xff) << 16;
     }
 
     public Optional<Flow.Splice> splice() {
@@ -174,7 +174,7 @@ public final class StoredFlow {
     }
 
     public long get(Field field) {
-        return field.get(bucket, start, 0);
+        return field.get(bucket, recordOffset, 0);
     }
 
     public int getInt(Field field) {
@@ -183,11 +183,11 @@ public final class StoredFlow {
 
     /** Unlike {@link #get}, this method is short enough for the C1 compiler to inline. */
     public int getByte(Field field) {
-        return bucket[start + field.offset()] & 0xff;
+        return bucket[recordOffset + field.offset()] & 0xff;
     }
 
     /** Returns the record's index in the flow table. The maps {@code totals} and {@code route_marks} use it as key. */
-    public int place() {
-        return firstPlace + start / WAYS.width();
+    public int index() {
+        return firstIndex + recordOffset / SLOTS.width();
     }
 }

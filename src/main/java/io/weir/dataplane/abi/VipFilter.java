@@ -42,14 +42,14 @@ public final class VipFilter {
         return words[index];
     }
 
-    public boolean isEmpty() {
+    public boolean matchesAll() {
         return Arrays.stream(words).allMatch(word -> word == 0);
     }
 
     private static int hash(IpAddress address) {
         int hash = 0;
-        for (byte part : address.bytes()) {
-            hash ^= part;
+        for (byte octet : address.bytes()) {
+            hash ^= octet;
         }
         return hash & (BITS - 1);
     }

@@ -26,60 +26,60 @@ final class AttachmentStatus {
     private static final Logger LOG = LoggerFactory.getLogger(AttachmentStatus.class);
 
     /** How long the list of an interface's TC programs is cached. Reading that list takes a kernel lock. */
-    private static final Duration REFRESH = Duration.ofSeconds(10);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(10);
 
     private static final String RUNS_FIRST =
             " runs before weir at TC, and may consume packets: detach that program, or attach it after weir";
 
     private final TcHook tc;
-    private final Map<String, Attachment> reasons = new HashMap<>();
+    private final Map<String, Attachment> attachments = new HashMap<>();
     private final Map<String, List<String>> programsBefore = new HashMap<>();
-    private Set<String> down = Set.of();
-    private long refreshedAt;
+    private Set<String> downInterfaces = Set.of();
+    private long refreshedAtNanos;
 
     AttachmentStatus(TcHook tc) {
         this.tc = tc;
-        refresh();
+        invalidate();
     }
 
-    void refresh() {
-        refreshedAt = System.nanoTime() - REFRESH.toNanos();
+    void invalidate() {
+        refreshedAtNanos = System.nanoTime() - CACHE_TTL.toNanos();
     }
 
     void put(String name, Attachment attachment) {
-        reasons.put(name, attachment);
-        refresh();
+        attachments.put(name, attachment);
+        invalidate();
     }
 
     /** Updates the status from the hooks found in the kernel, including hooks that an earlier process attached. */
-    void found(Map<String, Image.Hook> hooks) {
+    void update(Map<String, Image.Hook> hooks) {
         hooks.forEach((name, hook) ->
-                reasons.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "already attached at startup")));
-        reasons.keySet().retainAll(hooks.keySet());
+                attachments.computeIfAbsent(name, _ -> new Attachment(hook.mode(), "already attached at startup")));
+        attachments.keySet().retainAll(hooks.keySet());
     }
 
-    void rename(String before, String now) {
-        Optional.ofNullable(reasons.remove(before)).ifPresent(attachment -> reasons.put(now, attachment));
-        Optional.ofNullable(programsBefore.remove(before)).ifPresent(programs -> programsBefore.put(now, programs));
+    void rename(String oldName, String newName) {
+        Optional.ofNullable(attachments.remove(oldName)).ifPresent(attachment -> attachments.put(newName, attachment));
+        Optional.ofNullable(programsBefore.remove(oldName)).ifPresent(programs -> programsBefore.put(newName, programs));
     }
 
     void remove(String name) {
-        reasons.remove(name);
+        attachments.remove(name);
         programsBefore.remove(name);
     }
 
     Set<String> names() {
-        return Set.copyOf(reasons.keySet());
+        return Set.copyOf(attachments.keySet());
     }
 
     Map<String, Attachment> all(Map<String, Integer> indices) {
-        if (System.nanoTime() - refreshedAt >= REFRESH.toNanos()) {
+        if (System.nanoTime() - refreshedAtNanos >= CACHE_TTL.toNanos()) {
             readKernel(indices);
         }
-        Map<String, Attachment> all = new HashMap<>(reasons);
+        Map<String, Attachment> all = new HashMap<>(attachments);
         BiConsumer<String, String> addWarning = (name, text) ->
-                all.computeIfPresent(name, (_, known) -> new Attachment(known.mode(), known.why() + "; but " + text));
-        down.forEach(name -> addWarning.accept(name, "the interface is down"));
+                all.computeIfPresent(name, (_, known) -> new Attachment(known.mode(), known.reason() + "; but " + text));
+        downInterfaces.forEach(name -> addWarning.accept(name, "the interface is down"));
         programsBefore.forEach(
                 (name, ids) -> addWarning.accept(name, "program " + String.join(", ", ids) + RUNS_FIRST));
         return all;
@@ -90,10 +90,10 @@ final class AttachmentStatus {
      * informational.
      */
     private void readKernel(Map<String, Integer> indices) {
-        refreshedAt = System.nanoTime();
+        refreshedAtNanos = System.nanoTime();
         try {
             Map<String, List<String>> found = new HashMap<>();
-            indices.forEach((name, index) -> found.put(name, tc.ahead(name, index)));
+            indices.forEach((name, index) -> found.put(name, tc.programsBefore(name, index)));
             found.values().removeIf(List::isEmpty);
             found.forEach((name, programs) -> {
                 if (!programs.equals(programsBefore.get(name))) {
@@ -102,12 +102,12 @@ final class AttachmentStatus {
             });
             programsBefore.clear();
             programsBefore.putAll(found);
-            down = HostLinks.read().links().values().stream()
+            downInterfaces = HostLinks.read().links().values().stream()
                     .filter(link -> !link.isUp())
                     .map(NetworkLink::name)
                     .collect(Collectors.toSet());
-        } catch (KernelException | DataplaneException failed) {
-            LOG.warn("cannot read the state and the TC programs of the interfaces: {}", failed.getMessage());
+        } catch (KernelException | DataplaneException e) {
+            LOG.warn("cannot read the state and the TC programs of the interfaces: {}", e.getMessage());
         }
     }
 }

@@ -66,14 +66,14 @@ public final class Attachments {
     private void followRenames() {
         pins.links().forEach((name, pin) -> {
             int index = BpfLink.info(pin).interfaceIndex();
-            Optional<String> now = index == 0 ? Optional.empty() : NetworkInterfaces.name(index);
-            if (now.isEmpty()) {
+            Optional<String> newName = index == 0 ? Optional.empty() : NetworkInterfaces.name(index);
+            if (newName.isEmpty()) {
                 PinDirectory.remove(pin);
-            } else if (!now.get().equals(name.interfaceName())) {
-                PinDirectory.rename(pin, pins.link(new LinkName(name.hook(), now.get())));
-                status.rename(name.interfaceName(), now.get());
+            } else if (!newName.get().equals(name.interfaceName())) {
+                PinDirectory.rename(pin, pins.link(new LinkName(name.hook(), newName.get())));
+                status.rename(name.interfaceName(), newName.get());
                 Optional.ofNullable(requests.remove(name.interfaceName()))
-                        .ifPresent(request -> requests.put(now.get(), request));
+                        .ifPresent(request -> requests.put(newName.get(), request));
                 owned.release(name.interfaceName());
             }
         });
@@ -82,8 +82,8 @@ public final class Attachments {
     public Map<String, Image.Hook> read() {
         followRenames();
         Map<String, Image.Hook> hooks = attachedHooks(pins, tc);
-        hooks.forEach((name, hook) -> owned.note(name, hook.interfaceIndex()));
-        status.found(hooks);
+        hooks.forEach((name, hook) -> owned.markOwned(name, hook.interfaceIndex()));
+        status.update(hooks);
         requests.keySet().retainAll(hooks.keySet());
         if (!requests.keySet().containsAll(hooks.keySet())) {
             HostLinks host = HostLinks.read();
@@ -95,7 +95,7 @@ public final class Attachments {
 
     /** Returns the attached hooks by interface name, without modifying any pins or files. */
     public static Map<String, Image.Hook> attachedHooks(PinDirectory pins, TcHook tc) {
-        Set<String> names = new TreeSet<>(tc.unpinned());
+        Set<String> names = new TreeSet<>(tc.filterInterfaces());
         pins.links().keySet().forEach(link -> names.add(link.interfaceName()));
         Map<String, Image.Hook> hooks = new TreeMap<>();
         for (String name : names) {
@@ -106,7 +106,7 @@ public final class Attachments {
         return hooks;
     }
 
-    public Map<String, Attachment> reasons() {
+    public Map<String, Attachment> statuses() {
         Map<String, Integer> indices = new HashMap<>();
         requests.forEach((name, request) -> indices.put(name, request.hook().interfaceIndex()));
         return status.all(indices);
@@ -126,18 +126,18 @@ public final class Attachments {
      * <li>Egress hooks, which are only a fallback for the ingress hooks above.
      * </ol>
      *
-     * @param listening the names of the client-facing interfaces
-     * @param replaced called after each hook is replaced
+     * @param listenInterfaces the names of the client-facing interfaces
+     * @param onReplaced called after each hook is replaced
      */
-    public void replacePrograms(Set<String> listening, Runnable replaced) {
-        Comparator<String> listeningLast = Comparator.comparing(listening::contains);
+    public void replacePrograms(Set<String> listenInterfaces, Runnable onReplaced) {
+        Comparator<String> listeningLast = Comparator.comparing(listenInterfaces::contains);
         Map<String, Image.Hook> hooks = new TreeMap<>(listeningLast.thenComparing(Comparator.naturalOrder()));
         hooks.putAll(read());
         hooks.forEach((name, hook) -> {
-            replaceXdp(name, hook, replaced);
-            replaceTc(name, hook, TcDirection.INGRESS, replaced);
+            replaceXdp(name, hook, onReplaced);
+            replaceTc(name, hook, TcDirection.INGRESS, onReplaced);
         });
-        hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, replaced));
+        hooks.forEach((name, hook) -> replaceTc(name, hook, TcDirection.EGRESS, onReplaced));
     }
 
     /** Loads the programs that {@link #replacePrograms} needs, so that a verifier error occurs before any change. */
@@ -150,19 +150,19 @@ public final class Attachments {
         });
     }
 
-    private void replaceXdp(String name, Image.Hook hook, Runnable replaced) {
+    private void replaceXdp(String name, Image.Hook hook, Runnable onReplaced) {
         if (hook.mode() != XdpMode.TC) {
             // Replace the TC program first, because the new XDP program passes some packets to it.
             attachTc(name, hook.interfaceIndex(), TcDirection.INGRESS);
             xdp.replace(link(HostLinks.read(), name, hook.interfaceIndex()), hook.mode());
-            replaced.run();
+            onReplaced.run();
         }
     }
 
-    private void replaceTc(String name, Image.Hook hook, TcDirection direction, Runnable replaced) {
+    private void replaceTc(String name, Image.Hook hook, TcDirection direction, Runnable onReplaced) {
         if (tc.isAttached(name, hook.interfaceIndex(), direction)) {
             attachTc(name, hook.interfaceIndex(), direction);
-            replaced.run();
+            onReplaced.run();
         }
     }
 
@@ -176,13 +176,13 @@ public final class Attachments {
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
-        Attachment wanted = ModeChoice.loaded(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
+        Attachment chosen = ModeChoice.loadOrFallBack(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
         boolean isNew = mode(pins, tc, name, index).isEmpty();
-        owned.take(name, index);
+        owned.claim(name, index);
         try {
             attachTc(name, index, TcDirection.EGRESS);
             attachTc(name, index, TcDirection.INGRESS);
-            status.put(name, changeXdp(host, link, hook.mode(), wanted));
+            status.put(name, changeXdp(host, link, hook.mode(), chosen));
             requests.put(name, new Request(hook, Nic.of(host, link)));
             LOG.info("attached to {}", name);
         } catch (RuntimeException refused) {
@@ -194,7 +194,7 @@ public final class Attachments {
     }
 
     /** @throws DataplaneException if the interface is missing or does not carry Ethernet frames */
-    public static void requirePossible(String name, Image.Hook hook) {
+    public static void requireAttachable(String name, Image.Hook hook) {
         HostLinks host = HostLinks.read();
         ModeChoice.of(host, link(host, name, hook.interfaceIndex()), hook.mode());
     }
@@ -203,33 +203,33 @@ public final class Attachments {
      * Changes an interface's XDP mode. Native and generic XDP cannot run together, so the old program is detached
      * before the new one is attached.
      */
-    private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment wanted) {
-        Optional<XdpMode> former = XdpHook.mode(pins, link.name(), link.index());
-        if (wanted.mode() == XdpMode.TC) {
+    private Attachment changeXdp(HostLinks host, NetworkLink link, XdpMode mode, Attachment chosen) {
+        Optional<XdpMode> oldMode = XdpHook.mode(pins, link.name(), link.index());
+        if (chosen.mode() == XdpMode.TC) {
             xdp.detach(link.name());
-            return wanted;
+            return chosen;
         }
-        if (former.filter(wanted.mode()::equals).isPresent()) {
-            return wanted;
+        if (oldMode.filter(chosen.mode()::equals).isPresent()) {
+            return chosen;
         }
-        Optional<DataplaneException> foreign = former.isEmpty() ? XdpHook.foreign(link) : Optional.empty();
-        if (foreign.isPresent()) {
+        Optional<DataplaneException> conflict = oldMode.isEmpty() ? XdpHook.foreignProgramError(link) : Optional.empty();
+        if (conflict.isPresent()) {
             if (mode != XdpMode.AUTO) {
-                throw foreign.get();
+                throw conflict.get();
             }
-            return ModeChoice.refused(Optional.empty(), "the interface has another XDP program");
+            return ModeChoice.tcFallback(Optional.empty(), "the interface has another XDP program");
         }
         xdp.detach(link.name());
         try {
-            xdp.attach(host, link, wanted.mode());
-            return wanted;
+            xdp.attach(host, link, chosen.mode());
+            return chosen;
         } catch (KernelException refused) {
-            Attachment fallback = ModeChoice.refused(NetworkInterfaces.driver(link.name()), refused.errorName());
+            Attachment fallback = ModeChoice.tcFallback(NetworkInterfaces.driver(link.name()), refused.errorName());
             if (mode == XdpMode.AUTO) {
                 return fallback;
             }
-            former.ifPresent(before -> xdp.attach(host, link, before));
-            throw ModeChoice.cannotRun(link, mode, fallback.why(), refused);
+            oldMode.ifPresent(before -> xdp.attach(host, link, before));
+            throw ModeChoice.cannotRun(link, mode, fallback.reason(), refused);
         }
     }
 
@@ -242,7 +242,7 @@ public final class Attachments {
      */
     public void reattachChangedInterfaces(Consumer<String> beforeDetach) {
         followRenames();
-        status.refresh();
+        status.invalidate();
         if (requests.isEmpty()) {
             return;
         }
@@ -261,9 +261,9 @@ public final class Attachments {
      * Whether to attach XDP again after a NIC's settings have changed. If XDP is running, only a new MTU matters, as it
      * can break the program. If XDP is not running, any change matters, as it may have made XDP possible.
      */
-    private boolean needsReattach(NetworkLink link, Nic before, Nic now) {
+    private boolean needsReattach(NetworkLink link, Nic before, Nic current) {
         boolean runsXdp = XdpHook.mode(pins, link.name(), link.index()).isPresent();
-        return runsXdp ? before.mtu() != now.mtu() : !before.equals(now);
+        return runsXdp ? before.mtu() != current.mtu() : !before.equals(current);
     }
 
     private void reattachOrUseTc(HostLinks host, NetworkLink link, Image.Hook hook) {
@@ -275,7 +275,7 @@ public final class Attachments {
         }
     }
 
-    public Set<String> withXdp() {
+    public Set<String> xdpInterfaces() {
         return xdp.interfaces();
     }
 

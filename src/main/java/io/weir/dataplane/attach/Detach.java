@@ -30,27 +30,27 @@ public final class Detach {
         HostRecord record = new HostRecord(pinPath);
         PinDirectory pins = record.pins();
         OwnedInterfaces owned = new OwnedInterfaces(record);
-        List<String> done = new ArrayList<>();
-        Sysctls sysctls = new Sysctls(record, done::add);
+        List<String> messages = new ArrayList<>();
+        Sysctls sysctls = new Sysctls(record, messages::add);
         return KernelErrors.translate(() -> {
             if (pins.exists()) {
                 pins.requireUsable();
             }
-            record.requireHere();
-            sysctls.closeLocalnet(Optional.empty());
+            record.requireSameNamespace();
+            sysctls.restoreLocalnet(Optional.empty());
             pins.links().forEach((name, pin) -> {
                 PinDirectory.detachLink(pin);
-                done.add("detached " + name.fileName());
+                messages.add("detached " + name.fileName());
             });
-            owned.present().forEach((name, index) -> detachFilters(name, index, done));
-            removeClsact(record, done);
-            DelayInterfaces.removeAll(record, done::add);
-            pins.removeAll().forEach(directory -> done.add("removed " + directory));
+            owned.existing().forEach((name, index) -> detachFilters(name, index, messages));
+            removeClsact(record, messages);
+            DelayInterfaces.removeAll(record, messages::add);
+            pins.removeAll().forEach(directory -> messages.add("removed " + directory));
             sysctls.restore();
-            releaseNextHops(record, done);
+            releaseNextHops(record, messages);
             owned.releaseAll();
             record.close();
-            return done;
+            return messages;
         });
     }
 
@@ -58,34 +58,34 @@ public final class Detach {
      * Tells the kernel to stop refreshing the next hops' ARP and NDP entries. All Weir data paths on a host share these
      * entries, so only the last one to detach does this. The others may have no running daemon to restore them.
      */
-    private static void releaseNextHops(HostRecord record, List<String> done) {
+    private static void releaseNextHops(HostRecord record, List<String> messages) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
-            done.add("released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
+            messages.add("released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
         }
     }
 
-    private static void detachFilters(String name, int index, List<String> done) {
+    private static void detachFilters(String name, int index, List<String> messages) {
         for (TcDirection direction : TcDirection.values()) {
             TcFilter filter = TcHook.filter(index, direction);
             if (filter.query().isPresent()) {
                 filter.detach();
-                done.add("detached TC " + direction.text() + " from " + name);
+                messages.add("detached TC " + direction.text() + " from " + name);
             }
         }
     }
 
-    private static void removeClsact(HostRecord record, List<String> done) {
-        for (HostRecord.Entry note : record.entries(HostRecord.CLSACT)) {
-            NetworkInterfaces.index(note.subject()).ifPresent(index -> {
-                if (Stream.of(TcDirection.values()).allMatch(side -> TcFilter.hasNone(index, side))) {
+    private static void removeClsact(HostRecord record, List<String> messages) {
+        for (HostRecord.Entry entry : record.entries(HostRecord.CLSACT)) {
+            NetworkInterfaces.index(entry.subject()).ifPresent(index -> {
+                if (Stream.of(TcDirection.values()).allMatch(direction -> TcFilter.hasNoFilters(index, direction))) {
                     TcFilter.destroyClsact(index);
-                    done.add("removed clsact from " + note.subject());
+                    messages.add("removed clsact from " + entry.subject());
                 } else {
-                    done.add("left clsact on " + note.subject() + ": other programs have filters there");
+                    messages.add("left clsact on " + entry.subject() + ": other programs have filters there");
                 }
             });
-            record.remove(note);
+            record.remove(entry);
         }
     }
 }

@@ -42,7 +42,7 @@ public final class ModeChoice {
      *     still join it
      * @throws DataplaneException if the interface does not carry Ethernet frames
      */
-    public static Attachment of(NetworkLink link, XdpMode wanted, boolean hasMembers) {
+    public static Attachment of(NetworkLink link, XdpMode configured, boolean hasMembers) {
         if (!carriesEthernet(link)) {
             throw new DataplaneException(
                     "interface " + link.name() + " carries no Ethernet frames (hardware type " + link.hardwareType()
@@ -50,11 +50,11 @@ public final class ModeChoice {
                     0);
         }
         // On loopback, TC mode is forced by Weir, so the message must not attribute it to the user's :xdp-mode.
-        if (wanted == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
-            return new Attachment(wanted, "loopback has no native XDP");
+        if (configured == XdpMode.TC && link.hardwareType() == NetworkInterfaces.ARPHRD_LOOPBACK) {
+            return new Attachment(configured, "loopback has no native XDP");
         }
-        if (wanted != XdpMode.AUTO) {
-            return new Attachment(wanted, "set by :xdp-mode");
+        if (configured != XdpMode.AUTO) {
+            return new Attachment(configured, "set by :xdp-mode");
         }
         if (link.bus().isPresent()) {
             return new Attachment(XdpMode.NATIVE, "the driver supports XDP");
@@ -70,8 +70,8 @@ public final class ModeChoice {
                         + ", whose packets come from this host or through another interface");
     }
 
-    static Attachment of(HostLinks host, NetworkLink link, XdpMode wanted) {
-        return of(link, wanted, !host.ports(link).isEmpty());
+    static Attachment of(HostLinks host, NetworkLink link, XdpMode configured) {
+        return of(link, configured, !host.ports(link).isEmpty());
     }
 
     private static boolean carriesEthernet(NetworkLink link) {
@@ -89,18 +89,18 @@ public final class ModeChoice {
         return isPhysical ? BpfObjects.XDP : BpfObjects.XDP_LOCAL;
     }
 
-    public static List<String> programs(Set<String> interfaces, XdpMode wanted) {
+    public static List<String> programs(Set<String> interfaces, XdpMode configured) {
         HostLinks host = HostLinks.read();
         return interfaces.stream()
                 .flatMap(name -> host.named(name).filter(ModeChoice::carriesEthernet).stream())
-                .flatMap(link -> Stream.of(of(host, link, wanted).mode())
+                .flatMap(link -> Stream.of(of(host, link, configured).mode())
                         .filter(mode -> mode != XdpMode.TC)
                         .map(mode -> program(link, mode)))
                 .distinct()
                 .toList();
     }
 
-    static Attachment refused(Optional<String> driver, String refusal) {
+    static Attachment tcFallback(Optional<String> driver, String refusal) {
         return new Attachment(
                 XdpMode.TC, "the driver" + driver.map(name -> " " + name).orElse("") + " refused XDP: " + refusal);
     }
@@ -108,11 +108,11 @@ public final class ModeChoice {
     /**
      * Loads the XDP program as a separate step, so that a verifier error is not mistaken for missing driver support.
      *
-     * @param wanted the value of {@code :xdp-mode}
+     * @param configured the value of {@code :xdp-mode}
      * @return {@code chosen}, or TC if loading fails in {@code :auto} mode
      * @throws DataplaneException if loading fails in any other mode
      */
-    public static Attachment loaded(NetworkLink link, XdpMode wanted, Attachment chosen, BpfObjects objects) {
+    public static Attachment loadOrFallBack(NetworkLink link, XdpMode configured, Attachment chosen, BpfObjects objects) {
         if (chosen.mode() == XdpMode.TC) {
             return chosen;
         }
@@ -125,8 +125,8 @@ public final class ModeChoice {
             LOG.warn("no XDP on {}: {}", link.name(), details);
             String reason = "the kernel refused to load the program " + program + ": " + refused.errorName()
                     + "; see the log for details";
-            if (wanted != XdpMode.AUTO) {
-                throw cannotRun(link, wanted, reason, refused);
+            if (configured != XdpMode.AUTO) {
+                throw cannotRun(link, configured, reason, refused);
             }
             return new Attachment(XdpMode.TC, reason);
         }

@@ -65,7 +65,7 @@ public final class PacketDelayLoop {
     private final BpfObjects objects;
 
     /** The ifindex of the veth pair's sending end, or 0 if the pair does not exist. */
-    private int txIndex;
+    private int txIfindex;
 
     public PacketDelayLoop(Use use, HostRecord record, BpfObjects objects) {
         this.use = use;
@@ -74,7 +74,7 @@ public final class PacketDelayLoop {
     }
 
     public void repair() {
-        if (txIndex != 0 && NetworkInterfaces.name(txIndex).isEmpty()) {
+        if (txIfindex != 0 && NetworkInterfaces.name(txIfindex).isEmpty()) {
             open();
         }
     }
@@ -82,9 +82,9 @@ public final class PacketDelayLoop {
     public void open() {
         try {
             RateLimitedVeth pair = use.interfaces.open(record, use.roundsPerSecond);
-            TcFilter.createClsact(pair.second());
-            TcHook.filter(pair.second(), TcDirection.INGRESS).attach(objects.program(use.program));
-            publish(pair.first());
+            TcFilter.createClsact(pair.rxIfindex());
+            TcHook.filter(pair.rxIfindex(), TcDirection.INGRESS).attach(objects.program(use.program));
+            publish(pair.txIfindex());
         } catch (KernelException refused) {
             publish(0);
             String details = KernelErrors.translate(refused).getMessage();
@@ -97,13 +97,13 @@ public final class PacketDelayLoop {
      * this also resets the state of the fragment queue.
      */
     private void publish(int interfaceIndex) {
-        txIndex = interfaceIndex;
+        txIfindex = interfaceIndex;
         if (use == Use.TICK) {
             DelayedBinding.writeTickInterface(objects, interfaceIndex);
             return;
         }
-        MemorySegment line = NodeAbi.WaitingLine.LAYOUT.allocate();
-        NodeAbi.WaitingLine.INTERFACE.set(line, interfaceIndex);
-        objects.map(MapShape.WAITING_LINES).put(0, line);
+        MemorySegment queue = NodeAbi.WaitingLine.LAYOUT.allocate();
+        NodeAbi.WaitingLine.INTERFACE.set(queue, interfaceIndex);
+        objects.map(MapShape.WAITING_LINES).put(0, queue);
     }
 }

@@ -51,7 +51,7 @@ public final class TcHook {
     }
 
     private boolean hasFilters() {
-        return owned.present().values().stream()
+        return owned.existing().values().stream()
                 .anyMatch(index -> filter(index, TcDirection.INGRESS).query().isPresent());
     }
 
@@ -59,8 +59,8 @@ public final class TcHook {
      * Returns the interfaces to search for Weir's clsact filters. A filter leaves no pin in bpffs that would show where
      * it is attached, so all of Weir's interfaces must be searched.
      */
-    Set<String> unpinned() {
-        return kind == Kind.FILTER ? owned.present().keySet() : Set.of();
+    Set<String> filterInterfaces() {
+        return kind == Kind.FILTER ? owned.existing().keySet() : Set.of();
     }
 
     static TcFilter filter(int interfaceIndex, TcDirection direction) {
@@ -76,9 +76,9 @@ public final class TcHook {
     }
 
     /** Lists the ingress programs that run before Weir's and may consume packets. */
-    List<String> ahead(String name, int index) {
+    List<String> programsBefore(String name, int index) {
         if (kind == Kind.FILTER) {
-            return filter(index, TcDirection.INGRESS).ahead();
+            return filter(index, TcDirection.INGRESS).earlierFilters();
         }
         Path pin = pin(name, TcDirection.INGRESS);
         return Files.exists(pin)
@@ -121,11 +121,11 @@ public final class TcHook {
     }
 
     private void attachFilter(String name, int index, TcDirection direction, BpfProgram program) {
-        HostRecord.Entry note = new HostRecord.Entry(HostRecord.CLSACT, name, "");
+        HostRecord.Entry entry = new HostRecord.Entry(HostRecord.CLSACT, name, "");
         boolean isRecorded = record.has(HostRecord.CLSACT, name);
-        record.add(List.of(note));
+        record.add(List.of(entry));
         if (!TcFilter.createClsact(index) && !isRecorded) {
-            record.remove(note);
+            record.remove(entry);
         }
         filter(index, direction).attach(program);
     }

@@ -30,7 +30,7 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
         return Xdp.query(index).map(attached -> attached.mode() == Xdp.Mode.NATIVE ? XdpMode.NATIVE : XdpMode.GENERIC);
     }
 
-    static Optional<DataplaneException> foreign(NetworkLink link) {
+    static Optional<DataplaneException> foreignProgramError(NetworkLink link) {
         return Xdp.query(link.index())
                 .map(foreign -> new DataplaneException(
                         "interface " + link.name() + " already has an XDP program with id " + foreign.programId()
@@ -53,22 +53,22 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
      * So Weir's XDP program is briefly detached from the upper devices. During that gap, TC handles their packets.
      */
     void attach(HostLinks host, NetworkLink link, XdpMode mode) {
-        Set<String> ours = interfaces();
-        Map<NetworkLink, XdpMode> above = new LinkedHashMap<>();
-        host.above(link).stream()
-                .filter(upper -> ours.contains(upper.name()))
-                .forEach(upper -> mode(pins, upper.name(), upper.index()).ifPresent(its -> above.put(upper, its)));
-        above.keySet().forEach(upper -> detach(upper.name()));
+        Set<String> withXdp = interfaces();
+        Map<NetworkLink, XdpMode> uppers = new LinkedHashMap<>();
+        host.uppers(link).stream()
+                .filter(upper -> withXdp.contains(upper.name()))
+                .forEach(upper -> mode(pins, upper.name(), upper.index()).ifPresent(upperMode -> uppers.put(upper, upperMode)));
+        uppers.keySet().forEach(upper -> detach(upper.name()));
         try {
-            link(link, mode);
+            createLink(link, mode);
         } finally {
-            above.forEach(this::link);
+            uppers.forEach(this::createLink);
         }
     }
 
-    private void link(NetworkLink link, XdpMode mode) {
-        Xdp.Mode kernel = mode == XdpMode.NATIVE ? Xdp.Mode.NATIVE : Xdp.Mode.GENERIC;
-        try (BpfLink attached = BpfLink.xdp(program(link, mode), link.index(), kernel)) {
+    private void createLink(NetworkLink link, XdpMode mode) {
+        Xdp.Mode kernelMode = mode == XdpMode.NATIVE ? Xdp.Mode.NATIVE : Xdp.Mode.GENERIC;
+        try (BpfLink attached = BpfLink.xdp(program(link, mode), link.index(), kernelMode)) {
             attached.pin(pin(link.name()));
         }
     }

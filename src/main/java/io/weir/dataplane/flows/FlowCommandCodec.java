@@ -32,7 +32,7 @@ public final class FlowCommandCodec {
 
     private final Jiffies jiffies;
     private final Supplier<Map<Integer, String>> proxyNames;
-    private Map<Integer, String> knownNames = Map.of();
+    private Map<Integer, String> cachedNames = Map.of();
     private Map<String, Integer> proxyNumbers = Map.of();
 
     /** @param proxyNames supplies a map from proxy number to name. The map is cached, so it must be immutable */
@@ -41,7 +41,7 @@ public final class FlowCommandCodec {
         this.proxyNames = proxyNames;
     }
 
-    public static void writeEnds(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
+    public static void writeEndpoints(byte[] command, Flow.Peer client, Flow.Peer vip, Flow.Peer target, int protocol) {
         writeKey(command, client, vip, protocol);
         writeAddress(command, FlowOrder.TARGET, target.address());
         FlowOrder.TARGET_PORT.set(command, target.port());
@@ -65,14 +65,14 @@ public final class FlowCommandCodec {
         }
     }
 
-    void write(byte[] command, int work, int owner, FlowRecord flow, SourceTable sources) {
+    void write(byte[] command, int operation, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
-        writeEnds(command, flow.client(), flow.vip(), target, flow.protocol().number());
-        FlowOrder.AGE.set(command, ticks(flow.ageMillis()));
-        FlowOrder.IDLE.set(command, ticks(flow.idleMillis()));
+        writeEndpoints(command, flow.client(), flow.vip(), target, flow.protocol().number());
+        FlowOrder.AGE.set(command, toJiffies(flow.ageMillis()));
+        FlowOrder.IDLE.set(command, toJiffies(flow.idleMillis()));
         FlowOrder.OWNER.setByte(command, owner);
         Abi.writeProxy(command, proxyNumber(flow.proxy()));
-        FlowOrder.WORK.setByte(command, work);
+        FlowOrder.WORK.setByte(command, operation);
         FlowOrder.FLAGS.setByte(command, flow.closeFlags().bits());
         if (flow.splice().isPresent()) {
             Flow.Splice splice = flow.splice().get();
@@ -100,20 +100,20 @@ public final class FlowCommandCodec {
 
     private int proxyNumber(String proxy) {
         Map<Integer, String> latest = proxyNames.get();
-        if (latest != knownNames) {
-            knownNames = latest;
+        if (latest != cachedNames) {
+            cachedNames = latest;
             proxyNumbers = new HashMap<>();
             latest.forEach((number, name) -> proxyNumbers.put(name, number));
         }
         return proxyNumbers.getOrDefault(proxy, UNKNOWN_PROXY);
     }
 
-    private long ticks(long millis) {
+    private long toJiffies(long millis) {
         return millis == 0 ? 0 : Math.min(jiffies.ofMillis(millis), MAX_AGE_JIFFIES);
     }
 
     /** @param now the current time, in jiffies */
-    FlowRecord flow(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
+    FlowRecord decode(StoredFlow stored, long now, IntFunction<IpAddress> sources) {
         Flow.Peer target = stored.target();
         return new FlowRecord(
                 Protocol.ofNumber(stored.protocol()),
@@ -126,6 +126,6 @@ public final class FlowCommandCodec {
                 stored.splice(),
                 stored.source(sources),
                 Tunnel.directReturn(stored.getByte(FlowAbi.Flow.MODE), stored.tunnel()),
-                CloseFlags.among(stored.getByte(FlowAbi.Flow.FLAGS)));
+                CloseFlags.masked(stored.getByte(FlowAbi.Flow.FLAGS)));
     }
 }

@@ -30,7 +30,7 @@ public final class FlowCommands implements AutoCloseable {
 
     /** @param objects the loaded programs, which must outlive this object */
     public FlowCommands(BpfObjects objects) {
-        this.program = objects.program(BpfObjects.ORDER);
+        this.program = objects.program(BpfObjects.FLOW_COMMANDS);
         this.state = objects.map(MapShape.SHADOW_STATE);
         this.commands = objects.map(MapShape.FLOW_ORDERS).map();
     }
@@ -38,19 +38,19 @@ public final class FlowCommands implements AutoCloseable {
     /**
      * Starts a batch of commands, for use by one thread.
      *
-     * @param fill writes the command for one item into a zeroed array, just before the command is sent
+     * @param encoder writes the command for one item into a zeroed array, just before the command is sent
      * @param results receives each item with its {@code enum order_result}
      */
-    public <T> Batch<T> batch(BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
-        return new Batch<>(fill, (item, answer) -> results.accept(item, answer[FlowOrder.RESULT.offset()]));
+    public <T> Batch<T> batch(BiConsumer<T, byte[]> encoder, ObjIntConsumer<T> results) {
+        return new Batch<>(encoder, (item, response) -> results.accept(item, response[FlowOrder.RESULT.offset()]));
     }
 
-    public <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill) {
-        runAll(items, fill, (_, _) -> {});
+    public <T> void runAll(List<T> items, BiConsumer<T, byte[]> encoder) {
+        runAll(items, encoder, (_, _) -> {});
     }
 
-    <T> void runAll(List<T> items, BiConsumer<T, byte[]> fill, ObjIntConsumer<T> results) {
-        Batch<T> batch = batch(fill, results);
+    <T> void runAll(List<T> items, BiConsumer<T, byte[]> encoder, ObjIntConsumer<T> results) {
+        Batch<T> batch = batch(encoder, results);
         items.forEach(batch::add);
         batch.run();
     }
@@ -59,10 +59,10 @@ public final class FlowCommands implements AutoCloseable {
      * Asks the BPF program to delete the flows. Deleting them from Java could race with a packet and count the same
      * close twice.
      */
-    public void end(List<Flow> flows) {
+    public void delete(List<Flow> flows) {
         runAll(flows, (flow, command) -> {
             int protocol = flow.protocol().number();
-            FlowCommandCodec.writeEnds(command, flow.client(), flow.vip(), flow.target(), protocol);
+            FlowCommandCodec.writeEndpoints(command, flow.client(), flow.vip(), flow.target(), protocol);
             FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_END);
         });
     }
@@ -79,8 +79,8 @@ public final class FlowCommands implements AutoCloseable {
                             command, key.client(), key.vip(), key.protocol().number());
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_READ);
                 },
-                (_, answer) -> {
-                    if (record.loadAnswer(answer)) {
+                (_, response) -> {
+                    if (record.loadResponse(response)) {
                         visitor.accept(record);
                     }
                 });
@@ -107,14 +107,14 @@ public final class FlowCommands implements AutoCloseable {
     }
 
     public final class Batch<T> {
-        private final BiConsumer<T, byte[]> fill;
-        private final BiConsumer<T, byte[]> answers;
+        private final BiConsumer<T, byte[]> encoder;
+        private final BiConsumer<T, byte[]> responses;
         private final List<T> items = new ArrayList<>();
-        private byte[] all = new byte[0];
+        private byte[] buffer = new byte[0];
 
-        private Batch(BiConsumer<T, byte[]> fill, BiConsumer<T, byte[]> answers) {
-            this.fill = fill;
-            this.answers = answers;
+        private Batch(BiConsumer<T, byte[]> encoder, BiConsumer<T, byte[]> responses) {
+            this.encoder = encoder;
+            this.responses = responses;
         }
 
         public void add(T item) {
@@ -130,20 +130,20 @@ public final class FlowCommands implements AutoCloseable {
             }
             int stride = commands.stride();
             int count = items.size();
-            if (all.length < count * stride) {
-                all = new byte[count * stride];
+            if (buffer.length < count * stride) {
+                buffer = new byte[count * stride];
             }
             byte[] zeros = new byte[stride];
             byte[] command = new byte[stride];
             for (int i = 0; i < count; i++) {
                 System.arraycopy(zeros, 0, command, 0, stride); // Arrays.fill is slow without the C2 JIT
-                fill.accept(items.get(i), command);
-                System.arraycopy(command, 0, all, i * stride, stride);
+                encoder.accept(items.get(i), command);
+                System.arraycopy(command, 0, buffer, i * stride, stride);
             }
-            FlowCommands.this.run(all, count);
+            FlowCommands.this.run(buffer, count);
             for (int i = 0; i < count; i++) {
-                System.arraycopy(all, i * stride, command, 0, stride);
-                answers.accept(items.get(i), command);
+                System.arraycopy(buffer, i * stride, command, 0, stride);
+                responses.accept(items.get(i), command);
             }
             items.clear();
         }

@@ -49,8 +49,8 @@ public final class FlowEvents implements EventSource {
     }
 
     @Override
-    public void endWaiting() {
-        poll.end();
+    public void cancelAwait() {
+        poll.cancel();
     }
 
     private RawEvent event(MemorySegment record) {

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 public final class FlowLookup {
 
     private final BpfMap table;
-    private final FlowBuckets places;
+    private final FlowBuckets buckets;
     private final MemorySegment key;
     private final MemorySegment bucket;
     private final StoredFlow record = new StoredFlow();
@@ -30,26 +30,26 @@ public final class FlowLookup {
         this.table = maps.map(MapShape.FLOWS);
         this.key = arena.allocate(ValueLayout.JAVA_INT);
         this.bucket = FlowAbi.FlowBucket.LAYOUT.allocate(arena);
-        MemorySegment settings = maps.map(MapShape.SETTINGS).element(arena);
-        this.places =
+        MemorySegment settings = maps.map(MapShape.SETTINGS).firstValue(arena);
+        this.buckets =
                 new FlowBuckets(NodeAbi.Settings.BUCKETS.getInt(settings), NodeAbi.Settings.TABLE_KEY.get(settings));
     }
 
     /** Looks up a flow. The next call overwrites the returned record. */
-    public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> wanted) {
+    public Optional<StoredFlow> find(Flow.Peer client, Flow.Peer vip, Protocol protocol, Predicate<StoredFlow> filter) {
         // Compare the client port first, because that rules out most records without allocating an object.
-        Predicate<StoredFlow> isOther = stored -> stored.clientPort() != client.port()
+        Predicate<StoredFlow> isMismatch = stored -> stored.clientPort() != client.port()
                 || stored.protocol() != protocol.number()
                 || !stored.client().equals(client)
                 || !stored.vip().equals(vip)
-                || !wanted.test(stored);
-        int first = places.bucket(client, protocol.number());
-        for (int next = 0; next < Sizes.NEIGHBOURS; next++) {
-            key.set(ValueLayout.JAVA_INT, 0, first ^ next);
+                || !filter.test(stored);
+        int homeBucket = buckets.bucket(client, protocol.number());
+        for (int probe = 0; probe < Sizes.BUCKETS_TRIED; probe++) {
+            key.set(ValueLayout.JAVA_INT, 0, homeBucket ^ probe);
             if (!table.lookup(key, bucket)) {
                 break;
             }
-            if (!record.each(key, bucket, isOther)) {
+            if (!record.forEach(key, bucket, isMismatch)) {
                 return Optional.of(record);
             }
             if (FlowAbi.FlowBucket.OVERFLOWED.get(bucket) == 0) {

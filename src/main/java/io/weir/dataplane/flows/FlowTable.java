@@ -39,17 +39,17 @@ public final class FlowTable {
     private final BpfMaps maps;
     private final Jiffies jiffies;
     private final boolean countsTraffic;
-    private final Optional<BpfMap> marks;
+    private final Optional<BpfMap> routeMarks;
 
     /**
      * @param settings says whether per-flow counters are enabled. Reading the counters costs one more lookup per flow
-     * @param marks the map {@code route_marks}; empty until the first SNI route is added
+     * @param routeMarks the map {@code route_marks}; empty until the first SNI route is added
      */
-    public FlowTable(BpfMaps maps, SettingsTable settings, Optional<BpfMap> marks) {
+    public FlowTable(BpfMaps maps, SettingsTable settings, Optional<BpfMap> routeMarks) {
         this.maps = maps;
         this.jiffies = settings.jiffies();
         this.countsTraffic = settings.parameters().totals();
-        this.marks = marks;
+        this.routeMarks = routeMarks;
     }
 
     /** @param visitor returns false to stop */
@@ -61,11 +61,11 @@ public final class FlowTable {
         }
     }
 
-    public void walk(Predicate<Cursor> wanted, Consumer<TrackedFlow> visitor) {
+    public void walk(Predicate<Cursor> filter, Consumer<TrackedFlow> visitor) {
         try (Reader reader = new Reader()) {
             walkRecords(maps.map(MapShape.FLOWS), stored -> {
                 if (stored.state().isConfirmed()
-                        && wanted.test(
+                        && filter.test(
                                 new Cursor(stored.client(), stored.vip(), Protocol.ofNumber(stored.protocol())))) {
                     visitor.accept(reader.read(stored));
                 }
@@ -78,7 +78,7 @@ public final class FlowTable {
     public static void walkRecords(BpfMap table, Predicate<StoredFlow> visitor) {
         StoredFlow record = new StoredFlow();
         try (MapSlices slices = slices(table)) {
-            slices.walk((key, bucket) -> record.each(key, bucket, visitor));
+            slices.walk((key, bucket) -> record.forEach(key, bucket, visitor));
         }
     }
 
@@ -90,7 +90,7 @@ public final class FlowTable {
             FlowState state = stored.state();
             if (stored.isOpen() || (state != FlowState.SILENT && state != FlowState.REPLACED)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
-                oldest.merge(stored.proxy(), age, (one, other) -> one.compareTo(other) > 0 ? one : other);
+                oldest.merge(stored.proxy(), age, (a, b) -> a.compareTo(b) > 0 ? a : b);
             }
             return true;
         });
@@ -123,10 +123,10 @@ public final class FlowTable {
     }
 
     /** Returns the flows in the order of {@code cursors}. */
-    public List<TrackedFlow> find(List<Cursor> positions, FlowCommands commands) {
+    public List<TrackedFlow> find(List<Cursor> cursors, FlowCommands commands) {
         List<TrackedFlow> found = new ArrayList<>();
         try (Reader reader = new Reader()) {
-            commands.read(positions, stored -> found.add(reader.read(stored)));
+            commands.read(cursors, stored -> found.add(reader.read(stored)));
         }
         return found;
     }
@@ -137,7 +137,7 @@ public final class FlowTable {
         private final Optional<FlowTotals> totals =
                 countsTraffic ? Optional.of(new FlowTotals(maps.map(MapShape.TOTALS), arena)) : Optional.empty();
         private final Optional<RouteMarks> routes =
-                marks.map(map -> new RouteMarks(map, maps.map(MapShape.SNI_ROUTES), arena));
+                routeMarks.map(map -> new RouteMarks(map, maps.map(MapShape.SNI_ROUTES), arena));
         private final long now = new Counters(maps).jiffies();
         private final IntFunction<IpAddress> sources = SourceTable.reader(maps);
 

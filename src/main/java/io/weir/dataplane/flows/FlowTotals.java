@@ -16,13 +16,13 @@ public final class FlowTotals {
 
     private final BpfMap totals;
     private final MemorySegment key;
-    private final MemorySegment counted;
+    private final MemorySegment value;
 
     /** @param arena holds the buffers, and must outlive this object */
     public FlowTotals(BpfMap totals, Arena arena) {
         this.totals = totals;
         this.key = arena.allocate(ValueLayout.JAVA_INT);
-        this.counted = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
+        this.value = FlowAbi.FlowTotals.LAYOUT.allocate(arena);
     }
 
     public Optional<Flow.Totals> of(StoredFlow flow) {
@@ -36,12 +36,12 @@ public final class FlowTotals {
      * @param recent the counters from the flow record
      */
     public Optional<Flow.Totals> of(StoredFlow flow, long recent) {
-        key.set(ValueLayout.JAVA_INT, 0, flow.place());
-        if (!totals.lookup(key, counted)) {
+        key.set(ValueLayout.JAVA_INT, 0, flow.index());
+        if (!totals.lookup(key, value)) {
             if (recent == 0) {
                 return Optional.empty();
             }
-            counted.fill((byte) 0);
+            value.fill((byte) 0);
         }
         return Optional.of(new Flow.Totals(
                 packets(recent, FlowAbi.DIRECTION_FORWARD),
@@ -51,11 +51,11 @@ public final class FlowTotals {
     }
 
     private long packets(long recent, int direction) {
-        return FlowAbi.FlowTotals.PACKETS.get(counted, direction) + (half(recent, direction) >>> RECENT_BYTES_BITS);
+        return FlowAbi.FlowTotals.PACKETS.get(value, direction) + (half(recent, direction) >>> RECENT_BYTES_BITS);
     }
 
     private long bytes(long recent, int direction) {
-        return FlowAbi.FlowTotals.BYTES.get(counted, direction) + half(recent, direction) % (1 << RECENT_BYTES_BITS);
+        return FlowAbi.FlowTotals.BYTES.get(value, direction) + half(recent, direction) % (1 << RECENT_BYTES_BITS);
     }
 
     private static long half(long recent, int direction) {

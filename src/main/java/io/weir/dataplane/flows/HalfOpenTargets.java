@@ -23,31 +23,31 @@ import java.util.function.LongSupplier;
  */
 public final class HalfOpenTargets {
 
-    private static final long FRESH_NANOS = 1_000_000_000L;
+    private static final long CACHE_TTL_NANOS = 1_000_000_000L;
 
     /** The minimum pause after a scan, as a multiple of the scan's duration. */
     private static final int PAUSE_FACTOR = 10;
 
     /** A drain waits this long for replies after the last datagram of a {@code :per-datagram} flow. */
-    private static final Duration ANSWER_TIME = Duration.ofSeconds(3);
+    private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
 
     /** If a target has not acknowledged a flow's PROXY header, a drain ignores the flow after this idle time. */
-    private static final Duration HEADER_TIME = Duration.ofSeconds(30);
+    private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(30);
 
     private final BpfMap table;
     private final Jiffies jiffies;
-    private final LongSupplier clock;
+    private final LongSupplier jiffiesClock;
     private final Counters counters;
-    private final LongSupplier nanos;
-    private Map<Place, Long> flows = Map.of();
-    private long readAt;
-    private long lastReadNanos;
+    private final LongSupplier nanoClock;
+    private Map<Place, Long> cachedCounts = Map.of();
+    private long scannedAtNanos;
+    private long scanDurationNanos;
 
-    public HalfOpenTargets(BpfMaps maps, Jiffies jiffies, LongSupplier clock, LongSupplier nanos) {
+    public HalfOpenTargets(BpfMaps maps, Jiffies jiffies, LongSupplier jiffiesClock, LongSupplier nanoClock) {
         this.jiffies = jiffies;
-        this.clock = clock;
-        this.nanos = nanos;
-        this.readAt = nanos.getAsLong() - FRESH_NANOS;
+        this.jiffiesClock = jiffiesClock;
+        this.nanoClock = nanoClock;
+        this.scannedAtNanos = nanoClock.getAsLong() - CACHE_TTL_NANOS;
         this.table = maps.map(MapShape.FLOWS);
         this.counters = new Counters(maps);
     }
@@ -56,7 +56,7 @@ public final class HalfOpenTargets {
      * Counts a target's half-open flows. Call this before counting active flows. The opposite order would miss a flow
      * that becomes active in between.
      */
-    public long on(int target) {
+    public long count(int target) {
         return counters.halfOpen(target);
     }
 
@@ -64,33 +64,33 @@ public final class HalfOpenTargets {
      * Counts the half-open flows from one proxy to a target by scanning the flow table. If it is too soon for another
      * scan, returns the target's total over all proxies instead.
      */
-    public long on(int proxy, int target) {
-        if (on(target) == 0) {
+    public long count(int proxy, int target) {
+        if (count(target) == 0) {
             return 0;
         }
-        long now = nanos.getAsLong();
-        if (now - readAt >= FRESH_NANOS) {
-            if (now - readAt < PAUSE_FACTOR * lastReadNanos) {
-                return on(target);
+        long now = nanoClock.getAsLong();
+        if (now - scannedAtNanos >= CACHE_TTL_NANOS) {
+            if (now - scannedAtNanos < PAUSE_FACTOR * scanDurationNanos) {
+                return count(target);
             }
-            flows = read();
-            readAt = nanos.getAsLong();
-            lastReadNanos = readAt - now;
+            cachedCounts = scan();
+            scannedAtNanos = nanoClock.getAsLong();
+            scanDurationNanos = scannedAtNanos - now;
         }
-        return flows.getOrDefault(new Place(proxy, target), 0L);
+        return cachedCounts.getOrDefault(new Place(proxy, target), 0L);
     }
 
-    private Map<Place, Long> read() {
-        Map<Place, Long> found = new HashMap<>();
-        long now = clock.getAsLong();
+    private Map<Place, Long> scan() {
+        Map<Place, Long> counts = new HashMap<>();
+        long now = jiffiesClock.getAsLong();
         FlowTable.walkRecords(table, stored -> {
             if (stored.state().isHalfOpen() && !isUnconfirmedDsrAdoption(stored) && !isIdle(stored, now)) {
                 int target = stored.getInt(FlowAbi.Flow.TARGET);
-                found.merge(new Place(stored.proxy(), target), 1L, Long::sum);
+                counts.merge(new Place(stored.proxy(), target), 1L, Long::sum);
             }
             return true;
         });
-        return found;
+        return counts;
     }
 
     /**
@@ -100,8 +100,8 @@ public final class HalfOpenTargets {
     private boolean isIdle(StoredFlow stored, long now) {
         long idle = Jiffies.elapsed(stored.get(FlowAbi.Flow.SEEN), now);
         boolean hasHeader = stored.hasMode(FlowAbi.MODE_PROXY_V1 | FlowAbi.MODE_PROXY_V2);
-        return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(ANSWER_TIME))
-                || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIME));
+        return (stored.state() == FlowState.PER_DATAGRAM && idle > jiffies.of(REPLY_TIMEOUT))
+                || (stored.state() == FlowState.SYN_RECEIVED && hasHeader && idle > jiffies.of(HEADER_TIMEOUT));
     }
 
     /**

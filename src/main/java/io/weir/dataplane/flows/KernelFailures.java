@@ -48,16 +48,16 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     }
 
     private FailedConnection failure(MemorySegment record) {
-        FlowEndpoints ends = new FlowEndpoints(record);
+        FlowEndpoints endpoints = new FlowEndpoints(record);
         return new FailedConnection(
-                ends.time(DiagnosisAbi.Failure.TIME),
-                ends.protocol(),
-                ends.client(),
-                ends.vip(),
-                ends.proxy().flatMap(names::proxy),
-                ends.target().filter(_ -> DiagnosisAbi.FlowEnds.INDEX.getInt(record) != 0),
+                endpoints.time(DiagnosisAbi.Failure.TIME),
+                endpoints.protocol(),
+                endpoints.client(),
+                endpoints.vip(),
+                endpoints.proxy().flatMap(names::proxy),
+                endpoints.target().filter(_ -> DiagnosisAbi.FlowEnds.INDEX.getInt(record) != 0),
                 Failure.values()[DiagnosisAbi.Failure.KIND.getInt(record)],
-                ends.reason(DiagnosisAbi.Failure.REASON),
+                endpoints.reason(DiagnosisAbi.Failure.REASON),
                 false);
     }
 
@@ -67,14 +67,14 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     }
 
     @Override
-    public List<FailedConnection> pending(Predicate<FailedConnection> wanted, int limit) {
+    public List<FailedConnection> pending(Predicate<FailedConnection> filter, int limit) {
         List<FailedConnection> found = new ArrayList<>();
         long now = new Counters(maps).jiffies();
         FlowTable.walkRecords(maps.map(MapShape.FLOWS), stored -> {
-            if (isWaiting(stored)) {
+            if (isHandshakePending(stored)) {
                 Duration age = jiffies.since(stored.get(FlowAbi.Flow.CREATED), now);
                 FailedConnection connection = pending(stored, age);
-                if (age.compareTo(PENDING_AFTER) > 0 && wanted.test(connection)) {
+                if (age.compareTo(PENDING_AFTER) > 0 && filter.test(connection)) {
                     found.add(connection);
                 }
             }
@@ -84,7 +84,7 @@ public final class KernelFailures implements FailureSource, AutoCloseable {
     }
 
     /** Whether this flow's timeout would count as a failed handshake. Must match has_failed() in weir_expire.bpf.c. */
-    private static boolean isWaiting(StoredFlow stored) {
+    private static boolean isHandshakePending(StoredFlow stored) {
         return (stored.state() == FlowState.SYN_SENT || stored.state() == FlowState.SYN_RECEIVED)
                 && ((stored.get(FlowAbi.Flow.ANSWERED) & FlowAbi.ANSWERED_UNPROVEN) == 0
                         || stored.hasMode(FlowAbi.MODE_DSR));

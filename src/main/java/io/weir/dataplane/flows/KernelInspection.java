@@ -18,7 +18,7 @@ import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
-import io.weir.stats.diagnosis.Question;
+import io.weir.stats.diagnosis.ExplainQuery;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Locale;
@@ -31,7 +31,7 @@ import java.util.stream.IntStream;
 /** Runs the program {@code weir_explain} of {@code bpf/explain.h}, and starts traces. */
 public final class KernelInspection implements Inspection, AutoCloseable {
 
-    private static final int LOOPBACK = 1;
+    private static final int LOOPBACK_IFINDEX = 1;
 
     private final BpfObjects objects;
     private final FlowCommands commands;
@@ -48,87 +48,87 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     }
 
     @Override
-    public synchronized Prediction predict(Question question, int interfaceIndex) {
+    public synchronized Prediction predict(ExplainQuery query, int interfaceIndex) {
         return KernelErrors.translate(() -> {
-            BpfMap questions = objects.map(MapShape.QUESTIONS);
-            questions.put(0, encode(question, interfaceIndex));
+            BpfMap queries = objects.map(MapShape.QUESTIONS);
+            queries.put(0, encode(query, interfaceIndex));
             objects.program(BpfObjects.EXPLAIN).run();
-            return prediction(question, questions.get(0));
+            return prediction(query, queries.get(0));
         });
     }
 
     /** A missing client port becomes 0, which matches no existing connection. */
-    private static MemorySegment encode(Question question, int interfaceIndex) {
+    private static MemorySegment encode(ExplainQuery query, int interfaceIndex) {
         MemorySegment struct = DiagnosisAbi.Question.LAYOUT.allocate();
-        Addresses.write(struct, FlowEnds.CLIENT, FlowEnds.FAMILY, question.client());
-        Addresses.write(struct, FlowEnds.VIP, question.vip().address());
-        FlowEnds.CLIENT_PORT.set(struct, question.clientPort().orElse(0));
-        FlowEnds.VIP_PORT.set(struct, question.vip().port());
-        FlowEnds.PROTOCOL.set(struct, question.protocol().number());
+        Addresses.write(struct, FlowEnds.CLIENT, FlowEnds.FAMILY, query.client());
+        Addresses.write(struct, FlowEnds.VIP, query.vip().address());
+        FlowEnds.CLIENT_PORT.set(struct, query.clientPort().orElse(0));
+        FlowEnds.VIP_PORT.set(struct, query.vip().port());
+        FlowEnds.PROTOCOL.set(struct, query.protocol().number());
         FlowEnds.PROXY.set(struct, DiagnosisAbi.NO_PROXY);
         DiagnosisAbi.Question.INTERFACE.set(struct, interfaceIndex);
-        int text = HelloAbi.SniKey.NAME.offset();
-        question.serverName().ifPresent(name -> struct.setString(DiagnosisAbi.Question.NAME.offset() + text, name));
-        question.wildcard().ifPresent(name -> struct.setString(DiagnosisAbi.Question.WILDCARD.offset() + text, name));
+        int nameOffset = HelloAbi.SniKey.NAME.offset();
+        query.serverName().ifPresent(name -> struct.setString(DiagnosisAbi.Question.NAME.offset() + nameOffset, name));
+        query.wildcard().ifPresent(name -> struct.setString(DiagnosisAbi.Question.WILDCARD.offset() + nameOffset, name));
         return struct;
     }
 
-    private Prediction prediction(Question question, MemorySegment answer) {
-        FlowEndpoints ends = new FlowEndpoints(answer);
+    private Prediction prediction(ExplainQuery query, MemorySegment result) {
+        FlowEndpoints endpoints = new FlowEndpoints(result);
         IpAddress.Family family =
-                ends.target().orElseGet(ends::client).address().family();
+                endpoints.target().orElseGet(endpoints::client).address().family();
         Flow.Peer source =
-                Addresses.peer(answer, DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
+                Addresses.peer(result, DiagnosisAbi.Question.SOURCE, DiagnosisAbi.Question.SOURCE_PORT, family);
         return new Prediction(
-                ends.proxy(),
-                ends.target(),
-                ends.reason(DiagnosisAbi.Question.REASON),
-                switch (DiagnosisAbi.Question.NAMED.getInt(answer)) {
+                endpoints.proxy(),
+                endpoints.target(),
+                endpoints.reason(DiagnosisAbi.Question.REASON),
+                switch (DiagnosisAbi.Question.NAMED.getInt(result)) {
                     case 0 -> Optional.empty();
-                    case 1 -> question.serverName();
-                    default -> question.wildcard();
+                    case 1 -> query.serverName();
+                    default -> query.wildcard();
                 },
-                Prediction.Choice.values()[DiagnosisAbi.Question.CHOICE.getInt(answer)],
-                question.clientPort().isPresent() ? Map.of() : slots(answer),
+                Prediction.Choice.values()[DiagnosisAbi.Question.CHOICE.getInt(result)],
+                query.clientPort().isPresent() ? Map.of() : slotCounts(result),
                 source.address().isUnspecified() ? Optional.empty() : Optional.of(source),
-                nextHop(answer),
-                record(answer));
+                nextHop(result),
+                existingFlow(result));
     }
 
-    private static Optional<Prediction.Hop> nextHop(MemorySegment answer) {
-        int index = DiagnosisAbi.Question.HOP_INTERFACE.getInt(answer);
-        IpAddress hop = Addresses.read(answer, DiagnosisAbi.Question.NEXT_HOP, DiagnosisAbi.Question.NEXT_HOP_FAMILY);
+    private static Optional<Prediction.Hop> nextHop(MemorySegment result) {
+        int index = DiagnosisAbi.Question.HOP_INTERFACE.getInt(result);
+        IpAddress hop = Addresses.read(result, DiagnosisAbi.Question.NEXT_HOP, DiagnosisAbi.Question.NEXT_HOP_FAMILY);
         return index == 0 ? Optional.empty() : Optional.of(new Prediction.Hop(hop, KernelTrace.interfaceName(index)));
     }
 
-    private Map<Integer, Integer> slots(MemorySegment answer) {
-        int offset = DiagnosisAbi.Question.GROUP_OFFSET.getInt(answer);
+    private Map<Integer, Integer> slotCounts(MemorySegment result) {
+        int offset = DiagnosisAbi.Question.GROUP_OFFSET.getInt(result);
         Map<Integer, Integer> counts = new HashMap<>();
         try (MappedArray slots = objects.map(MapShape.SLOTS).map()) {
-            IntStream.range(offset, offset + DiagnosisAbi.Question.GROUP_SIZE.getInt(answer))
+            IntStream.range(offset, offset + DiagnosisAbi.Question.GROUP_SIZE.getInt(result))
                     .forEach(slot -> counts.merge(slots.readShort(slot) & 0xffff, 1, Integer::sum));
         }
         return counts;
     }
 
-    private Optional<Prediction.Recorded> record(MemorySegment answer) {
-        FlowState state = FlowState.of(DiagnosisAbi.Question.STATE.getInt(answer));
+    private Optional<Prediction.FlowEntry> existingFlow(MemorySegment result) {
+        FlowState state = FlowState.of(DiagnosisAbi.Question.STATE.getInt(result));
         if (state == FlowState.NONE) {
             return Optional.empty();
         }
-        int owner = DiagnosisAbi.Question.OWNER.getInt(answer);
-        boolean isClosed = DiagnosisAbi.Question.IS_OVER.getInt(answer) != 0;
-        return Optional.of(new Prediction.Recorded(
-                isClosed ? Prediction.Recorded.CLOSED : state.name().toLowerCase(Locale.ROOT),
-                jiffies.duration(DiagnosisAbi.Question.AGE.get(answer)),
-                jiffies.duration(DiagnosisAbi.Question.IDLE.get(answer)),
-                owner == 0 ? Optional.empty() : ShadowOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));
+        int owner = DiagnosisAbi.Question.OWNER.getInt(result);
+        boolean isClosed = DiagnosisAbi.Question.IS_OVER.getInt(result) != 0;
+        return Optional.of(new Prediction.FlowEntry(
+                isClosed ? Prediction.FlowEntry.CLOSED : state.name().toLowerCase(Locale.ROOT),
+                jiffies.duration(DiagnosisAbi.Question.AGE.get(result)),
+                jiffies.duration(DiagnosisAbi.Question.IDLE.get(result)),
+                owner == 0 ? Optional.empty() : ReplicaOwners.name(objects.map(MapShape.SHADOW_OWNERS), owner)));
     }
 
     @Override
     public OptionalInt interfaceTo(IpAddress address) {
         try (RoutingTable routes = new RoutingTable()) {
-            return routes.isOwn(address.bytes()) ? OptionalInt.of(LOOPBACK) : routes.interfaceTo(address.bytes());
+            return routes.isLocal(address.bytes()) ? OptionalInt.of(LOOPBACK_IFINDEX) : routes.interfaceTo(address.bytes());
         }
     }
 

@@ -42,7 +42,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
                 .ifPresentOrElse(
                         entry -> visitor.accept(entry, jiffies.since(Persistence.CHANGED.get(value), now)),
                         () -> expired.add(key(key))));
-        each(expired, key -> key, (key, struct, value) -> {
+        forEach(expired, key -> key, (key, struct, value) -> {
             if (map.lookup(struct, value) && entry(key, value, now).isEmpty()) {
                 map.delete(struct);
             }
@@ -52,12 +52,12 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     @Override
     public void merge(List<PersistenceEntry> received) {
         long now = clock.getAsLong();
-        each(received, PersistenceEntry::key, (other, struct, value) -> {
-            Optional<PersistenceEntry> own =
-                    map.lookup(struct, value) ? entry(other.key(), value, now) : Optional.empty();
-            PersistenceEntry merged = own.map(known -> known.merged(other)).orElse(other);
-            if (!own.equals(Optional.of(merged))) {
-                long changed = own.isPresent() ? Persistence.CHANGED.get(value) : now - BACKDATE_JIFFIES;
+        forEach(received, PersistenceEntry::key, (remote, struct, value) -> {
+            Optional<PersistenceEntry> local =
+                    map.lookup(struct, value) ? entry(remote.key(), value, now) : Optional.empty();
+            PersistenceEntry merged = local.map(known -> known.merged(remote)).orElse(remote);
+            if (!local.equals(Optional.of(merged))) {
+                long changed = local.isPresent() ? Persistence.CHANGED.get(value) : now - BACKDATE_JIFFIES;
                 put(struct, value, merged, now, changed);
             }
         });
@@ -66,17 +66,17 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     @Override
     public void clear(List<PersistenceEntry> cleared) {
         long now = clock.getAsLong();
-        each(cleared, PersistenceEntry::key, (old, struct, value) -> {
-            PersistenceEntry empty = new PersistenceEntry(old.key(), Optional.empty(), Duration.ZERO, old.left());
+        forEach(cleared, PersistenceEntry::key, (old, struct, value) -> {
+            PersistenceEntry empty = new PersistenceEntry(old.key(), Optional.empty(), Duration.ZERO, old.ttl());
             put(struct, value, empty, now, now);
         });
     }
 
-    private interface Access<T> {
-        void at(T item, MemorySegment struct, MemorySegment value);
+    private interface EntryAction<T> {
+        void apply(T item, MemorySegment struct, MemorySegment value);
     }
 
-    private static <T> void each(List<T> items, Function<T, Key> keyOf, Access<T> access) {
+    private static <T> void forEach(List<T> items, Function<T, Key> keyOf, EntryAction<T> action) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment struct = PersistenceKey.LAYOUT.allocate(arena);
             MemorySegment value = Persistence.LAYOUT.allocate(arena);
@@ -86,7 +86,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
                 Addresses.write(struct.fill((byte) 0), PersistenceKey.CLIENT, PersistenceKey.FAMILY, client.address());
                 PersistenceKey.GROUP.set(struct, key.group());
                 PersistenceKey.PREFIX.set(struct, client.prefixLength());
-                access.at(item, struct, value);
+                action.apply(item, struct, value);
             }
         }
     }
@@ -98,7 +98,7 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
             Persistence.PORT.set(value, server.port());
         });
         Persistence.SINCE.set(value, now - jiffies.of(entry.age()));
-        Persistence.EXPIRES.set(value, now + jiffies.of(entry.left()));
+        Persistence.EXPIRES.set(value, now + jiffies.of(entry.ttl()));
         Persistence.CHANGED.set(value, changed);
         try {
             map.update(key, value);
@@ -115,10 +115,10 @@ public record KernelPersistence(BpfMap map, Jiffies jiffies, LongSupplier clock)
     }
 
     private Optional<PersistenceEntry> entry(Key key, MemorySegment value, long now) {
-        Duration left = jiffies.since(now, Persistence.EXPIRES.get(value));
+        Duration ttl = jiffies.since(now, Persistence.EXPIRES.get(value));
         Optional<Endpoint> server = Addresses.find(value, Persistence.ADDRESS, Persistence.FAMILY)
                 .map(address -> new Endpoint(address, Optional.empty(), Persistence.PORT.getInt(value)));
         Duration age = jiffies.since(Persistence.SINCE.get(value), now);
-        return left.isZero() ? Optional.empty() : Optional.of(new PersistenceEntry(key, server, age, left));
+        return ttl.isZero() ? Optional.empty() : Optional.of(new PersistenceEntry(key, server, age, ttl));
     }
 }

@@ -64,7 +64,7 @@ final class KernelTrace implements Inspection.Trace {
         maps.map(MapShape.BUDGETS).put(DiagnosisAbi.BUDGET_TRACE, MemorySegment.ofArray(new long[1]));
         this.omittedBefore = counters.omitted(DiagnosisAbi.BUDGET_TRACE);
         write(filter, maps.map(MapShape.TRACE_FILTERS));
-        renew();
+        renewLease();
     }
 
     private static void write(Inspection.Filter filter, BpfMap filters) {
@@ -84,7 +84,7 @@ final class KernelTrace implements Inspection.Trace {
         filters.put(0, struct);
     }
 
-    private void renew() {
+    private void renewLease() {
         settings.traceUntil((clock.getAsLong() + settings.jiffies().of(LEASE)) | 1);
     }
 
@@ -95,7 +95,7 @@ final class KernelTrace implements Inspection.Trace {
     @Override
     public synchronized List<TracedPacket> read() {
         requireOpen();
-        renew();
+        renewLease();
         List<TracedPacket> packets = new ArrayList<>();
         ring.consume(record -> packets.add(packet(record)), Integer.MAX_VALUE);
         return packets;
@@ -108,17 +108,17 @@ final class KernelTrace implements Inspection.Trace {
     }
 
     private TracedPacket packet(MemorySegment record) {
-        FlowEndpoints ends = new FlowEndpoints(record);
+        FlowEndpoints endpoints = new FlowEndpoints(record);
         int verdict = Trace.VERDICT.getInt(record);
-        Optional<Reason> reason = ends.reason(Trace.REASON);
+        Optional<Reason> reason = endpoints.reason(Trace.REASON);
         int hook = Trace.HOOK.getInt(record);
         return new TracedPacket(
-                ends.time(Trace.TIME),
+                endpoints.time(Trace.TIME),
                 HOOKS.getOrDefault(hook, ""),
                 interfaces.computeIfAbsent(Trace.INTERFACE.getInt(record), KernelTrace::interfaceName),
-                ends.proxy().flatMap(names::proxy),
-                ends.client(),
-                ends.target(),
+                endpoints.proxy().flatMap(names::proxy),
+                endpoints.client(),
+                endpoints.target(),
                 verdict(reason.orElse(Reason.NONE), verdict, hook).text(),
                 reason.map(Reason::text),
                 frame(record, Trace.IN, Trace.LENGTH_IN),
@@ -129,9 +129,9 @@ final class KernelTrace implements Inspection.Trace {
 
     private static Verdict verdict(Reason reason, int action, int hook) {
         boolean isSent = action == DiagnosisAbi.TRACE_SENT;
-        Verdict counted = reason.verdict();
-        if (counted != Verdict.FORWARDED && (counted != Verdict.PASSED_REWRITTEN || !isSent)) {
-            return counted;
+        Verdict byReason = reason.verdict();
+        if (byReason != Verdict.FORWARDED && (byReason != Verdict.PASSED_REWRITTEN || !isSent)) {
+            return byReason;
         }
         if (action == DiagnosisAbi.TRACE_DROPPED) {
             return Verdict.DROPPED;

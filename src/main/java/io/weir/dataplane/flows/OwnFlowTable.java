@@ -28,13 +28,13 @@ import java.util.function.Predicate;
 /** Reads this node's flows for replication to peers. Not thread-safe. */
 public final class OwnFlowTable implements OwnFlows {
 
-    private static final Path BOOT = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final Path BOOT_ID_FILE = Path.of("/proc/sys/kernel/random/boot_id");
 
     private final BpfMaps maps;
     private final FlowCommandCodec codec;
     private final Counters counters;
     private final FlowCommands commands;
-    private final long table;
+    private final long tableId;
 
     public OwnFlowTable(BpfMaps maps, FlowCommandCodec codec, FlowCommands commands) {
         this.commands = commands;
@@ -43,12 +43,12 @@ public final class OwnFlowTable implements OwnFlows {
         this.counters = new Counters(maps);
         // The table id must survive a resize, because peers treat a new id as the loss of all flows. So derive it from
         // the target map, which a resize keeps.
-        this.table = boot() ^ maps.map(MapShape.TARGETS).info().id();
+        this.tableId = bootId() ^ maps.map(MapShape.TARGETS).info().id();
     }
 
     @Override
-    public Walk walk() {
-        return new Slices();
+    public Scan scan() {
+        return new SlicedScan();
     }
 
     @Override
@@ -57,7 +57,7 @@ public final class OwnFlowTable implements OwnFlows {
             try (Arena arena = Arena.ofConfined()) {
                 return new FlowLookup(maps, arena)
                         .find(flow.client(), flow.vip(), flow.protocol(), OwnFlowTable::isSentToPeers)
-                        .map(stored -> codec.flow(stored, counters.jiffies(), SourceTable.reader(maps)))
+                        .map(stored -> codec.decode(stored, counters.jiffies(), SourceTable.reader(maps)))
                         .filter(FlowRecord::isReplicated);
             }
         });
@@ -67,7 +67,7 @@ public final class OwnFlowTable implements OwnFlows {
     public void probeIdle() {
         KernelErrors.run(() -> commands.runAll(
                 List.of(FlowCommandAbi.ORDER_PROBE_ALL),
-                (work, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, work)));
+                (operation, command) -> FlowCommandAbi.FlowOrder.WORK.set(command, operation)));
     }
 
     @Override
@@ -76,21 +76,21 @@ public final class OwnFlowTable implements OwnFlows {
     }
 
     @Override
-    public long lost() {
+    public long lostEvents() {
         return KernelErrors.translate(counters::eventsLost);
     }
 
     @Override
-    public long table() {
-        return table;
+    public long tableId() {
+        return tableId;
     }
 
-    private static long boot() {
+    private static long bootId() {
         try {
-            UUID id = UUID.fromString(Files.readString(BOOT).strip());
+            UUID id = UUID.fromString(Files.readString(BOOT_ID_FILE).strip());
             return id.getMostSignificantBits() ^ id.getLeastSignificantBits();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
@@ -103,7 +103,7 @@ public final class OwnFlowTable implements OwnFlows {
         return state.isConfirmed() && (state != FlowState.SILENT || stored.protocol() != Protocol.UDP.number());
     }
 
-    private final class Slices implements Walk {
+    private final class SlicedScan implements Scan {
         private final MapSlices slices = FlowTable.slices(maps.map(MapShape.FLOWS));
         private final StoredFlow stored = new StoredFlow();
 
@@ -117,14 +117,14 @@ public final class OwnFlowTable implements OwnFlows {
                 IntFunction<IpAddress> sources = SourceTable.reader(maps);
                 Predicate<StoredFlow> visitor = record -> {
                     if (isSentToPeers(record)) {
-                        FlowRecord flow = codec.flow(record, now, sources);
+                        FlowRecord flow = codec.decode(record, now, sources);
                         if (flow.isReplicated()) {
                             consumer.accept(flow);
                         }
                     }
                     return true;
                 };
-                slices.next((key, bucket) -> stored.each(key, bucket, visitor));
+                slices.next((key, bucket) -> stored.forEach(key, bucket, visitor));
                 return slices.hasNext();
             });
         }

@@ -25,44 +25,44 @@ public final class RouteMarks {
 
     private final BpfMap marks;
     private final Map<Long, String> names = new HashMap<>();
-    private final MemorySegment place;
+    private final MemorySegment flowIndex;
     private final MemorySegment mark;
 
     /** Takes a snapshot of the server names in {@code routes}. The arena must outlive this object. */
     RouteMarks(BpfMap marks, BpfMap routes, Arena arena) {
         this.marks = marks;
-        this.place = arena.allocate(JAVA_INT);
+        this.flowIndex = arena.allocate(JAVA_INT);
         this.mark = arena.allocate(JAVA_LONG);
         routes.forEach((key, _) -> names.put(hash(key), key.getString(HelloAbi.SniKey.NAME.offset())));
     }
 
     /** Returns a flow's SNI route. The route is unknown if it was removed, or if the flow began on another node. */
     Optional<String> of(StoredFlow flow) {
-        place.set(JAVA_INT, 0, flow.place());
+        flowIndex.set(JAVA_INT, 0, flow.index());
         return flow.splice()
-                .filter(_ -> marks.lookup(place, mark))
+                .filter(_ -> marks.lookup(flowIndex, mark))
                 .map(splice -> names.get(mark.get(JAVA_LONG, 0) ^ Integer.toUnsignedLong(splice.offset())));
     }
 
     /** Copies the flows' SNI routes from the old BPF maps to the new ones. The flows must already have been copied. */
-    public static void copy(Map<String, BpfMap> earlier, BpfObjects objects) {
-        BpfMap from = earlier.get(MapShape.ROUTE_MARKS);
+    public static void copy(Map<String, BpfMap> oldMaps, BpfObjects objects) {
+        BpfMap from = oldMaps.get(MapShape.ROUTE_MARKS);
         BpfMap to = objects.maps().get(MapShape.ROUTE_MARKS);
         if (from == null || to == null || from.info().id() == to.info().id()) {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
             FlowLookup table = new FlowLookup(objects, arena);
-            MemorySegment place = arena.allocate(JAVA_INT);
+            MemorySegment flowIndex = arena.allocate(JAVA_INT);
             MemorySegment mark = arena.allocate(JAVA_LONG);
-            FlowTable.walkRecords(Objects.requireNonNull(earlier.get(MapShape.FLOWS)), flow -> {
-                place.set(JAVA_INT, 0, flow.place());
-                if (flow.splice().isPresent() && from.lookup(place, mark) && mark.get(JAVA_LONG, 0) != 0) {
+            FlowTable.walkRecords(Objects.requireNonNull(oldMaps.get(MapShape.FLOWS)), flow -> {
+                flowIndex.set(JAVA_INT, 0, flow.index());
+                if (flow.splice().isPresent() && from.lookup(flowIndex, mark) && mark.get(JAVA_LONG, 0) != 0) {
                     // Find the flow's copy. A newer connection may have the same ports, but not the same TCP offsets.
                     Predicate<StoredFlow> isCopy = other -> other.splice().equals(flow.splice());
                     table.find(flow.client(), flow.vip(), Protocol.TCP, isCopy).ifPresent(copy -> {
-                        place.set(JAVA_INT, 0, copy.place());
-                        to.update(place, mark);
+                        flowIndex.set(JAVA_INT, 0, copy.index());
+                        to.update(flowIndex, mark);
                     });
                 }
                 return true;
@@ -73,8 +73,8 @@ public final class RouteMarks {
     static long hash(MemorySegment key) {
         Field name = HelloAbi.SniKey.NAME;
         long hash = 0;
-        for (long at = 0; at < name.count(); at += Long.BYTES) {
-            hash = FlowBuckets.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + at));
+        for (long offset = 0; offset < name.count(); offset += Long.BYTES) {
+            hash = FlowBuckets.mix(hash, key.get(JAVA_LONG_UNALIGNED, name.offset() + offset));
         }
         return hash;
     }

@@ -15,20 +15,20 @@ import java.util.stream.Stream;
 /** Builds the error message for a pin path that has no data path. The message suggests other pin paths. */
 public final class DataPathLocations {
 
-    private static final Path NAMED = Path.of("/run/netns");
-    private static final Path INITIAL = Path.of("/proc/1/ns/net");
+    private static final Path NETNS_DIRECTORY = Path.of("/run/netns");
+    private static final Path INITIAL_NETNS = Path.of("/proc/1/ns/net");
 
     private DataPathLocations() {}
 
-    public static String absence(Path pinPath) {
+    public static String missingMessage(Path pinPath) {
         try {
             boolean isRecorded = new HostRecord(pinPath).namespace().isPresent();
-            if (isRecorded && (hasOwnMounts() || !Pins.wouldLieInBpfFileSystem(pinPath))) {
+            if (isRecorded && (hasOwnMounts() || !Pins.wouldBeInBpfFileSystem(pinPath))) {
                 return "the data path under " + pinPath
                         + " is hidden here, because 'ip netns exec' hides /sys/fs/bpf: enter its"
                         + " network namespace with nsenter --net=/run/netns/NAME";
             }
-            return notFound(pinPath, HostRecord.pinned());
+            return notFound(pinPath, HostRecord.allPinPaths());
         } catch (DataplaneException unreadable) { // report the error without hints about other pin paths
             return notFound(pinPath, List.of());
         }
@@ -58,8 +58,8 @@ public final class DataPathLocations {
      * Returns the nsenter command for the network namespace with this cookie (the kernel's id for a namespace). Only
      * the initial namespace and those in /run/netns are searched.
      */
-    static Optional<String> namespace(String cookie) {
-        return Stream.concat(Stream.of(INITIAL), PinDirectory.children(NAMED).stream())
+    static Optional<String> nsenterCommand(String cookie) {
+        return Stream.concat(Stream.of(INITIAL_NETNS), PinDirectory.children(NETNS_DIRECTORY).stream())
                 .filter(path -> cookie(path).filter(cookie::equals).isPresent())
                 .findFirst()
                 .map(path -> "nsenter --net=" + path);

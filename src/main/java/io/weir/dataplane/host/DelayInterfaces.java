@@ -41,7 +41,7 @@ public enum DelayInterfaces {
 
     public int openForwarding(HostRecord record) {
         String name = name(record, number);
-        if (NetworkInterfaces.index(name).isEmpty() || !Sysctls.forwards(name)) {
+        if (NetworkInterfaces.index(name).isEmpty() || !Sysctls.isForwarding(name)) {
             record.add(List.of(new HostRecord.Entry(KIND, name, "")));
             RateLimitedVeth.remove(name);
             Sysctls.createForwarding(name, () -> RateLimitedVeth.create(name, name(record, number + 1)));

@@ -22,9 +22,9 @@ import java.util.stream.Stream;
  *
  * @param links the interfaces by index
  * @param features the XDP features of each interface's driver, by index
- * @param untagging the indices of the interfaces that strip VLAN tags in hardware
+ * @param tagStripping the indices of the interfaces that strip VLAN tags in hardware
  */
-public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> features, Set<Integer> untagging) {
+public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> features, Set<Integer> tagStripping) {
 
     private static final String BOND = "bond";
     private static final String VLAN = "vlan";
@@ -58,7 +58,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
 
     public static HostLinks read() {
         List<NetworkLink> all = NetworkLink.all();
-        return of(all, redirectSupport(all), link -> NetworkInterfaces.takesTagsOff(link.name()));
+        return of(all, redirectSupport(all), link -> NetworkInterfaces.stripsVlanTags(link.name()));
     }
 
     /** @param stripsTags whether a NIC strips VLAN tags; called only for interfaces that have VLAN devices */
@@ -72,12 +72,12 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
                 .filter(lower -> lower != 0)
                 .collect(Collectors.toSet());
         // Find the interfaces that carry a VLAN (directly, or as part of a bond or bridge) and strip its tags.
-        Set<Integer> untagging = all.stream()
+        Set<Integer> tagStripping = all.stream()
                 .filter(link -> tagged.contains(link.index()) || tagged.contains(link.master()))
                 .filter(stripsTags)
                 .map(NetworkLink::index)
                 .collect(Collectors.toSet());
-        return new HostLinks(links, features, untagging);
+        return new HostLinks(links, features, tagStripping);
     }
 
     public Optional<NetworkLink> named(String name) {
@@ -87,11 +87,11 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     /** Returns the interface's bits of {@code enum link_flag}. */
     public int flags(NetworkLink link) {
         XdpFeatures supported = features.getOrDefault(link.index(), XdpFeatures.NONE);
-        return (supported.takesFrames() ? NodeAbi.LINK_REDIRECT : 0)
-                | (supported.takesScattered() ? NodeAbi.LINK_SCATTERED : 0)
+        return (supported.acceptsRedirect() ? NodeAbi.LINK_REDIRECT : 0)
+                | (supported.acceptsMultiBuffer() ? NodeAbi.LINK_SCATTERED : 0)
                 | (isStacked(link) ? NodeAbi.LINK_STACKED : 0)
                 | (link.isStandby() ? NodeAbi.LINK_STANDBY : 0)
-                | (untagging.contains(link.index()) ? NodeAbi.LINK_UNTAGS : 0);
+                | (tagStripping.contains(link.index()) ? NodeAbi.LINK_UNTAGS : 0);
     }
 
     boolean isStacked(NetworkLink link) {
@@ -99,8 +99,8 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     }
 
     /** Returns the interfaces that are stacked on the given interface, with the uppermost last. */
-    public Set<NetworkLink> above(NetworkLink link) {
-        return link.above(links.values());
+    public Set<NetworkLink> uppers(NetworkLink link) {
+        return link.upperLinks(links.values());
     }
 
     /** Returns the indices of a bridge's ports or a bond's members. */
@@ -124,7 +124,7 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
     public Set<Long> localMacs() {
         Set<Long> localMacs = new LinkedHashSet<>();
         for (NetworkLink link : links.values()) {
-            Stream.concat(Stream.of(link), above(link).stream())
+            Stream.concat(Stream.of(link), uppers(link).stream())
                     .filter(owner -> owner.hardwareType() == NetworkInterfaces.ARPHRD_ETHER)
                     .forEach(owner -> {
                         localMacs.add(Abi.localMacKey(link.index(), owner.mac()));
@@ -147,14 +147,14 @@ public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeature
         for (NetworkLink link : links) {
             String driver = NetworkInterfaces.driver(link.name()).orElse("");
             Optional<Xdp.Mode> mode = Xdp.query(link.index()).map(Xdp.Attached::mode);
-            if (takesFrames(driver, mode.equals(Optional.of(Xdp.Mode.NATIVE)))) {
-                features.put(link.index(), XdpFeatures.TAKES_FRAMES);
+            if (acceptsRedirects(driver, mode.equals(Optional.of(Xdp.Mode.NATIVE)))) {
+                features.put(link.index(), XdpFeatures.ACCEPTS_REDIRECT);
             }
         }
         return features;
     }
 
-    static boolean takesFrames(String driver, boolean runsNative) {
+    static boolean acceptsRedirects(String driver, boolean runsNative) {
         // REDIRECT_DRIVERS omits veth. A veth accepts redirects only if its other end has XDP or GRO, and Weir cannot
         // check that.
         return driver.equals(TUN) || (runsNative && REDIRECT_DRIVERS.contains(driver));

@@ -31,18 +31,18 @@ public final class HostRecord {
 
     public static final String CLSACT = "clsact";
 
-    private static final Path DIRECTORY = OwnFiles.RUN.resolve("data-paths");
+    private static final Path DIRECTORY = OwnFiles.RUN_DIR.resolve("data-paths");
 
     /** The file size limit. It is ten times what a host with thousands of interfaces needs. */
     private static final int MAX_BYTES = 16 << 20;
 
     /** Matches a valid interface name. It excludes "/", "." and "..", because names are used in paths. */
-    static final String INTERFACE = "(?!\\.{1,2}(/|$))[^/:\\s]{1,15}";
+    static final String INTERFACE_REGEX = "(?!\\.{1,2}(/|$))[^/:\\s]{1,15}";
 
     private static final Logger LOG = LoggerFactory.getLogger(HostRecord.class);
 
     private static final LockFile HOST_LOCK =
-            new LockFile(OwnFiles.RUN.resolve("data-paths.lock"), OwnFiles.RUN.resolve("host.lock"));
+            new LockFile(OwnFiles.RUN_DIR.resolve("data-paths.lock"), OwnFiles.RUN_DIR.resolve("host.lock"));
 
     private final PinDirectory pins;
     private final LineFile file;
@@ -52,9 +52,9 @@ public final class HostRecord {
      * One change to the host, for example to a sysctl.
      *
      * @param subject the name of the changed object
-     * @param before the object's value before the change
+     * @param oldValue the object's value before the change
      */
-    public record Entry(String kind, String subject, String before) {}
+    public record Entry(String kind, String subject, String oldValue) {}
 
     public HostRecord(Path pinPath) {
         this.pins = new PinDirectory(pinPath);
@@ -69,8 +69,8 @@ public final class HostRecord {
                     .map(parts -> new Entry(parts[0], parts[1], parts[2]))
                     .filter(this::isValid)
                     .forEach(entries::add);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot read " + file.path() + ": " + failed.getMessage(), 0, failed);
+        } catch (IOException e) {
+            throw new DataplaneException("cannot read " + file.path() + ": " + e.getMessage(), 0, e);
         }
     }
 
@@ -80,8 +80,8 @@ public final class HostRecord {
             case NAMESPACE -> entry.subject().matches("[0-9]{1,20}");
             case Sysctls.KIND -> Sysctls.isValid(entry);
             case OwnedInterfaces.KIND ->
-                entry.subject().matches(INTERFACE) && entry.before().matches("[0-9]{1,9}");
-            case CLSACT -> entry.subject().matches(INTERFACE);
+                entry.subject().matches(INTERFACE_REGEX) && entry.oldValue().matches("[0-9]{1,9}");
+            case CLSACT -> entry.subject().matches(INTERFACE_REGEX);
             case DelayInterfaces.KIND -> DelayInterfaces.isValid(this, entry);
             default -> true; // an unknown kind of entry, from another Weir version; this version never acts on it
         };
@@ -95,14 +95,14 @@ public final class HostRecord {
         return pins;
     }
 
-    public void requireHere() {
-        if (namespace().filter(here()::equals).isPresent()) {
+    public void requireSameNamespace() {
+        if (namespace().filter(currentNamespace()::equals).isPresent()) {
             return;
         }
-        Optional<String> elsewhere = elsewhere();
-        if (elsewhere.isPresent()) {
+        Optional<String> hint = otherNamespaceHint();
+        if (hint.isPresent()) {
             throw new DataplaneException(
-                    "the data path under " + pins.root() + " " + elsewhere.get() + ", or set another :pin-path", 0);
+                    "the data path under " + pins.root() + " " + hint.get() + ", or set another :pin-path", 0);
         }
         // This record was written in another network namespace, where Weir is no longer attached. Discard it.
         entries.clear();
@@ -110,19 +110,19 @@ public final class HostRecord {
     }
 
     /** If the data path is attached in another network namespace, returns advice on entering that namespace. */
-    public Optional<String> elsewhere() {
+    public Optional<String> otherNamespaceHint() {
         return namespace()
-                .filter(cookie -> !cookie.equals(here()))
+                .filter(cookie -> !cookie.equals(currentNamespace()))
                 // A BPF link reports the interface index 0 if its interface was deleted.
                 .filter(_ -> pins.links().values().stream()
                         .anyMatch(pin -> BpfLink.info(pin).interfaceIndex() != 0))
                 .map(cookie -> "is attached in another network namespace: enter that namespace ("
-                        + DataPathLocations.namespace(cookie).orElse("nsenter --net") + ")");
+                        + DataPathLocations.nsenterCommand(cookie).orElse("nsenter --net") + ")");
     }
 
     /** Records the current network namespace in a file, so that other Weir instances can find this instance. */
     public void open() {
-        add(List.of(new Entry(NAMESPACE, here(), "")));
+        add(List.of(new Entry(NAMESPACE, currentNamespace(), "")));
     }
 
     public void close() {
@@ -130,15 +130,15 @@ public final class HostRecord {
     }
 
     public List<HostRecord> others() {
-        return pinned().stream()
+        return allPinPaths().stream()
                 .filter(other -> !other.equals(pins.root()))
                 .map(HostRecord::new)
-                .filter(other -> other.namespace().filter(here()::equals).isPresent())
+                .filter(other -> other.namespace().filter(currentNamespace()::equals).isPresent())
                 .toList();
     }
 
     /** Returns the pin directories of all recorded data paths that are visible in this mount namespace. */
-    static List<Path> pinned() {
+    static List<Path> allPinPaths() {
         if (!Files.isDirectory(DIRECTORY)) {
             return List.of();
         }
@@ -148,8 +148,8 @@ public final class HostRecord {
                     .filter(Files::isDirectory)
                     .sorted()
                     .toList();
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot read " + DIRECTORY + ": " + failed.getMessage(), 0, failed);
+        } catch (IOException e) {
+            throw new DataplaneException("cannot read " + DIRECTORY + ": " + e.getMessage(), 0, e);
         }
     }
 
@@ -172,13 +172,13 @@ public final class HostRecord {
      * is recorded, because that entry holds the original value.
      */
     public void add(List<Entry> changes) {
-        int before = entries.size();
+        int oldSize = entries.size();
         for (Entry change : changes) {
             if (!has(change.kind(), change.subject())) {
                 entries.add(change);
             }
         }
-        if (entries.size() > before) {
+        if (entries.size() > oldSize) {
             store();
         }
     }
@@ -194,13 +194,13 @@ public final class HostRecord {
         return entries(NAMESPACE).stream().map(Entry::subject).findFirst();
     }
 
-    private static String here() {
+    private static String currentNamespace() {
         return Long.toUnsignedString(Libc.networkNamespaceCookie());
     }
 
     private void store() {
         List<String> lines = entries.stream()
-                .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.before())
+                .map(entry -> entry.kind() + "\t" + entry.subject() + "\t" + entry.oldValue())
                 .toList();
         // Keep the temporary file outside DIRECTORY, where other processes treat every file as a HostRecord.
         Path temporary = DIRECTORY.resolveSibling(PinDirectory.name(file.path()) + ".new");
@@ -208,7 +208,7 @@ public final class HostRecord {
             if (lines.isEmpty()) {
                 OwnFiles.remove(file.path());
             } else {
-                OwnFiles.replaceBy(temporary, file.path(), lines, OwnFiles.FOR_ALL);
+                OwnFiles.replaceVia(temporary, file.path(), lines, OwnFiles.FOR_ALL);
             }
         });
     }
@@ -217,11 +217,11 @@ public final class HostRecord {
      * Runs a task under a non-reentrant lock that all Weir instances on this host share. The lock protects the files in
      * which the instances record their changes to the host.
      */
-    static synchronized <T> T withHostLock(Supplier<T> work) {
-        try (LockFile.Held _ = HOST_LOCK.lock()) {
-            return work.get();
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot lock the data paths of this host: " + failed.getMessage(), 0, failed);
+    static synchronized <T> T withHostLock(Supplier<T> task) {
+        try (LockFile.HeldLock _ = HOST_LOCK.lock()) {
+            return task.get();
+        } catch (IOException e) {
+            throw new DataplaneException("cannot lock the data paths of this host: " + e.getMessage(), 0, e);
         }
     }
 }

@@ -12,33 +12,33 @@ public final class KernelErrors {
 
     private KernelErrors() {}
 
-    public static <T> T translate(Supplier<T> work) {
+    public static <T> T translate(Supplier<T> task) {
         try {
-            return work.get();
-        } catch (KernelException refused) {
-            throw translate(refused);
+            return task.get();
+        } catch (KernelException cause) {
+            throw translate(cause);
         }
     }
 
-    public static void run(Runnable work) {
+    public static void run(Runnable task) {
         try {
-            work.run();
-        } catch (KernelException refused) {
-            throw translate(refused);
+            task.run();
+        } catch (KernelException cause) {
+            throw translate(cause);
         }
     }
 
-    public static DataplaneException translate(KernelException refused) {
-        return translate(KernelRequirements.ofThisHost(), refused);
+    public static DataplaneException translate(KernelException cause) {
+        return translate(KernelRequirements.ofThisHost(), cause);
     }
 
-    static DataplaneException translate(KernelRequirements requirements, KernelException refused) {
-        Optional<String> unmet = requirements.unmet(refused);
+    static DataplaneException translate(KernelRequirements requirements, KernelException cause) {
+        Optional<String> unmet = requirements.explain(cause);
         if (unmet.isPresent()) {
-            return new DataplaneException(unmet.get() + "; " + refused.getMessage(), Errno.EOPNOTSUPP, refused);
+            return new DataplaneException(unmet.get() + "; " + cause.getMessage(), Errno.EOPNOTSUPP, cause);
         }
-        String advice = refused.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";
-        return new DataplaneException(refused.getMessage() + advice, refused.errno(), refused);
+        String advice = cause.category() == Errno.Category.NO_MEMORY ? "; lower :max-connections" : "";
+        return new DataplaneException(cause.getMessage() + advice, cause.errno(), cause);
     }
 
     interface FileOperation {

@@ -22,11 +22,11 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
         return new KernelRequirements(System.getProperty("os.version", ""), KernelFeature::missing);
     }
 
-    public Optional<String> unmet(KernelException refused) {
-        if (!isAboutTheKernel(refused)) {
+    public Optional<String> explain(KernelException error) {
+        if (!mayBeUnsupported(error)) {
             return Optional.empty();
         }
-        return probe.get().flatMap(this::describe).or(() -> refusedProgram(refused));
+        return probe.get().flatMap(this::describe).or(() -> refusedProgram(error));
     }
 
     public Optional<String> describe(List<KernelFeature> missing) {
@@ -44,17 +44,17 @@ public record KernelRequirements(String release, Supplier<Optional<List<KernelFe
      * Returns an error message that blames the kernel for refusing a BPF program. Returns empty if this process lacks a
      * required Linux capability, because the missing capability may be the real cause.
      */
-    private Optional<String> refusedProgram(KernelException refused) {
-        return refused.program()
+    private Optional<String> refusedProgram(KernelException error) {
+        return error.program()
                 .filter(_ -> PermissionAdvice.hasCapabilities())
                 .map(program -> "this kernel, " + release + ", refuses the program " + program + " ("
-                        + refused.errorName()
+                        + error.errorName()
                         + "): install a newer weir, or boot another kernel; Linux 6.1 and 6.12 are tested");
     }
 
-    private static boolean isAboutTheKernel(KernelException refused) {
-        return refused.errno() != Errno.EPERM
-                && switch (refused.category()) {
+    private static boolean mayBeUnsupported(KernelException error) {
+        return error.errno() != Errno.EPERM
+                && switch (error.category()) {
                     case NO_MEMORY, BUSY, EXISTS -> false;
                     default -> true;
                 };

@@ -30,46 +30,46 @@ public record MapSets(Path root) {
 
     static final String PERMISSIONS = "rwx------";
 
-    private static final String MAKING = "_making";
+    private static final String INCOMPLETE = "_making";
     private static final String NEXT = "_next";
     private static final String OLD = "_old";
-    private static final Pattern NAME = Pattern.compile("[0-9a-f]{12}(" + MAKING + "|" + NEXT + "|" + OLD + ")?");
+    private static final Pattern NAME = Pattern.compile("[0-9a-f]{12}(" + INCOMPLETE + "|" + NEXT + "|" + OLD + ")?");
 
     public static boolean isSet(Path directory) {
         return NAME.matcher(PinDirectory.name(directory)).matches();
     }
 
     /** Returns the directory of pinned maps that match this build's ABI. */
-    public Optional<Path> own() {
+    public Optional<Path> current() {
         return Stream.of(next(), active()).filter(Files::isDirectory).findFirst();
     }
 
-    public Opened openOwn() {
-        return new Opened(own().map(MapSets::open).orElse(Map.of()), true);
+    public Opened openCurrent() {
+        return new Opened(current().map(MapSets::open).orElse(Map.of()), true);
     }
 
     /** Lists the map directories left over from another Weir version or an aborted migration. They may hold flows. */
     public List<Path> others() {
-        Optional<Path> own = own();
+        Optional<Path> current = current();
         return sets().stream()
-                .filter(set -> !isInStage(set, MAKING) && !isInStage(set, OLD))
-                .filter(set -> !set.equals(own.orElse(root)))
+                .filter(set -> !isInStage(set, INCOMPLETE) && !isInStage(set, OLD))
+                .filter(set -> !set.equals(current.orElse(root)))
                 .toList();
     }
 
     /** Whether an earlier process began to migrate the flows to this build's maps, but did not finish. */
     public boolean isInterrupted() {
-        return own().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
+        return current().isPresent() && (Files.isDirectory(next()) || !others().isEmpty());
     }
 
-    public void tidy() {
+    public void removeStale() {
         sets().stream()
-                .filter(set -> isInStage(set, MAKING) || isInStage(set, OLD))
+                .filter(set -> isInStage(set, INCOMPLETE) || isInStage(set, OLD))
                 .forEach(PinDirectory::removeDirectory);
     }
 
-    public void make(Map<String, BpfMap> maps) {
-        Path unfinished = root.resolve(AbiCheck.hash() + MAKING);
+    public void create(Map<String, BpfMap> maps) {
+        Path unfinished = root.resolve(AbiCheck.hash() + INCOMPLETE);
         KernelErrors.io("cannot create " + unfinished, () -> OwnFiles.directory(unfinished, PERMISSIONS));
         maps.forEach((name, map) -> map.pin(unfinished.resolve(name)));
     }
@@ -83,10 +83,10 @@ public record MapSets(Path root) {
     }
 
     public void markComplete() {
-        rename(root.resolve(AbiCheck.hash() + MAKING), next());
+        rename(root.resolve(AbiCheck.hash() + INCOMPLETE), next());
     }
 
-    /** Marks the other map directories as obsolete. Call this after copying their flows to {@link #own}. */
+    /** Marks the other map directories as obsolete. Call this after copying their flows to {@link #current}. */
     public void retireOthers() {
         others().forEach(set -> {
             Path old = set.resolveSibling(hash(set) + OLD);
@@ -110,7 +110,7 @@ public record MapSets(Path root) {
     }
 
     /** The BPF maps pinned in one directory. {@code isCurrentAbi} is true if their struct layouts match this build. */
-    public record Opened(Map<String, BpfMap> maps, boolean isOwnAbi) implements AutoCloseable {
+    public record Opened(Map<String, BpfMap> maps, boolean isCurrentAbi) implements AutoCloseable {
 
         public static Opened of(Path set) {
             return new Opened(MapSets.open(set), hash(set).equals(AbiCheck.hash()));

@@ -35,11 +35,11 @@ public final class NextHopNeighbours {
     private static final Logger LOG = LoggerFactory.getLogger(NextHopNeighbours.class);
 
     private final HostRecord record;
-    private final Set<NextHop> refused = new HashSet<>();
+    private final Set<NextHop> failedHops = new HashSet<>();
 
-    private Set<NextHop> kept = Set.of();
+    private Set<NextHop> managed = Set.of();
 
-    private boolean isFirst = true;
+    private boolean isFirstCall = true;
 
     public NextHopNeighbours(Path pinPath) {
         this.record = new HostRecord(pinPath);
@@ -49,25 +49,25 @@ public final class NextHopNeighbours {
      * Keeps these next hops resolved in the kernel's neighbour table, and releases those no longer needed. If this is
      * the host's only Weir instance, the first call also releases the entries that an earlier process left behind.
      */
-    public void keep(Set<NextHop> wanted) {
+    public void keepResolved(Set<NextHop> needed) {
         try (Neighbours table = new Neighbours()) {
             Map<NextHop, Entry> present = byHop(table);
             Set<NextHop> next = new HashSet<>();
-            for (NextHop hop : wanted) {
+            for (NextHop hop : needed) {
                 Entry entry = present.get(hop);
                 if (entry == null || !isForeign(entry)) {
                     next.add(hop);
                     refresh(table, hop, entry);
                 }
             }
-            for (NextHop hop : isFirst && record.others().isEmpty() ? present.keySet() : kept) {
-                if (!wanted.contains(hop) && isOurs(present.get(hop))) {
+            for (NextHop hop : isFirstCall && record.others().isEmpty() ? present.keySet() : managed) {
+                if (!needed.contains(hop) && isOurs(present.get(hop))) {
                     release(table, hop);
                 }
             }
-            refused.retainAll(wanted);
-            kept = next;
-            isFirst = false;
+            failedHops.retainAll(needed);
+            managed = next;
+            isFirstCall = false;
         }
     }
 
@@ -93,25 +93,25 @@ public final class NextHopNeighbours {
     }
 
     private static boolean isOurs(@Nullable Entry entry) {
-        return entry != null && entry.protocol() == PROTOCOL && entry.isManaged() && !entry.isFixed();
+        return entry != null && entry.protocol() == PROTOCOL && entry.isManaged() && !entry.isStatic();
     }
 
     private static boolean isForeign(Entry entry) {
-        return entry.isFixed() || (entry.protocol() != PROTOCOL && (entry.isManaged() || entry.isLearned()));
+        return entry.isStatic() || (entry.protocol() != PROTOCOL && (entry.isManaged() || entry.isLearned()));
     }
 
     private void refresh(Neighbours table, NextHop hop, @Nullable Entry entry) {
         try {
             if (entry == null || !entry.isManaged()) {
                 table.manage(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
-            } else if (entry.confirmed().orElse(0) > MAX_AGE_SECONDS) {
+            } else if (entry.ageSeconds().orElse(0) > MAX_AGE_SECONDS) {
                 table.confirm(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
             }
-        } catch (KernelException failed) {
+        } catch (KernelException e) {
             // The interface was just deleted, or has no IPv6. The failure is harmless, because the kernel still
             // resolves neighbours on demand.
-            if (refused.add(hop)) {
-                LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), failed.getMessage());
+            if (failedHops.add(hop)) {
+                LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), e.getMessage());
             }
         }
     }
@@ -119,8 +119,8 @@ public final class NextHopNeighbours {
     private static void release(Neighbours table, NextHop hop) {
         try {
             table.release(hop.interfaceIndex(), hop.address().bytes(), PROTOCOL);
-        } catch (KernelException gone) {
-            LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), gone.getMessage());
+        } catch (KernelException e) {
+            LOG.debug("{} on interface {}: {}", hop.address(), hop.interfaceIndex(), e.getMessage());
         }
     }
 

@@ -18,7 +18,7 @@ public record OwnedInterfaces(HostRecord record) {
 
     static final String KIND = "interface";
 
-    public void take(String name, int index) {
+    public void claim(String name, int index) {
         HostRecord.withHostLock(() -> {
             for (HostRecord other : record.others()) {
                 if (owns(other, name, index)) {
@@ -30,12 +30,12 @@ public record OwnedInterfaces(HostRecord record) {
                             Errno.EBUSY);
                 }
             }
-            note(name, index);
+            markOwned(name, index);
             return true;
         });
     }
 
-    public void note(String name, int index) {
+    public void markOwned(String name, int index) {
         if (!owns(record, name, index)) {
             release(name); // forget any earlier interface that had this name
             record.add(List.of(new HostRecord.Entry(KIND, name, String.valueOf(index))));
@@ -51,16 +51,16 @@ public record OwnedInterfaces(HostRecord record) {
     }
 
     /** Maps the current name of each claimed interface to its index. Omits interfaces that no longer exist. */
-    public Map<String, Integer> present() {
-        Map<String, Integer> present = new TreeMap<>();
+    public Map<String, Integer> existing() {
+        Map<String, Integer> existing = new TreeMap<>();
         for (HostRecord.Entry entry : record.entries(KIND)) {
-            int index = Integer.parseInt(entry.before());
-            NetworkInterfaces.name(index).ifPresent(name -> present.put(name, index));
+            int index = Integer.parseInt(entry.oldValue());
+            NetworkInterfaces.name(index).ifPresent(name -> existing.put(name, index));
         }
-        return present;
+        return existing;
     }
 
     private static boolean owns(HostRecord record, String name, int index) {
-        return record.find(KIND, name).map(HostRecord.Entry::before).equals(Optional.of(String.valueOf(index)));
+        return record.find(KIND, name).map(HostRecord.Entry::oldValue).equals(Optional.of(String.valueOf(index)));
     }
 }

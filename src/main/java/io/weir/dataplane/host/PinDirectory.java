@@ -47,7 +47,7 @@ public record PinDirectory(Path root) {
     public void prepare() {
         requireUsable();
         try {
-            requireOurs();
+            requireOnlyOwnEntries();
             OwnFiles.directory(root, "rwx--x--x");
             OwnFiles.directory(root.resolve(LINKS), "rwxr-xr-x");
             for (Path entry : children(root)) {
@@ -58,8 +58,8 @@ public record PinDirectory(Path root) {
         } catch (AccessDeniedException denied) {
             String advice = "as root, create " + root + " and give it to this user (chown), or run weir as root";
             throw new DataplaneException("this user may not create " + denied.getMessage() + ": " + advice, 0, denied);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot create the pin path " + root + ": " + failed.getMessage(), 0, failed);
+        } catch (IOException e) {
+            throw new DataplaneException("cannot create the pin path " + root + ": " + e.getMessage(), 0, e);
         }
     }
 
@@ -69,19 +69,19 @@ public record PinDirectory(Path root) {
 
     /** @throws DataplaneException if the pin path is not in a BPF file system, or belongs to another user */
     public void requireUsable() {
-        if (!Pins.wouldLieInBpfFileSystem(root)) {
+        if (!Pins.wouldBeInBpfFileSystem(root)) {
             String advice = "mount one (mount -t bpf bpf /sys/fs/bpf) or set :pin-path";
             throw new DataplaneException("the pin path " + root + " does not lie in a BPF file system: " + advice, 0);
         }
-        KernelErrors.io("cannot use the pin path", () -> OwnFiles.require(root));
+        KernelErrors.io("cannot use the pin path", () -> OwnFiles.requireSafe(root));
     }
 
-    void requireOurs() throws IOException {
+    void requireOnlyOwnEntries() throws IOException {
         for (Path entry : children(root)) {
             String name = name(entry);
             if (Files.isDirectory(entry) && (name.equals(LINKS) || MapSets.isSet(entry))) {
-                OwnFiles.close(entry);
-                OwnFiles.require(entry);
+                OwnFiles.restrict(entry);
+                OwnFiles.requireSafe(entry);
             } else if (!name.contains(".")) { // names with a dot are the kernel's own files, such as maps.debug
                 throw new DataplaneException(
                         "the pin path " + root + " contains '" + name + "', which is not weir's: set another :pin-path",
@@ -103,12 +103,12 @@ public record PinDirectory(Path root) {
      * pinned, so scripts such as {@code weir-ready} need this marker to detect them.
      */
     public void markFilters(boolean areAttached) {
-        Path mark = root.resolve(LINKS).resolve(FILTER_MARKER);
+        Path marker = root.resolve(LINKS).resolve(FILTER_MARKER);
         if (!areAttached) {
-            remove(mark);
+            remove(marker);
             return;
         }
-        KernelErrors.io("cannot create " + mark, () -> OwnFiles.directory(mark, "rwx------"));
+        KernelErrors.io("cannot create " + marker, () -> OwnFiles.directory(marker, "rwx------"));
     }
 
     public Map<LinkName, Path> links() {
@@ -125,10 +125,10 @@ public record PinDirectory(Path root) {
     public List<Path> removeAll() {
         List<Path> removed = new ArrayList<>();
         for (Path entry : children(root)) {
-            boolean maps = MapSets.isSet(entry);
-            if (maps || name(entry).equals(LINKS)) {
+            boolean isMapSet = MapSets.isSet(entry);
+            if (isMapSet || name(entry).equals(LINKS)) {
                 children(entry).stream()
-                        .filter(maps ? PinDirectory::isMap : PinDirectory::isLink)
+                        .filter(isMapSet ? PinDirectory::isMap : PinDirectory::isLink)
                         .forEach(PinDirectory::remove);
                 if (children(entry).isEmpty()) {
                     remove(entry);
@@ -164,9 +164,9 @@ public record PinDirectory(Path root) {
         }
         try (BpfLink pinned = BpfLink.open(link)) {
             pinned.detach();
-        } catch (KernelException failed) {
-            if (failed.errno() != Errno.ENOLINK) {
-                throw failed;
+        } catch (KernelException e) {
+            if (e.errno() != Errno.ENOLINK) {
+                throw e;
             }
         }
         remove(link);
@@ -203,8 +203,8 @@ public record PinDirectory(Path root) {
             return children.sorted().toList();
         } catch (AccessDeniedException denied) {
             throw new DataplaneException(notReadable(directory), 0, denied);
-        } catch (IOException failed) {
-            throw new DataplaneException("cannot read " + directory + ": " + failed.getMessage(), 0, failed);
+        } catch (IOException e) {
+            throw new DataplaneException("cannot read " + directory + ": " + e.getMessage(), 0, e);
         }
     }
 }

@@ -2,7 +2,7 @@
 package io.weir.dataplane.host;
 
 import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -15,8 +15,8 @@ import java.util.Optional;
 public final class RoutesToTargets implements AutoCloseable {
 
     private final RoutingTable table = new RoutingTable();
-    private final List<Cidr> networks = OwnAddresses.held().stream()
-            .map(own -> new Cidr(IpAddress.ofBytes(own.address()), own.prefixLength()))
+    private final List<Cidr> networks = InterfaceAddresses.assigned().stream()
+            .map(local -> new Cidr(IpAddress.ofBytes(local.address()), local.prefixLength()))
             .filter(network ->
                     network.prefixLength() < network.address().family().bits())
             .sorted(Comparator.comparingInt(Cidr::prefixLength).reversed())
@@ -26,7 +26,7 @@ public final class RoutesToTargets implements AutoCloseable {
     public record Route(IpAddress source, Optional<Cidr> network) {
 
         public boolean isInNetwork(IpAddress address) {
-            return network.filter(known -> known.contains(address)).isPresent();
+            return network.filter(subnet -> subnet.contains(address)).isPresent();
         }
     }
 
@@ -41,7 +41,7 @@ public final class RoutesToTargets implements AutoCloseable {
     /** Like {@link #to}, but also finds a route to a target on this host. Needed for IPv4/IPv6 translation. */
     public Optional<Route> toLocalOrRemote(Endpoint target) {
         return to(target)
-                .or(() -> table.sourceToOwn(target.address().bytes()).map(source -> route(source, target.address())));
+                .or(() -> table.sourceToLocal(target.address().bytes()).map(source -> route(source, target.address())));
     }
 
     private Route route(byte[] source, IpAddress target) {

@@ -39,16 +39,16 @@ public final class StackedDevices {
 
     public void prepare(Set<String> attached, boolean forwards, boolean ipv6, boolean localnet) {
         Set<Prepared> present = new HashSet<>();
-        above(attached).forEach(device -> {
-            Prepared wanted = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
-            if (present.add(wanted) && !prepared.contains(wanted)) {
+        uppers(attached).forEach(device -> {
+            Prepared desired = new Prepared(device.index(), forwards, ipv6, localnet && isVrrpDevice(device));
+            if (present.add(desired) && !prepared.contains(desired)) {
                 if (forwards) {
                     set(device, sysctls::forwardIpv4);
                 }
                 if (forwards && ipv6) {
                     set(device, sysctls::forwardIpv6);
                 }
-                if (wanted.localnet()) {
+                if (desired.localnet()) {
                     set(device, sysctls::routeLocalnet);
                 }
             }
@@ -60,15 +60,15 @@ public final class StackedDevices {
      * Undoes Weir's {@code route_localnet} setting on keepalived's macvlans of this interface. Call this before
      * detaching the data path: without its filtering, the setting would let other hosts reach 127.0.0.0/8.
      */
-    public void closeLocalnet(String name) {
-        above(Set.of(name))
+    public void restoreLocalnet(String name) {
+        uppers(Set.of(name))
                 .filter(StackedDevices::isVrrpDevice)
-                .forEach(device -> sysctls.closeLocalnet(Optional.of(device.name())));
+                .forEach(device -> sysctls.restoreLocalnet(Optional.of(device.name())));
     }
 
-    private static Stream<NetworkLink> above(Set<String> names) {
+    private static Stream<NetworkLink> uppers(Set<String> names) {
         List<NetworkLink> all = NetworkLink.all();
-        return all.stream().filter(link -> names.contains(link.name())).flatMap(link -> link.above(all).stream());
+        return all.stream().filter(link -> names.contains(link.name())).flatMap(link -> link.upperLinks(all).stream());
     }
 
     /**
@@ -84,10 +84,10 @@ public final class StackedDevices {
     private static void set(NetworkLink device, Consumer<String> change) {
         try {
             change.accept(device.name());
-        } catch (DataplaneException failed) {
-            if (!(failed.getCause() instanceof NoSuchFileException)
+        } catch (DataplaneException e) {
+            if (!(e.getCause() instanceof NoSuchFileException)
                     && NetworkInterfaces.index(device.name()).isPresent()) {
-                throw failed;
+                throw e;
             }
         }
     }

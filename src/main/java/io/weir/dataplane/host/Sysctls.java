@@ -36,7 +36,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     private static final String LOCALNET = "/route_localnet";
     private static final String DEFAULT_IPV6 = "ipv6/conf/default/forwarding";
     private static final String RESERVED_PORTS = "ipv4/ip_local_reserved_ports";
-    private static final Path OWN_ROOT = Path.of("/proc/sys/net");
+    private static final Path PROC_ROOT = Path.of("/proc/sys/net");
 
     /**
      * Where the host's /proc/sys/net is mounted in a container. The container's own /proc/sys is read-only, and
@@ -50,15 +50,15 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     private static final int MAX_VALUE_BYTES = 200_000;
 
     private static final Pattern CHANGEABLE =
-            Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE
+            Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE_REGEX + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE_REGEX
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
 
     static Path root(Path mounted) {
-        return Files.isDirectory(mounted) ? mounted : OWN_ROOT;
+        return Files.isDirectory(mounted) ? mounted : PROC_ROOT;
     }
 
     public void forwardIpv4(String interfaceName) {
-        set(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
+        enable(List.of("ipv4/conf/" + interfaceName + "/forwarding"));
     }
 
     /**
@@ -74,10 +74,10 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             String interfacePath = "ipv6/conf/" + interfaceName + "/forwarding";
             boolean forwards = read(ALL_IPV6).equals("1");
             if (forwards && record.others().stream().noneMatch(other -> other.has(KIND, ALL_IPV6))) {
-                return setWhileLocked(List.of(interfacePath));
+                return enableWhileLocked(List.of(interfacePath));
             }
             record.add(forwards ? inherited() : readIpv6Forwarding());
-            return setWhileLocked(List.of(ALL_IPV6, interfacePath));
+            return enableWhileLocked(List.of(ALL_IPV6, interfacePath));
         });
     }
 
@@ -87,8 +87,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             return Stream.concat(Stream.of(ALL_IPV6), paths.sorted())
                     .map(Sysctls::entry)
                     .toList();
-        } catch (IOException failed) {
-            throw refused(ROOT, ALL_IPV6, failed);
+        } catch (IOException e) {
+            throw accessError(ROOT, ALL_IPV6, e);
         }
     }
 
@@ -107,7 +107,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     public void routeLocalnet(String interfaceName) {
         String localnet = "ipv4/conf/" + interfaceName + LOCALNET;
         String announce = "ipv4/conf/" + interfaceName + "/arp_announce";
-        set(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
+        enable(read(announce).equals("2") ? List.of(localnet) : List.of(localnet, announce));
     }
 
     /**
@@ -116,7 +116,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
      *
      * @param interfaceName the interface, or empty for all interfaces
      */
-    public void closeLocalnet(Optional<String> interfaceName) {
+    public void restoreLocalnet(Optional<String> interfaceName) {
         restore(entry -> interfaceName
                 .map(name -> entry.subject().equals("ipv4/conf/" + name + LOCALNET))
                 .orElse(entry.subject().endsWith(LOCALNET)));
@@ -127,10 +127,10 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
      * accept redirected packets with a local source address. {@code route_localnet} allows replies to 127.0.0.0/8.
      */
     public void acceptLocal() {
-        set(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
+        enable(List.of("ipv4/conf/" + LOOPBACK + "/accept_local", "ipv4/conf/" + LOOPBACK + LOCALNET));
     }
 
-    static boolean forwards(String interfaceName) {
+    static boolean isForwarding(String interfaceName) {
         return Stream.of("ipv4", "ipv6")
                 .map(family -> family + "/conf/" + interfaceName + "/forwarding")
                 .filter(path -> Files.exists(ROOT.resolve(path)))
@@ -144,13 +144,13 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
      */
     static void createForwarding(String interfaceName, Runnable create) {
         HostRecord.withHostLock(() -> {
-            Optional<String> before =
+            Optional<String> oldValue =
                     Files.exists(ROOT.resolve(DEFAULT_IPV6)) ? Optional.of(read(DEFAULT_IPV6)) : Optional.empty();
-            before.ifPresent(_ -> write(DEFAULT_IPV6, "1"));
+            oldValue.ifPresent(_ -> write(DEFAULT_IPV6, "1"));
             try {
                 create.run();
             } finally {
-                before.ifPresent(value -> write(DEFAULT_IPV6, value));
+                oldValue.ifPresent(value -> write(DEFAULT_IPV6, value));
             }
             write("ipv4/conf/" + interfaceName + "/forwarding", "1");
             return true;
@@ -158,15 +158,15 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     }
 
     /** Returns the range of ephemeral ports, which applies to both IPv4 and IPv6. */
-    public static PortRange localPorts() {
-        String[] ends = read("ipv4/ip_local_port_range").split("\\s+");
-        return new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[1]));
+    public static PortRange ephemeralPorts() {
+        String[] bounds = read("ipv4/ip_local_port_range").split("\\s+");
+        return new PortRange(Integer.parseInt(bounds[0]), Integer.parseInt(bounds[1]));
     }
 
     public void reservePorts(PortRange ports) {
         change(() -> {
-            String before = read(RESERVED_PORTS);
-            if (Stream.of(before.split(","))
+            String oldValue = read(RESERVED_PORTS);
+            if (Stream.of(oldValue.split(","))
                     .filter(range -> range.contains("-"))
                     .map(PortRange::parse)
                     .anyMatch(range -> range.contains(ports.first()) && range.contains(ports.last()))) {
@@ -174,8 +174,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
                 return List.of();
             }
             record.add(List.of(entry(RESERVED_PORTS)));
-            write(RESERVED_PORTS, before.isEmpty() ? ports.toString() : before + "," + ports);
-            return List.of("set " + text(RESERVED_PORTS) + " = " + read(RESERVED_PORTS));
+            write(RESERVED_PORTS, oldValue.isEmpty() ? ports.toString() : oldValue + "," + ports);
+            return List.of("set " + dottedName(RESERVED_PORTS) + " = " + read(RESERVED_PORTS));
         });
     }
 
@@ -187,9 +187,9 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     static boolean isValid(HostRecord.Entry entry) {
         return entry.subject().equals(RESERVED_PORTS)
-                ? entry.before().matches("[0-9,-]*")
+                ? entry.oldValue().matches("[0-9,-]*")
                 : CHANGEABLE.matcher(entry.subject()).matches()
-                        && entry.before().matches("-?[0-9]{1,10}");
+                        && entry.oldValue().matches("-?[0-9]{1,10}");
     }
 
     /** Restores the sysctls, oldest change first. Skips any sysctl that another Weir instance needs. */
@@ -199,41 +199,41 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
 
     private void restore(Predicate<HostRecord.Entry> filter) {
         change(() -> {
-            List<String> done = new ArrayList<>();
+            List<String> messages = new ArrayList<>();
             List<HostRecord> others = record.others();
             for (HostRecord.Entry entry :
                     record.entries(KIND).stream().filter(filter).toList()) {
                 // Skip a sysctl that already has its old value, or whose interface was deleted.
                 if (Files.exists(ROOT.resolve(entry.subject()))
-                        && !read(entry.subject()).equals(entry.before())) {
-                    done.add(restoreUnlessShared(entry, others));
+                        && !read(entry.subject()).equals(entry.oldValue())) {
+                    messages.add(restoreUnlessShared(entry, others));
                 }
                 record.remove(entry);
             }
-            return done;
+            return messages;
         });
     }
 
     private static String restoreUnlessShared(HostRecord.Entry entry, List<HostRecord> others) {
         for (HostRecord other : others) {
             if (other.has(KIND, entry.subject())) {
-                return "left " + text(entry.subject()) + ": the data path under "
+                return "left " + dottedName(entry.subject()) + ": the data path under "
                         + other.pins().root() + " needs it";
             }
         }
-        write(entry.subject(), entry.before());
-        return "restored " + text(entry.subject()) + " = " + entry.before();
+        write(entry.subject(), entry.oldValue());
+        return "restored " + dottedName(entry.subject()) + " = " + entry.oldValue();
     }
 
-    private void set(List<String> paths) {
-        change(() -> setWhileLocked(paths));
+    private void enable(List<String> paths) {
+        change(() -> enableWhileLocked(paths));
     }
 
     private void change(Supplier<List<String>> changes) {
         HostRecord.withHostLock(changes).forEach(report);
     }
 
-    private List<String> setWhileLocked(List<String> paths) {
+    private List<String> enableWhileLocked(List<String> paths) {
         List<String> changed = new ArrayList<>();
         for (String path : paths) {
             if (read(path).equals("1")) {
@@ -241,7 +241,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
             } else {
                 record.add(List.of(entry(path)));
                 write(path, "1");
-                changed.add("set " + text(path) + " = 1");
+                changed.add("set " + dottedName(path) + " = 1");
             }
         }
         return changed;
@@ -262,7 +262,7 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         return new HostRecord.Entry(KIND, path, read(path));
     }
 
-    private static String text(String path) {
+    private static String dottedName(String path) {
         return "net." + path.replace('/', '.');
     }
 
@@ -272,8 +272,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         try (InputStream setting = Files.newInputStream(ROOT.resolve(path))) {
             byte[] text = new byte[MAX_VALUE_BYTES];
             return new String(text, 0, Math.max(0, setting.read(text)), StandardCharsets.US_ASCII).strip();
-        } catch (IOException failed) {
-            throw refused(ROOT, path, failed);
+        } catch (IOException e) {
+            throw accessError(ROOT, path, e);
         }
     }
 
@@ -281,16 +281,16 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
         try {
             // The value may be empty, and the kernel ignores a write of zero bytes. So always add a newline.
             Files.writeString(ROOT.resolve(path), value + "\n");
-        } catch (IOException failed) {
-            throw refused(ROOT, path, failed);
+        } catch (IOException e) {
+            throw accessError(ROOT, path, e);
         }
     }
 
-    static DataplaneException refused(Path root, String path, IOException cause) {
+    static DataplaneException accessError(Path root, String path, IOException cause) {
         // Java reports EROFS as a plain FileSystemException. Its subclasses stand for other errors, such as ENOENT.
-        boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && root.equals(OWN_ROOT);
-        String advice = mayBeReadOnly ? "; in a container, add --volume " + OWN_ROOT + ":" + MOUNTED_ROOT : "";
+        boolean mayBeReadOnly = cause.getClass() == FileSystemException.class && root.equals(PROC_ROOT);
+        String advice = mayBeReadOnly ? "; in a container, add --volume " + PROC_ROOT + ":" + MOUNTED_ROOT : "";
         return new DataplaneException(
-                "cannot access the kernel setting " + text(path) + ": " + cause.getMessage() + advice, 0, cause);
+                "cannot access the kernel setting " + dottedName(path) + ": " + cause.getMessage() + advice, 0, cause);
     }
 }

@@ -19,7 +19,7 @@ import java.util.Set;
  */
 final class AccessLists {
     private static final int SCOPE_BITS = Byte.SIZE * (AccessKey.CLIENT.offset() - AccessKey.LIST.offset());
-    private static final int BATCH = 4096;
+    private static final int BATCH_SIZE = 4096;
 
     private final BpfMap map;
 
@@ -34,18 +34,18 @@ final class AccessLists {
             return;
         }
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment keys = arena.allocate((long) BATCH * map.keySize(), 8);
-            MemorySegment values = arena.allocate(JAVA_INT, BATCH);
+            MemorySegment keys = arena.allocate((long) BATCH_SIZE * map.keySize(), 8);
+            MemorySegment values = arena.allocate(JAVA_INT, BATCH_SIZE);
             int[] filled = {0};
             list.forEach((prefix, allows) -> {
                 MemorySegment key = keys.asSlice((long) filled[0] * map.keySize(), map.keySize())
                         .fill((byte) 0);
                 AccessKey.PREFIX_LENGTH.set(key, SCOPE_BITS + prefix.prefixLength());
-                write(key, AccessKey.LIST, list.id());
+                writeId(key, AccessKey.LIST, list.id());
                 Addresses.write(key, AccessKey.CLIENT, AccessKey.FAMILY, prefix.address());
                 values.setAtIndex(JAVA_INT, filled[0]++, allows ? 1 : 0);
-                if (filled[0] == BATCH) {
-                    map.updateAll(keys, values, BATCH);
+                if (filled[0] == BATCH_SIZE) {
+                    map.updateAll(keys, values, BATCH_SIZE);
                     filled[0] = 0;
                 }
             });
@@ -63,7 +63,7 @@ final class AccessLists {
      */
     void retain(Set<Long> used, boolean isComplete) {
         if (writtenIds.retainAll(used) || !isComplete) {
-            map.removeIf((key, _) -> !used.contains(read(key, AccessKey.LIST)));
+            map.removeIf((key, _) -> !used.contains(readId(key, AccessKey.LIST)));
         }
         writtenIds.addAll(used);
     }
@@ -72,12 +72,12 @@ final class AccessLists {
         return !writtenIds.isEmpty();
     }
 
-    static void write(MemorySegment struct, Field words, long id) {
-        words.set(struct, 0, id);
-        words.set(struct, 1, id >>> Integer.SIZE);
+    static void writeId(MemorySegment struct, Field field, long id) {
+        field.set(struct, 0, id);
+        field.set(struct, 1, id >>> Integer.SIZE);
     }
 
-    static long read(MemorySegment struct, Field words) {
-        return words.get(struct, 0) | words.get(struct, 1) << Integer.SIZE;
+    static long readId(MemorySegment struct, Field field) {
+        return field.get(struct, 0) | field.get(struct, 1) << Integer.SIZE;
     }
 }

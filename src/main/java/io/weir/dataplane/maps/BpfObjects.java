@@ -46,7 +46,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     public static final String WAIT = "weir_wait";
     public static final String EXPLAIN = "weir_explain";
     public static final String EXPIRE = "weir_expire";
-    public static final String ORDER = "weir_order";
+    public static final String FLOW_COMMANDS = "weir_order";
     public static final String HELLO = "weir_hello";
     public static final String TICK = "weir_tick";
 
@@ -67,8 +67,8 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
     private final Map<String, BpfMap> maps = new ConcurrentHashMap<>();
     private final Map<String, List<Btf.MapDeclaration>> declarations = new ConcurrentHashMap<>();
     private final Map<String, CompletableFuture<BpfProgram>> programs = new HashMap<>();
-    private final Map<String, String> refusals = new HashMap<>();
-    private final Object opening = new Object();
+    private final Map<String, String> loadErrors = new HashMap<>();
+    private final Object openLock = new Object();
     private final ObjectFiles files;
     private final Sizes sizes;
     private boolean isClosed;
@@ -84,27 +84,27 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      * @param existing maps to use instead of new ones; the caller closes them
      * @throws io.weir.engine.DataplaneException if an object has a different ABI
      */
-    public static BpfObjects begin(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
+    public static BpfObjects startLoading(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
         BpfObjects objects = new BpfObjects(files, sizes);
         try {
             existing.forEach((name, map) -> objects.maps.put(name, map.duplicate()));
             files.names().stream()
                     .filter(object -> !object.equals(HELLO_OBJECT))
                     .forEach(objects::createMaps);
-            objects.alwaysNeeded().forEach(objects::preload);
+            objects.requiredPrograms().forEach(objects::preload);
             return objects;
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             objects.close();
-            throw failed;
+            throw e;
         }
     }
 
     /** Waits until the required BPF programs are loaded. Throws if the kernel refuses one. */
     public void awaitPrograms() {
-        alwaysNeeded().forEach(this::program);
+        requiredPrograms().forEach(this::program);
     }
 
-    public List<String> alwaysNeeded() {
+    public List<String> requiredPrograms() {
         return files.names().stream()
                 .filter(object -> !ON_DEMAND.contains(object))
                 .flatMap(object -> programs(object).stream())
@@ -135,12 +135,12 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      */
     public synchronized BpfProgram program(String name) {
         try {
-            return verification(name).join();
-        } catch (CompletionException failed) {
-            if (failed.getCause() instanceof KernelException) {
+            return loadAsync(name).join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof KernelException) {
                 programs.remove(name); // do not cache the failure, because it may be a temporary lack of memory
             }
-            throw failed.getCause() instanceof RuntimeException cause ? cause : failed;
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
         }
     }
 
@@ -150,29 +150,29 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
      *
      * @throws KernelException if loading fails for another reason, such as lack of memory
      */
-    public synchronized Optional<String> refusal(String name) {
-        if (!refusals.containsKey(name)) {
+    public synchronized Optional<String> loadError(String name) {
+        if (!loadErrors.containsKey(name)) {
             try {
                 program(name);
             } catch (KernelException refused) {
-                refusals.put(
-                        name, KernelRequirements.ofThisHost().unmet(refused).orElseThrow(() -> refused));
+                loadErrors.put(
+                        name, KernelRequirements.ofThisHost().explain(refused).orElseThrow(() -> refused));
                 LOG.debug("{}", refused.getMessage());
             }
         }
-        return Optional.ofNullable(refusals.get(name));
+        return Optional.ofNullable(loadErrors.get(name));
     }
 
     /** Starts loading a program in the background. {@link #program} waits for the result. */
     public synchronized void preload(String name) {
-        verification(name);
+        loadAsync(name);
     }
 
     /**
      * Loads each program on its own thread, so that the kernel verifies programs in parallel. A new thread inherits the
      * caller's Linux capabilities, which a thread from a pool might lack.
      */
-    private CompletableFuture<BpfProgram> verification(String name) {
+    private CompletableFuture<BpfProgram> loadAsync(String name) {
         if (isClosed) {
             throw new IllegalStateException("cannot load program " + name + ": the data path is closed");
         }
@@ -201,7 +201,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
             case XDP_OBJECT -> List.of(XDP, XDP_LOCAL, XDP_GENERIC);
             case "weir_tc" -> List.of(INGRESS, EGRESS, WAIT, EXPLAIN);
             case "weir_expire" -> List.of(EXPIRE);
-            case "weir_order" -> List.of(ORDER);
+            case "weir_order" -> List.of(FLOW_COMMANDS);
             case HELLO_OBJECT -> List.of(HELLO, TICK);
             default -> List.of();
         };
@@ -230,44 +230,44 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         }
     }
 
-    private BpfObject load(String name, Set<String> wanted) {
+    private BpfObject load(String name, Set<String> toLoad) {
         try {
-            return load(name, UnaryOperator.identity(), wanted);
+            return load(name, UnaryOperator.identity(), toLoad);
         } catch (KernelException refused) {
             if (refused.errno() != Errno.EINVAL || !name.equals(XDP_OBJECT)) {
                 throw refused;
             }
             // Kernels before 5.18 reject BPF_F_XDP_HAS_FRAGS (multi-buffer XDP), so retry without that flag.
-            return load(name, BpfObject::withoutFragments, wanted);
+            return load(name, BpfObject::withoutFragments, toLoad);
         }
     }
 
-    private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> wanted) {
+    private BpfObject load(String name, UnaryOperator<byte[]> patch, Set<String> toLoad) {
         BpfObject object;
         // Opening an object file briefly needs megabytes of heap. The lock keeps the parallel loads at startup from all
         // needing that memory at once.
-        synchronized (opening) {
+        synchronized (openLock) {
             object = BpfObject.open(name, patch.apply(files.elf(name)), KernelTypes.FILE);
         }
         try {
             for (Btf.MapDeclaration declared : Objects.requireNonNull(declarations.get(name))) {
                 ObjectMap map = object.map(declared.name());
-                BpfMap known = maps.get(declared.name());
-                if (known == null) {
+                BpfMap existing = maps.get(declared.name());
+                if (existing == null) {
                     sizes.of(declared.name()).ifPresent(map::maxEntries);
                 } else {
-                    map.reuse(known);
+                    map.reuse(existing);
                 }
             }
-            if (!wanted.isEmpty()) {
+            if (!toLoad.isEmpty()) {
                 object.globalVariables().reuse(map(MapShape.SETTINGS)); // see settings_value in config_maps.h
             }
-            programs(name).forEach(program -> object.program(program).autoload(wanted.contains(program)));
+            programs(name).forEach(program -> object.program(program).autoload(toLoad.contains(program)));
             object.load();
             return object;
-        } catch (RuntimeException | Error failed) {
+        } catch (RuntimeException | Error e) {
             object.close();
-            throw failed;
+            throw e;
         }
     }
 
@@ -276,7 +276,7 @@ public final class BpfObjects implements BpfMaps, AutoCloseable {
         isClosed = true;
         // Wait for programs that are still loading, because they need the maps.
         for (CompletableFuture<BpfProgram> program : programs.values()) {
-            if (program.handle((_, failed) -> failed == null).join()) {
+            if (program.handle((_, e) -> e == null).join()) {
                 program.join().close();
             }
         }

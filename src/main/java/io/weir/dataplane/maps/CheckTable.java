@@ -19,13 +19,13 @@ public record CheckTable(BpfMap checks) {
      * Registers a health check of a direct server return target. The data path then readdresses the check's packets to
      * the VIP, so that they look like client traffic. See {@code bpf/output/check.h}.
      *
-     * @param ownPort the check's local port
+     * @param localPort the check's local port
      * @param client the packets' new source address; needed only if the target and the VIP differ in IP version
      */
     public void put(
-            int ownPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {
+            int localPort, Endpoint target, IpAddress vip, DirectReturn directReturn, Optional<IpAddress> client) {
         MemorySegment key = FlowAbi.CheckKey.LAYOUT.allocate();
-        FlowAbi.CheckKey.OWN_PORT.set(key, ownPort);
+        FlowAbi.CheckKey.OWN_PORT.set(key, localPort);
         FlowAbi.CheckKey.PORT.set(key, target.port());
         MemorySegment check = Check.LAYOUT.allocate();
         Addresses.write(check, Check.VIP, Check.FAMILY, vip);

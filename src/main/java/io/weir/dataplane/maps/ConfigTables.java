@@ -21,7 +21,7 @@ public final class ConfigTables implements AutoCloseable {
     private final SourceTable sources;
     private final SlotTable slots;
     private final ServiceTable services;
-    private final SniTable names;
+    private final SniTable sniRoutes;
     private final PortTable ports;
     private final SettingsTable settings;
     private final GuardTables guards;
@@ -39,7 +39,7 @@ public final class ConfigTables implements AutoCloseable {
         this.targets = new TargetTable(maps);
         this.slots = new SlotTable(maps);
         this.services = new ServiceTable(maps, sources);
-        this.names = new SniTable(maps, services);
+        this.sniRoutes = new SniTable(maps, services);
         this.ports = new PortTable(maps.map(MapShape.PORTS));
         this.settings = new SettingsTable(maps.map(MapShape.SETTINGS));
         this.guards = new GuardTables(maps.map(MapShape.TARGET_HOSTS), maps.map(MapShape.CLIENT_LINKS));
@@ -56,15 +56,15 @@ public final class ConfigTables implements AutoCloseable {
      * @param addFlows called only if the VIP filter must be rebuilt. It must add the VIPs of existing flows, because a
      *     flow can outlive its listener
      */
-    public void begin(Consumer<VipFilter> addFlows) {
-        guards.begin(targets.read());
-        names.forgetOrphans();
+    public void initialize(Consumer<VipFilter> addFlows) {
+        guards.initialize(targets.read());
+        sniRoutes.deleteOrphans();
         removeUnused(false);
-        if (settings.vipFilter().isEmpty()) {
+        if (settings.vipFilter().matchesAll()) {
             VipFilter filter = VipFilter.of(services.services().keySet().stream()
                     .map(Image.ServiceKey::address)
                     .toList());
-            if (!filter.isEmpty()) {
+            if (!filter.matchesAll()) {
                 addFlows.accept(filter);
                 sources.addresses().forEach(source -> filter.add(Optional.of(source)));
             }
@@ -73,7 +73,7 @@ public final class ConfigTables implements AutoCloseable {
     }
 
     /** Deletes unused access lists and proxy options. Call this after a configuration change is fully written. */
-    public void tidy() {
+    public void cleanUp() {
         if (mayHaveUnused && (access.hasAny() || proxies.hasAny())) {
             removeUnused(true);
         }
@@ -117,7 +117,7 @@ public final class ConfigTables implements AutoCloseable {
         Map<Image.Slice, Image.Slots> contents = new HashMap<>();
         groups.values().forEach(slice -> contents.computeIfAbsent(slice, slots::slots));
         Map<Image.Match, Image.Route> routes = new HashMap<>(services.routes());
-        routes.putAll(names.read());
+        routes.putAll(sniRoutes.read());
         return new Image(
                 targets.read(),
                 contents,
@@ -139,7 +139,7 @@ public final class ConfigTables implements AutoCloseable {
             case Write.RemoveTarget remove -> {
                 targets.remove(remove.index(), remove.endpoint());
                 guards.remove(remove.index());
-                connections.noteRemoval();
+                connections.countRemoval();
             }
             case Write.PutSlots put -> slots.put(put.slice(), put.slots());
             case Write.PutGroup put -> slots.put(put.group(), put.slice());
@@ -152,14 +152,14 @@ public final class ConfigTables implements AutoCloseable {
             }
             case Write.RemoveService remove -> {
                 services.remove(remove.key());
-                connections.noteRemoval();
-                names.noteListenerRemoved();
+                connections.countRemoval();
+                sniRoutes.scheduleCleanup();
                 mayHaveUnused = true;
             }
             case Write.PutRoute(Image.RouteKey key, var route) -> services.put(key, route);
-            case Write.PutRoute(Image.SniKey key, var route) -> names.put(key, route);
+            case Write.PutRoute(Image.SniKey key, var route) -> sniRoutes.put(key, route);
             case Write.RemoveRoute(Image.RouteKey key) -> services.remove(key);
-            case Write.RemoveRoute(Image.SniKey key) -> names.remove(key);
+            case Write.RemoveRoute(Image.SniKey key) -> sniRoutes.remove(key);
             case Write.PutPort put -> ports.put(put.port(), put.bits());
             case Write.PutParameters put -> {
                 guards.putLinks(put.parameters().guarded());

@@ -36,7 +36,7 @@ final class ConnectionTable {
         this.targets = targets;
     }
 
-    void noteRemoval() {
+    void countRemoval() {
         removals++;
         if (removals >= REMOVALS_PER_CLEANUP) {
             cleanUp();
@@ -48,9 +48,9 @@ final class ConnectionTable {
             return;
         }
         Set<Integer> knownProxies = services.proxies();
-        Map<Integer, Boolean> seen = new HashMap<>();
+        Map<Integer, Boolean> cache = new HashMap<>();
         IntPredicate isKnown =
-                target -> seen.computeIfAbsent(target, _ -> targets.at(target).isPresent());
+                target -> cache.computeIfAbsent(target, _ -> targets.find(target).isPresent());
         connections.removeIf((key, value) -> {
             boolean isConfigured = knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                     && isKnown.test(TargetAbi.ConnectionKey.TARGET.getInt(key));

@@ -137,30 +137,30 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
 
     /** Reads elements of an array in batches, because a system call for each of 16,000 targets is slow. */
     private static void read(BpfMap array, Set<Integer> indices, BiConsumer<Integer, MemorySegment> visitor) {
-        BitSet wanted = new BitSet();
-        indices.forEach(wanted::set);
-        try (MapSlices slices = array.slices(Math.clamp(wanted.length(), 1, TARGETS_PER_BATCH))) {
+        BitSet selected = new BitSet();
+        indices.forEach(selected::set);
+        try (MapSlices slices = array.slices(Math.clamp(selected.length(), 1, TARGETS_PER_BATCH))) {
             slices.walk((key, value) -> {
                 int index = key.get(JAVA_INT, 0);
-                if (wanted.get(index)) {
+                if (selected.get(index)) {
                     visitor.accept(index, value);
                 }
-                return index + 1 < wanted.length();
+                return index + 1 < selected.length();
             });
         }
     }
 
     public Map<Integer, Reading> tallies(Set<Integer> indices) {
         Map<Integer, Map<Integer, Tally>> handshakes = new HashMap<>();
-        BiConsumer<Place, MemorySegment> add = (place, counts) -> {
-            Map<Integer, Tally> byProxy = handshakes.computeIfAbsent(place.target(), _ -> new HashMap<>());
-            byProxy.put(place.proxy(), addHandshakes(byProxy.getOrDefault(place.proxy(), NO_HANDSHAKES), counts));
+        BiConsumer<Place, MemorySegment> add = (pair, counts) -> {
+            Map<Integer, Tally> byProxy = handshakes.computeIfAbsent(pair.target(), _ -> new HashMap<>());
+            byProxy.put(pair.proxy(), addHandshakes(byProxy.getOrDefault(pair.proxy(), NO_HANDSHAKES), counts));
         };
         if (forEachProxySlot(indices, TargetCounters.PROXY_HANDSHAKES, add)) {
             BpfMap pairs = maps.map(MapShape.CONNECTIONS); // a large map, so it is read only if needed
             pairs.forEach((key, value) -> {
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    add.accept(place(key), ConnectionCounts.HANDSHAKES.slice(cpuSlice(pairs, value, cpu), 0));
+                    add.accept(proxyTarget(key), ConnectionCounts.HANDSHAKES.slice(cpuSlice(pairs, value, cpu), 0));
                 }
             });
         }
@@ -228,9 +228,9 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
 
     public Map<Integer, Long> openOfOtherProxies(Set<Integer> proxies) {
         Map<Integer, Long> open = new HashMap<>();
-        unclampedConnections().forEach((place, counts) -> {
-            if (!proxies.contains(place.proxy())) {
-                open.merge(place.target(), counts.active(), Long::sum);
+        unclampedConnections().forEach((pair, counts) -> {
+            if (!proxies.contains(pair.proxy())) {
+                open.merge(pair.target(), counts.active(), Long::sum);
             }
         });
         return open;
@@ -248,7 +248,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         Map<Place, Connections> counts = new HashMap<>();
         BpfMap map = maps.map(MapShape.CONNECTIONS);
         map.forEach((key, value) -> counts.put(
-                place(key),
+                proxyTarget(key),
                 new Connections(
                         sum(map, value, ConnectionCounts.OPENED, 0), sum(map, value, ConnectionCounts.OPEN, 0))));
         return counts;
@@ -260,23 +260,23 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         Map<Place, Traffic> traffic = new HashMap<>();
         BpfMap pairs = maps.map(MapShape.CONNECTIONS);
         pairs.forEach((key, value) -> {
-            Place place = place(key);
-            if (indices.contains(place.target())) {
+            Place pair = proxyTarget(key);
+            if (indices.contains(pair.target())) {
                 long open = Math.max(0, sum(pairs, value, ConnectionCounts.OPEN, 0));
-                traffic.put(place, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
+                traffic.put(pair, new Traffic(open, Traffic.NONE.forward(), Traffic.NONE.reverse()));
                 for (int cpu = 0; cpu < Cpus.possible(); cpu++) {
-                    add(traffic, place, ConnectionCounts.TRAFFIC.slice(cpuSlice(pairs, value, cpu), 0));
+                    add(traffic, pair, ConnectionCounts.TRAFFIC.slice(cpuSlice(pairs, value, cpu), 0));
                 }
             }
         });
-        forEachProxySlot(indices, TargetCounters.PROXY_TRAFFIC, (place, totals) -> add(traffic, place, totals));
+        forEachProxySlot(indices, TargetCounters.PROXY_TRAFFIC, (pair, totals) -> add(traffic, pair, totals));
         return traffic;
     }
 
-    private static void add(Map<Place, Traffic> traffic, Place place, MemorySegment totals) {
+    private static void add(Map<Place, Traffic> traffic, Place pair, MemorySegment totals) {
         Traffic added =
                 new Traffic(0, volume(totals, FlowAbi.DIRECTION_FORWARD), volume(totals, FlowAbi.DIRECTION_REPLY));
-        traffic.put(place, added.plus(traffic.getOrDefault(place, Traffic.NONE)));
+        traffic.put(pair, added.plus(traffic.getOrDefault(pair, Traffic.NONE)));
     }
 
     private static Volume volume(MemorySegment totals, int direction) {
@@ -288,7 +288,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
         BpfMap map = maps.map(MapShape.CONNECTIONS);
-        map.forEach((key, value) -> counts.put(place(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
+        map.forEach((key, value) -> counts.put(proxyTarget(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
         return counts;
     }
 
@@ -311,12 +311,12 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     @Override
     public Map<String, Table> tables() {
         Expiry expiry = expiry();
-        long places = (long) FlowAbi.FlowBucket.FLOWS.count()
+        long slots = (long) FlowAbi.FlowBucket.FLOWS.count()
                 * maps.map(MapShape.FLOWS).info().maxEntries();
         try (SettingsTable settings = new SettingsTable(maps.map(MapShape.SETTINGS))) {
             return Map.of(
                     "flows", new Table(2 * expiry.flows(), 2L * settings.maxFlows()),
-                    "half_open_flows", new Table(expiry.halfOpen(), places));
+                    "half_open_flows", new Table(expiry.halfOpen(), slots));
         }
     }
 
@@ -381,7 +381,7 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
         return NodeAbi.Expiry.JIFFIES.get(maps.map(MapShape.EXPIRY_STATE).get(0));
     }
 
-    private static Place place(MemorySegment connectionKey) {
+    private static Place proxyTarget(MemorySegment connectionKey) {
         return new Place(ConnectionKey.PROXY.getInt(connectionKey), ConnectionKey.TARGET.getInt(connectionKey));
     }
 }

@@ -35,7 +35,7 @@ public final class DelayedBinding {
             HelloState.KEY.set(state, 1, random.nextLong());
             map.put(0, state);
         }
-        Optional<String> refusal = objects.refusal(BpfObjects.HELLO);
+        Optional<String> refusal = objects.loadError(BpfObjects.HELLO);
         if (refusal.isPresent()) {
             objects.map(MapShape.HELLO_PROGRAM).remove(0);
         } else {

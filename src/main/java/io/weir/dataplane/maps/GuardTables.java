@@ -27,8 +27,8 @@ final class GuardTables {
         this.links = links;
     }
 
-    void begin(Map<Integer, Endpoint> known) {
-        known.forEach(this::put);
+    void initialize(Map<Integer, Endpoint> existing) {
+        existing.forEach(this::put);
         hosts.removeIf(
                 (key, _) -> !targetCounts.containsKey(Addresses.read(key, OwnAddress.ADDRESS, OwnAddress.FAMILY)));
     }
@@ -48,14 +48,14 @@ final class GuardTables {
     }
 
     void remove(int index) {
-        IpAddress before = targets.get(index);
-        if (before == null) {
+        IpAddress address = targets.get(index);
+        if (address == null) {
             return;
         }
-        if (targetCounts.getOrDefault(before, 0) == 1) {
-            hosts.remove(Addresses.ownAddress(before));
+        if (targetCounts.getOrDefault(address, 0) == 1) {
+            hosts.remove(Addresses.ownAddress(address));
         }
-        targetCounts.computeIfPresent(before, (_, count) -> count == 1 ? null : count - 1);
+        targetCounts.computeIfPresent(address, (_, count) -> count == 1 ? null : count - 1);
         targets.remove(index);
     }
 
@@ -64,7 +64,7 @@ final class GuardTables {
         return links.intKeys();
     }
 
-    void putLinks(Set<Integer> wanted) {
-        links.replaceKeys(wanted, BpfMap::word);
+    void putLinks(Set<Integer> ifindices) {
+        links.replaceKeys(ifindices, BpfMap::word);
     }
 }

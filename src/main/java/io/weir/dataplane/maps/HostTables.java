@@ -11,7 +11,7 @@ import io.weir.dataplane.abi.NodeAbi.ServerMac;
 import io.weir.dataplane.host.HostLinks;
 import io.weir.linux.bpf.BpfMap;
 import io.weir.linux.net.NetworkLink;
-import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.model.IpAddress;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -32,13 +32,13 @@ public final class HostTables {
 
     private static final int MAX_DOUBLINGS = 10;
 
-    private final Map<Integer, Integer> written = new HashMap<>();
-    private final Map<Integer, Refusal> refusals = new HashMap<>();
+    private final Map<Integer, Integer> writtenFlags = new HashMap<>();
+    private final Map<Integer, Suspension> suspensions = new HashMap<>();
     private final BpfMaps maps;
     private final BpfMap links;
 
     /** Stops redirects to a NIC that refused XDP frames. {@code untilNanos} is a {@link System#nanoTime} value. */
-    private record Refusal(long until, int times) {}
+    private record Suspension(long untilNanos, int count) {}
 
     public HostTables(BpfMaps maps) {
         this.links = maps.map(MapShape.LINKS);
@@ -47,8 +47,8 @@ public final class HostTables {
 
     public void refresh(Set<String> attached, Set<String> withXdp) {
         HostLinks host = HostLinks.read();
-        written.keySet().retainAll(host.links().keySet());
-        refusals.keySet().retainAll(host.links().keySet());
+        writtenFlags.keySet().retainAll(host.links().keySet());
+        suspensions.keySet().retainAll(host.links().keySet());
         writeLinks(host, attached, withXdp);
         writeLocalMacs(host, withXdp);
         writeAddresses();
@@ -62,21 +62,21 @@ public final class HostTables {
     }
 
     private void writeLinks(HostLinks host, Set<String> attached, Set<String> withXdp) {
-        Map<Integer, MemorySegment> wanted = new HashMap<>();
+        Map<Integer, MemorySegment> entries = new HashMap<>();
         host.links().forEach((index, link) -> {
             int flags = host.flags(link)
                     | (runsXdp(host, link, withXdp) ? NodeAbi.LINK_OURS : 0)
                     | (attached.contains(link.name()) ? NodeAbi.LINK_TRANSLATES : 0);
-            flags = isRefusing(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
-            wanted.put(index, linkValue(host, link, flags));
+            flags = isSuspended(index) ? flags & ~NodeAbi.LINK_REDIRECT : flags;
+            entries.put(index, linkValue(host, link, flags));
         });
-        wanted.forEach(links::put);
-        links.removeIf((key, _) -> !wanted.containsKey(key.get(JAVA_INT, 0)));
+        entries.forEach(links::put);
+        links.removeIf((key, _) -> !entries.containsKey(key.get(JAVA_INT, 0)));
     }
 
     private MemorySegment linkValue(HostLinks host, NetworkLink link, int flags) {
         MemorySegment value = Link.LAYOUT.allocate();
-        written.put(link.index(), flags);
+        writtenFlags.put(link.index(), flags);
         Link.FLAGS.set(value, flags);
         Link.MASTER.set(value, host.bond(link));
         return value;
@@ -86,15 +86,15 @@ public final class HostTables {
      * Whether XDP redirects to this NIC are suspended. The BPF program {@code weir_lost} clears LINK_REDIRECT when the
      * NIC refuses a frame. This method notices the cleared flag and starts the suspension.
      */
-    private boolean isRefusing(int index) {
+    private boolean isSuspended(int index) {
         long now = System.nanoTime();
-        boolean hadFlag = (written.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
+        boolean hadFlag = (writtenFlags.getOrDefault(index, 0) & NodeAbi.LINK_REDIRECT) != 0;
         if (hadFlag && (Link.FLAGS.getInt(links.get(index)) & NodeAbi.LINK_REDIRECT) == 0) {
-            int times = refusals.containsKey(index) ? refusals.get(index).times() : 0;
-            long pause = FIRST_SUSPENSION.toNanos() << Math.min(times, MAX_DOUBLINGS);
-            refusals.put(index, new Refusal(now + pause, times + 1));
+            int count = suspensions.containsKey(index) ? suspensions.get(index).count() : 0;
+            long pauseNanos = FIRST_SUSPENSION.toNanos() << Math.min(count, MAX_DOUBLINGS);
+            suspensions.put(index, new Suspension(now + pauseNanos, count + 1));
         }
-        return refusals.containsKey(index) && now - refusals.get(index).until() < 0;
+        return suspensions.containsKey(index) && now - suspensions.get(index).untilNanos() < 0;
     }
 
     private static boolean runsXdp(HostLinks host, NetworkLink link, Set<String> withXdp) {
@@ -126,24 +126,24 @@ public final class HostTables {
     public synchronized void writeAddresses() {
         // Read the addresses twice, because a netlink dump can skip one if the list changes meanwhile. Listeners would
         // refuse connections to a skipped address.
-        Set<IpAddress> listed = Stream.concat(OwnAddresses.all().stream(), OwnAddresses.all().stream())
+        Set<IpAddress> addresses = Stream.concat(InterfaceAddresses.all().stream(), InterfaceAddresses.all().stream())
                 .map(IpAddress::ofBytes)
                 .collect(Collectors.toSet());
-        maps.map(MapShape.OWN_ADDRESSES).replaceKeys(listed, Addresses::ownAddress);
+        maps.map(MapShape.OWN_ADDRESSES).replaceKeys(addresses, Addresses::ownAddress);
     }
 
     /** For each VIP, stores the MAC addresses of its remote servers. See {@code bpf/endpoint.h}. Thread-safe. */
     public static void writeServerMacs(BpfMaps maps, Map<IpAddress, List<byte[]>> macs) {
-        List<MemorySegment> wanted = new ArrayList<>();
+        List<MemorySegment> entries = new ArrayList<>();
         macs.forEach((vip, servers) -> servers.forEach(mac -> {
             MemorySegment struct = ServerMac.LAYOUT.allocate();
             Addresses.write(struct, ServerMac.VIP, ServerMac.FAMILY, vip);
             struct.asSlice(ServerMac.MAC.offset()).copyFrom(MemorySegment.ofArray(mac));
-            wanted.add(struct);
+            entries.add(struct);
         }));
         try (SettingsTable settings = new SettingsTable(maps.map(MapShape.SETTINGS))) {
-            settings.writeHasServerMacs(!wanted.isEmpty());
+            settings.writeHasServerMacs(!entries.isEmpty());
         }
-        maps.map(MapShape.SERVER_MACS).replaceKeys(wanted, Function.identity());
+        maps.map(MapShape.SERVER_MACS).replaceKeys(entries, Function.identity());
     }
 }

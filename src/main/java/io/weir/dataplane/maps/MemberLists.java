@@ -41,22 +41,22 @@ final class MemberLists implements AutoCloseable {
         if (slice.size() < MIN_SLOTS) {
             return;
         }
-        int[] accepting = countSlots(slots);
-        short[] weights = takeWeights(accepting);
-        int listed = accepting.length + draining.size();
-        short[] list = listed <= capacity(slice) ? list(accepting, draining) : new short[] {(short) UNLISTED, 0};
-        members.writeShorts(first(slice), list);
-        if (listed + accepting.length <= capacity(slice)) {
-            members.writeShorts(first(slice) + list.length, weights);
+        int[] active = countSlots(slots);
+        short[] weights = takeWeights(active);
+        int listed = active.length + draining.size();
+        short[] list = listed <= capacity(slice) ? list(active, draining) : new short[] {(short) UNLISTED, 0};
+        members.writeShorts(listOffset(slice), list);
+        if (listed + active.length <= capacity(slice)) {
+            members.writeShorts(listOffset(slice) + list.length, weights);
         }
     }
 
-    private static short[] list(int[] accepting, List<Integer> draining) {
-        short[] list = new short[2 + accepting.length + draining.size()];
+    private static short[] list(int[] active, List<Integer> draining) {
+        short[] list = new short[2 + active.length + draining.size()];
         int end = 0;
-        list[end++] = (short) accepting.length;
+        list[end++] = (short) active.length;
         list[end++] = (short) draining.size();
-        for (int target : accepting) {
+        for (int target : active) {
             list[end++] = (short) target;
         }
         for (int target : draining) {
@@ -80,11 +80,11 @@ final class MemberLists implements AutoCloseable {
 
     /** Converts the targets' Maglev slot counts to 16-bit weights, and clears {@link #counts}. */
     private short[] takeWeights(int[] targets) {
-        int most = 0;
+        int maxCount = 0;
         for (int target : targets) {
-            most = Math.max(most, counts[target]);
+            maxCount = Math.max(maxCount, counts[target]);
         }
-        int divisor = Math.ceilDiv(most, UNLISTED);
+        int divisor = Math.ceilDiv(maxCount, UNLISTED);
         short[] weights = new short[targets.length];
         for (int i = 0; i < targets.length; i++) {
             weights[i] = (short) Math.ceilDiv(counts[targets[i]], divisor);
@@ -94,25 +94,25 @@ final class MemberLists implements AutoCloseable {
     }
 
     List<Integer> draining(Image.Slice slice) {
-        if (slice.size() < MIN_SLOTS || read(first(slice)) == UNLISTED) {
+        if (slice.size() < MIN_SLOTS || read(listOffset(slice)) == UNLISTED) {
             return List.of();
         }
-        int from = first(slice) + 2 + read(first(slice));
-        return IntStream.range(from, from + read(first(slice) + 1))
+        int from = listOffset(slice) + 2 + read(listOffset(slice));
+        return IntStream.range(from, from + read(listOffset(slice) + 1))
                 .mapToObj(this::read)
                 .toList();
     }
 
-    private int read(int place) {
-        return Short.toUnsignedInt(members.readShort(place));
+    private int read(int index) {
+        return Short.toUnsignedInt(members.readShort(index));
     }
 
-    private static int first(Image.Slice slice) {
+    private static int listOffset(Image.Slice slice) {
         return Math.ceilDiv(slice.offset(), SLOTS_PER_ENTRY);
     }
 
     private static int capacity(Image.Slice slice) {
-        return (slice.offset() + slice.size()) / SLOTS_PER_ENTRY - first(slice) - 2;
+        return (slice.offset() + slice.size()) / SLOTS_PER_ENTRY - listOffset(slice) - 2;
     }
 
     @Override

@@ -21,19 +21,19 @@ public final class PortIndex {
 
     /** Whether the port index exists. Reads only the map's id, because opening the map needs {@code CAP_SYS_ADMIN}. */
     public static boolean exists(Map<String, BpfMap> maps) {
-        BpfMap holder = maps.get(MapShape.PORT_INDEX);
+        BpfMap outerMap = maps.get(MapShape.PORT_INDEX);
         // Looking up a map of maps returns the inner map's id, or 0 if there is none.
-        return holder != null && holder.get(0).get(JAVA_INT, 0) != 0;
+        return outerMap != null && outerMap.get(0).get(JAVA_INT, 0) != 0;
     }
 
     public static void create(BpfObjects objects, Sizes sizes) {
         if (!exists(objects.maps())) {
-            try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portSets())) {
+            try (BpfMap index = BpfMap.innerArray("port_sets", SET_BYTES, sizes.portBuckets())) {
                 objects.map(MapShape.PORT_INDEX).put(0, BpfMap.word(index.descriptor()));
             }
         }
         try (SettingsTable table = new SettingsTable(objects.map(MapShape.SETTINGS))) {
-            table.writePortSets(sizes.portSets());
+            table.writePortBuckets(sizes.portBuckets());
         }
     }
 }

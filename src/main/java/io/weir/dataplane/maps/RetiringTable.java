@@ -27,12 +27,12 @@ record RetiringTable(BpfMap map) {
     }
 
     void put(Map<Integer, Set<Integer>> retiring) {
-        List<MemorySegment> wanted = new ArrayList<>();
+        List<MemorySegment> keys = new ArrayList<>();
         retiring.forEach((index, proxies) -> {
-            wanted.add(key(index, NO_PROXY));
-            proxies.forEach(proxy -> wanted.add(key(index, proxy)));
+            keys.add(key(index, NO_PROXY));
+            proxies.forEach(proxy -> keys.add(key(index, proxy)));
         });
-        map.replaceKeys(wanted, Function.identity());
+        map.replaceKeys(keys, Function.identity());
     }
 
     private static MemorySegment key(int interfaceIndex, int proxy) {

@@ -38,7 +38,7 @@ final class ServiceTable {
     /** The number of bits before the port in the LPM key of a port range. */
     private static final int RANGE_BITS = Byte.SIZE * ServiceKey.PORT.offset();
 
-    private static final int FAMILY_SOURCES = Service.SOURCES.count() / 2;
+    private static final int SOURCES_PER_FAMILY = Service.SOURCES.count() / 2;
 
     private final BpfMap services;
     private final BpfMap ranges;
@@ -63,13 +63,13 @@ final class ServiceTable {
         Service.HELLO_TIMEOUT_MS.set(value, options.helloTimeout().toMillis());
         Service.GUE_PORT.set(value, options.guePort());
         Service.RETRIES.set(value, options.retries());
-        AccessLists.write(value, Service.ACCESS_LIST, options.access().id());
+        AccessLists.writeId(value, Service.ACCESS_LIST, options.access().id());
         ProxyTable.write(Service.OPTIONS.slice(value, 0), options.proxyOptions());
         for (IpAddress source : options.sources()) {
-            int half = source.family() == IpAddress.Family.V6 ? 1 : 0;
-            int count = (int) Service.SOURCE_COUNTS.get(value, half);
-            Service.SOURCES.set(value, half * FAMILY_SOURCES + count, sources.number(source));
-            Service.SOURCE_COUNTS.set(value, half, count + 1);
+            int familyIndex = source.family() == IpAddress.Family.V6 ? 1 : 0;
+            int count = (int) Service.SOURCE_COUNTS.get(value, familyIndex);
+            Service.SOURCES.set(value, familyIndex * SOURCES_PER_FAMILY + count, sources.number(source));
+            Service.SOURCE_COUNTS.set(value, familyIndex, count + 1);
         }
         for (IpAddress vip : options.vips()) {
             Service.VIPS.set(value, vip.family().ordinal(), sources.number(vip));
@@ -77,7 +77,7 @@ final class ServiceTable {
         if (key.portBits() == 0) {
             services.put(key(key), value);
         } else {
-            ranges.put(range(key), value);
+            ranges.put(rangeKey(key), value);
         }
     }
 
@@ -85,7 +85,7 @@ final class ServiceTable {
         if (key.portBits() == 0) {
             services.remove(key(key));
         } else {
-            ranges.remove(range(key));
+            ranges.remove(rangeKey(key));
         }
     }
 
@@ -109,8 +109,8 @@ final class ServiceTable {
     }
 
     private static IntStream sourceNumbers(MemorySegment value) {
-        return IntStream.range(0, 2 * FAMILY_SOURCES)
-                .filter(i -> i % FAMILY_SOURCES < Service.SOURCE_COUNTS.get(value, i / FAMILY_SOURCES))
+        return IntStream.range(0, 2 * SOURCES_PER_FAMILY)
+                .filter(i -> i % SOURCES_PER_FAMILY < Service.SOURCE_COUNTS.get(value, i / SOURCES_PER_FAMILY))
                 .map(i -> (int) Service.SOURCES.get(value, i));
     }
 
@@ -121,7 +121,7 @@ final class ServiceTable {
     }
 
     private static Image.Service service(MemorySegment value, IntFunction<IpAddress> addressOf) {
-        boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, FAMILY_SOURCES) != 0;
+        boolean hasSources = Service.SOURCES.get(value, 0) + Service.SOURCES.get(value, SOURCES_PER_FAMILY) != 0;
         List<IpAddress> sources =
                 hasSources ? sourceNumbers(value).mapToObj(addressOf).sorted().toList() : List.of();
         ServiceOptions options = new ServiceOptions(
@@ -131,7 +131,7 @@ final class ServiceTable {
                 vipNumbers(value).mapToObj(addressOf).toList(),
                 Service.GUE_PORT.getInt(value),
                 Service.RETRIES.getInt(value),
-                AccessList.known(AccessLists.read(value, Service.ACCESS_LIST)),
+                AccessList.ofId(AccessLists.readId(value, Service.ACCESS_LIST)),
                 ProxyTable.read(Service.OPTIONS.slice(value, 0)));
         return new Image.Service(Service.PROXY.getInt(value), Service.GROUP.getInt(value), options);
     }
@@ -180,7 +180,7 @@ final class ServiceTable {
         return struct;
     }
 
-    private static MemorySegment range(Image.ServiceKey key) {
+    private static MemorySegment rangeKey(Image.ServiceKey key) {
         MemorySegment struct = RangeKey.LAYOUT.allocate();
         RangeKey.PREFIX_LENGTH.set(struct, RANGE_BITS + key.portBits());
         RangeKey.LISTENER.slice(struct, 0).copyFrom(key(key));

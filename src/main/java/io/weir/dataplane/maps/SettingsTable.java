@@ -60,7 +60,7 @@ public final class SettingsTable implements AutoCloseable {
      * @param buckets the flow table's actual bucket count. If it differs from the count in {@code sizes}, the
      *     configured flow limit is meant for another table size, so the previous limit stays in effect
      */
-    public void begin(Jiffies jiffies, Sizes sizes, int buckets) {
+    public void initialize(Jiffies jiffies, Sizes sizes, int buckets) {
         write(Settings.HZ, jiffies.hz());
         if (buckets == sizes.buckets() || maxFlows() == 0) {
             writeHighWatermark(sizes.highWatermark());
@@ -118,7 +118,7 @@ public final class SettingsTable implements AutoCloseable {
         return new Jiffies((int) Math.max(1, read(Settings.HZ)));
     }
 
-    public void raiseGeneration() {
+    public void invalidateNextHops() {
         write(Settings.GENERATION, read(Settings.GENERATION) + 1);
     }
 
@@ -202,16 +202,16 @@ public final class SettingsTable implements AutoCloseable {
         }
     }
 
-    void writeHasProxyOptions(boolean has) {
-        write(Settings.PROXY_OPTIONS, has ? 1 : 0);
+    void writeHasProxyOptions(boolean hasAny) {
+        write(Settings.PROXY_OPTIONS, hasAny ? 1 : 0);
     }
 
-    void writeHasServerMacs(boolean has) {
-        write(Settings.NO_SERVER_MACS, has ? 0 : 1);
+    void writeHasServerMacs(boolean hasAny) {
+        write(Settings.NO_SERVER_MACS, hasAny ? 0 : 1);
     }
 
-    void writePortSets(int sets) {
-        write(Settings.PORT_SETS, sets);
+    void writePortBuckets(int buckets) {
+        write(Settings.PORT_SETS, buckets);
     }
 
     public boolean hasRouteInterface() {

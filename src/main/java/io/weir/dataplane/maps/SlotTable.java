@@ -13,7 +13,7 @@ import java.util.Map;
 final class SlotTable implements AutoCloseable {
 
     /** Each array element holds four Maglev slots of two bytes each. */
-    private static final int SLOTS_IN_WORD = 4;
+    private static final int SLOTS_PER_WORD = 4;
 
     private final MappedArray slots;
     private final MemberLists members;
@@ -29,7 +29,7 @@ final class SlotTable implements AutoCloseable {
         int[] targets = contents.toArray();
         if (targets.length != slice.size()
                 || slice.offset() < 0
-                || slice.offset() > slots.entries() * SLOTS_IN_WORD - slice.size()) {
+                || slice.offset() > slots.entries() * SLOTS_PER_WORD - slice.size()) {
             throw new DataplaneException(targets.length + " slots do not fit into " + slice, 0);
         }
         short[] packed = new short[targets.length];
@@ -37,7 +37,7 @@ final class SlotTable implements AutoCloseable {
             packed[i] = (short) targets[i];
         }
         slots.writeShorts(slice.offset(), packed);
-        members.put(slice, targets, contents.staying());
+        members.put(slice, targets, contents.draining());
     }
 
     /** Points a group at a Maglev table. The write is atomic, so a packet uses either the old or the new table. */

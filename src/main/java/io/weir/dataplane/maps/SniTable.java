@@ -26,12 +26,12 @@ final class SniTable {
     }
 
     void put(Image.SniKey key, Image.Route route) {
-        forgetOrphans();
+        deleteOrphans();
         routes.put(key(key), ServiceTable.value(route));
     }
 
     void remove(Image.SniKey key) {
-        forgetOrphans();
+        deleteOrphans();
         routes.remove(key(key));
     }
 
@@ -47,12 +47,12 @@ final class SniTable {
      * Schedules a cleanup of the SNI counters, because a listener was removed. The cleanup runs at the next change to
      * an SNI route. Deferring it avoids one cleanup per listener when a reload removes many listeners.
      */
-    void noteListenerRemoved() {
+    void scheduleCleanup() {
         mayHaveOrphans = true;
     }
 
     /** Deletes the counters of removed proxies, so that a new proxy with the same ID does not inherit them. */
-    void forgetOrphans() {
+    void deleteOrphans() {
         if (!mayHaveOrphans) {
             return;
         }

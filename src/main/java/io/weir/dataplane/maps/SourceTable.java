@@ -37,14 +37,14 @@ public final class SourceTable {
     private final BpfMap settings;
     private final Supplier<Set<Integer>> used;
     private final Map<IpAddress, Integer> numbers = new HashMap<>();
-    private final long[] handedOut = new long[FlowAbi.SOURCE_VIP];
+    private final long[] issuedAtNanos = new long[FlowAbi.SOURCE_VIP];
 
     /** @param used supplies the ids of the source addresses still in use; called only when the table is full */
     public SourceTable(BpfMaps maps, Supplier<Set<Integer>> used) {
         this.sources = maps.map(MapShape.SOURCES);
         this.settings = maps.map(MapShape.SETTINGS);
         this.used = used;
-        Arrays.fill(handedOut, System.nanoTime() - GRACE_NANOS);
+        Arrays.fill(issuedAtNanos, System.nanoTime() - GRACE_NANOS);
         sources.forEach((key, value) ->
                 address(value).ifPresent(address -> numbers.put(address, key.get(JAVA_INT, 0))));
     }
@@ -59,10 +59,10 @@ public final class SourceTable {
      * thread-safe. Use it for only one scan of the flow table, because a number may later be given to another address.
      */
     public static IntFunction<IpAddress> reader(BpfMaps maps) {
-        Map<Integer, IpAddress> known = new HashMap<>();
+        Map<Integer, IpAddress> cache = new HashMap<>();
         Function<Integer, IpAddress> read = number ->
                 address(maps.map(MapShape.SOURCES).get(number)).orElse(new IpAddress(IpAddress.Family.V4, 0, 0));
-        return number -> known.computeIfAbsent(number, read);
+        return number -> cache.computeIfAbsent(number, read);
     }
 
     private static Optional<IpAddress> address(MemorySegment value) {
@@ -73,19 +73,19 @@ public final class SourceTable {
     public synchronized int number(IpAddress address) {
         Integer number = numbers.get(address);
         if (number == null) {
-            number = unused(address);
+            number = freeNumber(address);
             write(number, address);
             numbers.put(address, number);
         }
-        handedOut[number] = System.nanoTime();
+        issuedAtNanos[number] = System.nanoTime();
         return number;
     }
 
-    private int unused(IpAddress address) {
+    private int freeNumber(IpAddress address) {
         if (numbers.size() == FlowAbi.SOURCE_VIP - 1) {
-            Set<Integer> kept = used.get();
+            Set<Integer> inUse = used.get();
             numbers.values()
-                    .removeIf(number -> !kept.contains(number) && System.nanoTime() - handedOut[number] >= GRACE_NANOS);
+                    .removeIf(number -> !inUse.contains(number) && System.nanoTime() - issuedAtNanos[number] >= GRACE_NANOS);
         }
         Set<Integer> taken = Set.copyOf(numbers.values());
         return IntStream.range(1, FlowAbi.SOURCE_VIP)

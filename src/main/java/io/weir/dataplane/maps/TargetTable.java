@@ -75,7 +75,7 @@ public final class TargetTable {
         return numbers;
     }
 
-    public Optional<Endpoint> at(int index) {
+    public Optional<Endpoint> find(int index) {
         return endpoint(targets.get(index));
     }
 

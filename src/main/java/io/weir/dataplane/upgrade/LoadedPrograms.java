@@ -32,18 +32,18 @@ public record LoadedPrograms(
         implements AutoCloseable {
 
     /**
-     * @param listening the names of the client-facing interfaces
-     * @param steps called after each step of the {@link Takeover}
+     * @param listenInterfaces the names of the client-facing interfaces
+     * @param onStep called after each step of the {@link Takeover}
      */
-    public record Options(ObjectFiles files, TcHook.Kind kind, Set<String> listening, Consumer<Takeover.Step> steps) {}
+    public record Options(ObjectFiles files, TcHook.Kind kind, Set<String> listenInterfaces, Consumer<Takeover.Step> onStep) {}
 
     public static LoadedPrograms load(Settings settings, Options options) {
         HostRecord record = new HostRecord(settings.pinPath());
         PinDirectory pins = record.pins();
         pins.prepare();
-        record.requireHere();
+        record.requireSameNamespace();
         record.open();
-        pins.sets().tidy();
+        pins.sets().removeStale();
         if (pins.sets().isInterrupted()) {
             // Finish the interrupted migration first, and only then resize the maps.
             LoadedPrograms finished = load(settings, false, record, options);
@@ -60,30 +60,30 @@ public record LoadedPrograms(
         Sizes sizes = Sizes.of(settings);
         List<MapSets.Opened> opened = new ArrayList<>();
         try {
-            MapSets.Opened own = sets.openOwn();
-            opened.add(own);
+            MapSets.Opened current = sets.openCurrent();
+            opened.add(current);
             sets.others().forEach(set -> opened.add(MapSets.Opened.of(set)));
-            Map<String, BpfMap> adopted = new HashMap<>(own.maps());
+            Map<String, BpfMap> adopted = new HashMap<>(current.maps());
             if (mayResize) {
-                adopted.keySet().removeAll(mapsToReplace(own.maps(), sizes));
+                adopted.keySet().removeAll(mapsToReplace(current.maps(), sizes));
             }
-            BpfObjects objects = BpfObjects.begin(options.files(), sizes, adopted);
+            BpfObjects objects = BpfObjects.startLoading(options.files(), sizes, adopted);
             try {
                 // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
-                ModeChoice.programs(options.listening(), settings.xdpMode()).forEach(objects::preload);
+                ModeChoice.programs(options.listenInterfaces(), settings.xdpMode()).forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();
                 }
                 Attachments attachments = new Attachments(record, options.kind(), objects);
                 try (Takeover takeover = new Takeover(sets, objects, sizes, attachments, options)) {
-                    Jiffies jiffies = takeover.run(own, adopted.keySet(), opened.subList(1, opened.size()));
+                    Jiffies jiffies = takeover.run(current, adopted.keySet(), opened.subList(1, opened.size()));
                     return new LoadedPrograms(
                             objects, attachments, record, jiffies, takeover.summary(adopted.keySet()));
                 }
-            } catch (RuntimeException failed) {
+            } catch (RuntimeException e) {
                 objects.close();
-                throw failed;
+                throw e;
             }
         } finally {
             opened.forEach(MapSets.Opened::close);

@@ -18,10 +18,10 @@ import java.util.Set;
 /** Copies the entries of one BPF map to another. The source map may have an older version's struct layouts. */
 final class MapCopy {
 
-    private static final int BATCH = 4096;
+    private static final int BATCH_SIZE = 4096;
 
     /** The number of structs in a value: one for each CPU in a per-CPU map, else 1. */
-    private final int copies;
+    private final int structCount;
 
     private final BpfMap from;
     private final BpfMap to;
@@ -32,7 +32,7 @@ final class MapCopy {
     private MapCopy(BpfMap from, BpfMap to, StructCopy keys, StructCopy values) {
         this.from = from;
         this.to = to;
-        this.copies = to.info().perCpu() ? Cpus.possible() : 1;
+        this.structCount = to.info().isPerCpu() ? Cpus.possible() : 1;
         this.keys = keys;
         this.values = values;
         this.zeros = MemorySegment.ofArray(new byte[from.valueSize()]);
@@ -45,13 +45,13 @@ final class MapCopy {
      * @param skipped the names of the value fields that are not copied
      */
     static Optional<MapCopy> between(
-            Btf.MapDeclaration shape, BpfMap from, BpfMap to, boolean sameAbi, Set<String> skipped) {
+            Btf.MapDeclaration declared, BpfMap from, BpfMap to, boolean sameAbi, Set<String> skipped) {
         MapInfo info = from.info();
         if (info.type() != to.info().type()) {
             return Optional.empty();
         }
-        Optional<Layout> keyLayout = shape.key().map(Layout::of);
-        Optional<Layout> valueLayout = shape.value().map(Layout::of);
+        Optional<Layout> keyLayout = declared.key().map(Layout::of);
+        Optional<Layout> valueLayout = declared.value().map(Layout::of);
         if (sameAbi) {
             StructCopy keys = StructCopy.plain(info.keySize());
             StructCopy values = valueLayout
@@ -59,15 +59,15 @@ final class MapCopy {
                     .orElseGet(() -> StructCopy.plain(info.valueSize()));
             return Optional.of(new MapCopy(from, to, keys, values));
         }
-        Optional<Btf> types = info.btfId() == 0 ? Optional.empty() : Optional.of(EarlierTypes.of(from));
+        Optional<Btf> types = info.btfId() == 0 ? Optional.empty() : Optional.of(OldLayouts.of(from));
         Optional<StructCopy> keys = keyLayout.isEmpty()
                 ? plainCopy(info.keySize(), to.keySize())
                 : types.flatMap(btf -> btf.struct(info.keyTypeId()))
-                        .flatMap(before -> StructCopy.exact(before, keyLayout.get()));
+                        .flatMap(old -> StructCopy.exact(old, keyLayout.get()));
         Optional<StructCopy> values = valueLayout.isEmpty()
                 ? plainCopy(info.valueSize(), to.info().valueSize())
                 : types.flatMap(btf -> btf.struct(info.valueTypeId()))
-                        .map(before -> StructCopy.of(before, valueLayout.get(), skipped));
+                        .map(old -> StructCopy.of(old, valueLayout.get(), skipped));
         return keys.flatMap(key -> values.map(value -> new MapCopy(from, to, key, value)));
     }
 
@@ -87,18 +87,18 @@ final class MapCopy {
             }
         }
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment batchKeys = arena.allocate((long) BATCH * to.keySize(), 8);
-            MemorySegment batchValues = arena.allocate((long) BATCH * to.valueSize(), 8);
+            MemorySegment batchKeys = arena.allocate((long) BATCH_SIZE * to.keySize(), 8);
+            MemorySegment batchValues = arena.allocate((long) BATCH_SIZE * to.valueSize(), 8);
             int[] filled = {0};
             int[] lost = {0};
             from.forEach((oldKey, oldValue) -> {
-                if (isCopied(oldKey, oldValue)) {
+                if (shouldCopy(oldKey, oldValue)) {
                     keys.copy(oldKey, 0, key(batchKeys, filled[0]), 0, 1);
-                    values.copy(oldValue, from.cpuStride(), value(batchValues, filled[0]), to.cpuStride(), copies);
+                    values.copy(oldValue, from.cpuStride(), value(batchValues, filled[0]), to.cpuStride(), structCount);
                     filled[0]++;
                 }
-                if (filled[0] == BATCH) {
-                    lost[0] += flush(batchKeys, batchValues, BATCH);
+                if (filled[0] == BATCH_SIZE) {
+                    lost[0] += flush(batchKeys, batchValues, BATCH_SIZE);
                     filled[0] = 0;
                 }
             });
@@ -116,11 +116,11 @@ final class MapCopy {
             MemorySegment key = arena.allocate(Math.max(4, to.keySize()), 8);
             MemorySegment value = arena.allocate(to.valueSize(), 8);
             from.forEach((oldKey, oldValue) -> {
-                if (isCopied(oldKey, oldValue)) {
+                if (shouldCopy(oldKey, oldValue)) {
                     keys.copy(oldKey, 0, key, 0, 1);
                     value.fill((byte) 0);
                     to.lookup(key, value);
-                    values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), copies);
+                    values.copy(oldValue, from.cpuStride(), value, to.cpuStride(), structCount);
                     to.update(key, value);
                 }
             });
@@ -135,41 +135,41 @@ final class MapCopy {
         try {
             to.updateAll(batchKeys, batchValues, count);
             return 0;
-        } catch (KernelException refused) {
-            if (!isFull(refused)) {
-                throw refused;
+        } catch (KernelException e) {
+            if (!isFull(e)) {
+                throw e;
             }
         }
         int lost = 0;
         for (int i = 0; i < count; i++) {
             // Retry each entry of the failed batch. Ignore EEXIST, because the batch may have written some entries.
             try {
-                to.update(key(batchKeys, i), value(batchValues, i), to.info().array() ? BpfMap.ANY : BpfMap.NO_EXIST);
-            } catch (KernelException refused) {
-                if (isFull(refused)) {
+                to.update(key(batchKeys, i), value(batchValues, i), to.info().isArray() ? BpfMap.ANY : BpfMap.NO_EXIST);
+            } catch (KernelException e) {
+                if (isFull(e)) {
                     lost++;
-                } else if (refused.category() != Errno.Category.EXISTS) {
-                    throw refused;
+                } else if (e.category() != Errno.Category.EXISTS) {
+                    throw e;
                 }
             }
         }
         return lost;
     }
 
-    private boolean isCopied(MemorySegment oldKey, MemorySegment oldValue) {
-        return !to.info().array()
+    private boolean shouldCopy(MemorySegment oldKey, MemorySegment oldValue) {
+        return !to.info().isArray()
                 || (oldKey.get(JAVA_INT, 0) < to.info().maxEntries() && oldValue.mismatch(zeros) >= 0);
     }
 
-    private MemorySegment key(MemorySegment all, int index) {
-        return all.asSlice((long) index * to.keySize(), to.keySize());
+    private MemorySegment key(MemorySegment batch, int index) {
+        return batch.asSlice((long) index * to.keySize(), to.keySize());
     }
 
-    private MemorySegment value(MemorySegment all, int index) {
-        return all.asSlice((long) index * to.valueSize(), to.valueSize());
+    private MemorySegment value(MemorySegment batch, int index) {
+        return batch.asSlice((long) index * to.valueSize(), to.valueSize());
     }
 
-    private static boolean isFull(KernelException refused) {
-        return refused.category() == Errno.Category.FULL || refused.category() == Errno.Category.NO_MEMORY;
+    private static boolean isFull(KernelException e) {
+        return e.category() == Errno.Category.FULL || e.category() == Errno.Category.NO_MEMORY;
     }
 }

@@ -88,7 +88,7 @@ final class Migration {
             MapShape.EXPIRY_SCRATCH);
 
     /** The maps of counters. They are copied last, so that few increments are lost. */
-    private static final Set<String> COUNTS = Set.of(
+    private static final Set<String> COUNTER_MAPS = Set.of(
             MapShape.TARGET_COUNTERS,
             MapShape.LOADS,
             MapShape.CONNECTIONS,
@@ -105,30 +105,30 @@ final class Migration {
     private final List<MapCopy> counterCopies = new ArrayList<>();
     private final List<String> incompatible = new ArrayList<>();
     private final FlowCommands commands;
-    private final EarlierFlows flows;
+    private final OldFlowReader flows;
     private final BpfMap table;
     private final boolean isExpiryPaused;
     private boolean hasCopiedMaps;
     private int lost;
-    private int moved;
+    private int copiedFlows;
     private int replicas;
     private int lostReplicas;
 
     Migration(MapSets.Opened source, BpfObjects objects, FlowCommands commands) {
-        Map<String, BpfMap> before = source.maps();
+        Map<String, BpfMap> oldMaps = source.maps();
         this.commands = commands;
         this.table = objects.map(MapShape.FLOWS);
-        BpfMap earlier = before.get(MapShape.FLOWS);
-        this.flows = earlier != null && isShared(earlier, table) ? EarlierFlows.none() : EarlierFlows.in(source);
-        this.isExpiryPaused = source.isOwnAbi();
-        for (Btf.MapDeclaration shape : Abi.maps()) {
-            BpfMap from = before.get(shape.name());
-            if (from == null || NOT_COPIED.contains(shape.name()) || isShared(from, objects.map(shape.name()))) {
+        BpfMap oldTable = oldMaps.get(MapShape.FLOWS);
+        this.flows = oldTable != null && isShared(oldTable, table) ? OldFlowReader.none() : OldFlowReader.of(source);
+        this.isExpiryPaused = source.isCurrentAbi();
+        for (Btf.MapDeclaration declared : Abi.maps()) {
+            BpfMap from = oldMaps.get(declared.name());
+            if (from == null || NOT_COPIED.contains(declared.name()) || isShared(from, objects.map(declared.name()))) {
                 continue;
             }
-            List<MapCopy> copies = COUNTS.contains(shape.name()) ? counterCopies : mapCopies;
-            MapCopy.between(shape, from, objects.map(shape.name()), source.isOwnAbi(), FIELDS_NOT_COPIED)
-                    .ifPresentOrElse(copies::add, () -> incompatible.add(shape.name()));
+            List<MapCopy> copies = COUNTER_MAPS.contains(declared.name()) ? counterCopies : mapCopies;
+            MapCopy.between(declared, from, objects.map(declared.name()), source.isCurrentAbi(), FIELDS_NOT_COPIED)
+                    .ifPresentOrElse(copies::add, () -> incompatible.add(declared.name()));
         }
     }
 
@@ -137,9 +137,9 @@ final class Migration {
     }
 
     /** Returns the number of flows in these BPF maps. Returns 0 for old maps that have no flow counter. */
-    static long flows(MapSets.Opened source) {
+    static long flowCount(MapSets.Opened source) {
         Optional<BpfMap> state = Optional.ofNullable(source.maps().get(MapShape.EXPIRY_STATE));
-        return state.flatMap(map -> (source.isOwnAbi() ? NodeAbi.Expiry.LAYOUT : EarlierTypes.value(map))
+        return state.flatMap(map -> (source.isCurrentAbi() ? NodeAbi.Expiry.LAYOUT : OldLayouts.value(map))
                         .find(NodeAbi.Expiry.FLOWS.name())
                         .map(flows -> flows.get(map.get(0))))
                 .orElse(0L);
@@ -164,7 +164,7 @@ final class Migration {
      */
     void copyReplicas() {
         LongSupplier clock = clock();
-        FlowCommands.Batch<Map.Entry<EarlierFlow, Integer>> batch = commands.batch(
+        FlowCommands.Batch<Map.Entry<OldFlow, Integer>> batch = commands.batch(
                 (replica, command) -> {
                     replica.getKey().write(command, FlowState.SHADOWED, clock.getAsLong());
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_PUT);
@@ -177,7 +177,7 @@ final class Migration {
                         replicas++;
                     }
                 });
-        flows.eachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
+        flows.forEachReplica((flow, owner) -> batch.add(Map.entry(flow, owner)));
         batch.run();
         // Packets may have turned replicas into local flows since copyFlows(). Neither scan has copied those flows.
         copyFlows();
@@ -190,14 +190,14 @@ final class Migration {
      * @param since a time just before the copying began, in jiffies
      */
     void claimMovedFlows(long since) {
-        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+        FlowCommands.Batch<OldFlow> batch = commands.batch(
                 (flow, command) -> {
                     flow.write(command, flow.state(), since);
                     FlowOrder.WORK.set(command, FlowCommandAbi.ORDER_CLAIM);
                 },
                 (_, _) -> {});
-        flows.each(flow -> {
-            if (flow.state() == FlowState.ESTABLISHED && isYounger(flow.seen(), since)) {
+        flows.forEach(flow -> {
+            if (flow.state() == FlowState.ESTABLISHED && isAtOrAfter(flow.lastSeen(), since)) {
                 batch.add(flow);
             }
         });
@@ -215,29 +215,29 @@ final class Migration {
      *
      * @param since a time just before the first pass began, in jiffies
      */
-    void complete(long since) {
-        adopt(flow -> isYounger(flow.created(), since)
+    void copyChangedFlows(long since) {
+        adopt(flow -> isAtOrAfter(flow.created(), since)
                 || (flow.state() != FlowState.ESTABLISHED && !flow.state().isHalfOpen())
                 || (flow.flags() & StoredFlow.BOTH_FINS) != 0);
     }
 
-    private static boolean isYounger(long created, long since) {
-        return (int) (created - since) >= 0;
+    private static boolean isAtOrAfter(long time, long since) {
+        return (int) (time - since) >= 0;
     }
 
-    private void adopt(Predicate<EarlierFlow> wanted) {
+    private void adopt(Predicate<OldFlow> filter) {
         LongSupplier clock = clock();
-        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+        FlowCommands.Batch<OldFlow> batch = commands.batch(
                 (flow, command) -> flow.write(command, flow.state(), clock.getAsLong()), (flow, result) -> {
                     if (result == FlowCommandAbi.ORDER_DONE) {
-                        moved++;
+                        copiedFlows++;
                     } else if (result == FlowCommandAbi.ORDER_REFUSED
                             && !flow.state().isHalfOpen()) {
                         lost++;
                     }
                 });
-        flows.each(flow -> {
-            if (wanted.test(flow)) {
+        flows.forEach(flow -> {
+            if (filter.test(flow)) {
                 batch.add(flow);
             }
         });
@@ -246,38 +246,38 @@ final class Migration {
 
     /** Returns a supplier of the current time in jiffies. A fixed time would not do, as a migration takes seconds. */
     private LongSupplier clock() {
-        long began = commands.now();
-        long read = System.nanoTime();
-        Jiffies jiffies = Jiffies.at(began, read);
-        return () -> jiffies.later(began, System.nanoTime() - read);
+        long startJiffies = commands.now();
+        long startNanos = System.nanoTime();
+        Jiffies jiffies = Jiffies.calibrate(startJiffies, startNanos);
+        return () -> jiffies.plusNanos(startJiffies, System.nanoTime() - startNanos);
     }
 
     /**
      * An upgrade copies flows to a new table while traffic continues, so a flow can end after it was copied. This
-     * method closes each copy whose original is gone. Call {@link #complete} on all migrations first.
+     * method closes each copy whose original is gone. Call {@link #copyChangedFlows} on all migrations first.
      *
      * <p>If the new table was already in use before the copying, some of its flows never had an original. To avoid
      * closing those by mistake, the method then does nothing.
      *
-     * @param earlier one migration for each old set of maps. An interrupted upgrade can leave several sets
-     * @param switched the time when the new programs began to replace the old ones, in jiffies
+     * @param migrations one migration for each old set of maps. An interrupted upgrade can leave several sets
+     * @param switchTime the time when the new programs began to replace the old ones, in jiffies
      */
-    void closeEnded(List<Migration> earlier, long switched) {
+    void closeEnded(List<Migration> migrations, long switchTime) {
         if (!hasCopiedMaps || isExpiryPaused) {
             return;
         }
         LongSupplier clock = clock();
-        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
+        FlowCommands.Batch<OldFlow> batch = commands.batch(
                 (flow, command) -> flow.write(command, FlowState.CLOSING, clock.getAsLong()), (_, _) -> {});
         FlowTable.walkRecords(table, stored -> {
             long seen = stored.get(FlowAbi.Flow.SEEN);
             long created = stored.get(FlowAbi.Flow.CREATED);
             if (stored.state() == FlowState.ESTABLISHED
-                    && !isYounger(created, switched)
-                    && !isYounger(seen, switched)
-                    && earlier.stream()
-                            .noneMatch(other -> other.flows.has(stored.client(), stored.vip(), stored.protocol()))) {
-                batch.add(RecordedFlows.flow(stored, EarlierFlow.UNCOUNTED, EarlierFlow.Translation.of(stored)));
+                    && !isAtOrAfter(created, switchTime)
+                    && !isAtOrAfter(seen, switchTime)
+                    && migrations.stream()
+                            .noneMatch(other -> other.flows.contains(stored.client(), stored.vip(), stored.protocol()))) {
+                batch.add(FlowRecordReader.flow(stored, OldFlow.NO_TOTALS, OldFlow.Translation.of(stored)));
             }
             return true;
         });
@@ -285,7 +285,7 @@ final class Migration {
     }
 
     String summary() {
-        return Plural.of(moved, "flow was", "flows were") + " copied"
+        return Plural.of(copiedFlows, "flow was", "flows were") + " copied"
                 + (lost == 0 ? "" : ", " + lost + " did not fit: raise :max-connections")
                 + (replicas == 0 ? "" : "; " + Plural.of(replicas, "replica was", "replicas were") + " copied")
                 + (lostReplicas == 0

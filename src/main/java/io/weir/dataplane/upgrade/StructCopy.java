@@ -11,16 +11,16 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Converts a struct from an earlier ABI to the current ABI. Fields are matched by name, and new fields are zero. */
-record StructCopy(List<Piece> pieces) {
+record StructCopy(List<Range> ranges) {
 
-    record Piece(long from, long to, long bytes) {}
+    record Range(long from, long to, long bytes) {}
 
     static StructCopy plain(int bytes) {
-        return new StructCopy(List.of(new Piece(0, 0, bytes)));
+        return new StructCopy(List.of(new Range(0, 0, bytes)));
     }
 
     boolean isPlain(int bytes) {
-        return pieces.equals(plain(bytes).pieces);
+        return ranges.equals(plain(bytes).ranges);
     }
 
     static StructCopy without(Layout layout, Set<String> skipped) {
@@ -29,20 +29,20 @@ record StructCopy(List<Piece> pieces) {
         }
         return new StructCopy(layout.fields().stream()
                 .filter(field -> !skipped.contains(field.name()))
-                .map(field -> new Piece(field.offset(), field.offset(), field.size()))
+                .map(field -> new Range(field.offset(), field.offset(), field.size()))
                 .toList());
     }
 
     /** Creates a copier from an old struct layout to a new one. Arrays and numbers are truncated if they do not fit. */
-    static StructCopy of(Btf.Struct before, Layout layout, Set<String> skipped) {
-        List<Piece> pieces = new ArrayList<>();
+    static StructCopy of(Btf.Struct oldStruct, Layout layout, Set<String> skipped) {
+        List<Range> ranges = new ArrayList<>();
         for (Field field : layout.fields()) {
-            before.field(field.name())
+            oldStruct.field(field.name())
                     .filter(old -> !skipped.contains(field.name()))
                     .filter(old -> old.size() == field.width() || isResized(old, field))
-                    .ifPresent(old -> pieces.add(new Piece(old.offset(), field.offset(), bytes(old, field))));
+                    .ifPresent(old -> ranges.add(new Range(old.offset(), field.offset(), bytes(old, field))));
         }
-        return new StructCopy(pieces);
+        return new StructCopy(ranges);
     }
 
     /**
@@ -64,23 +64,23 @@ record StructCopy(List<Piece> pieces) {
     }
 
     /** Creates a copier for BPF map keys. Empty if the old and new structs differ in any field except padding. */
-    static Optional<StructCopy> exact(Btf.Struct before, Layout layout) {
+    static Optional<StructCopy> exact(Btf.Struct oldStruct, Layout layout) {
         boolean newMatches = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))
-                .allMatch(field -> before.field(field.name())
+                .allMatch(field -> oldStruct.field(field.name())
                         .filter(old -> old.size() == field.width() && old.count() == field.count())
                         .isPresent());
-        boolean oldMatches = before.fields().stream()
+        boolean oldMatches = oldStruct.fields().stream()
                 .filter(old -> !old.name().startsWith("pad"))
                 .allMatch(old -> layout.find(old.name()).isPresent());
-        return newMatches && oldMatches ? Optional.of(of(before, layout, Set.of())) : Optional.empty();
+        return newMatches && oldMatches ? Optional.of(of(oldStruct, layout, Set.of())) : Optional.empty();
     }
 
     /** Copies the fields of each struct in an array. Other bytes of the destination stay unchanged. */
-    void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int copies) {
-        for (int i = 0; i < copies; i++) {
-            for (Piece piece : pieces) {
-                MemorySegment.copy(from, i * fromStride + piece.from(), to, i * toStride + piece.to(), piece.bytes());
+    void copy(MemorySegment from, long fromStride, MemorySegment to, long toStride, int structCount) {
+        for (int i = 0; i < structCount; i++) {
+            for (Range range : ranges) {
+                MemorySegment.copy(from, i * fromStride + range.from(), to, i * toStride + range.to(), range.bytes());
             }
         }
     }

@@ -76,8 +76,8 @@ public final class Takeover implements AutoCloseable {
     private final SettingsTable settings;
     private final Sizes sizes;
     private final Attachments attachments;
-    private final Set<String> listening;
-    private final Consumer<Step> steps;
+    private final Set<String> listenInterfaces;
+    private final Consumer<Step> onStep;
     private final List<Migration> migrations = new ArrayList<>();
 
     public enum Step {
@@ -97,8 +97,8 @@ public final class Takeover implements AutoCloseable {
         this.objects = objects;
         this.sizes = sizes;
         this.attachments = attachments;
-        this.listening = options.listening();
-        this.steps = options.steps();
+        this.listenInterfaces = options.listenInterfaces();
+        this.onStep = options.onStep();
         this.commands = new FlowCommands(objects);
         this.settings = new SettingsTable(objects.map(MapShape.SETTINGS));
     }
@@ -106,35 +106,35 @@ public final class Takeover implements AutoCloseable {
     /**
      * Replaces the attached BPF programs with the new ones, and copies the flows to new maps if necessary.
      *
-     * @param own the pinned maps whose layouts match this build; may be empty
+     * @param current the pinned maps whose layouts match this build; may be empty
      * @param adopted the names of the pinned maps that are reused without copying
      * @param others leftover maps from another version or an interrupted upgrade; they may hold flows
      * @return the kernel's tick rate, which the new programs need for their timeouts
      */
-    Jiffies run(MapSets.Opened own, Set<String> adopted, List<MapSets.Opened> others) {
+    Jiffies run(MapSets.Opened current, Set<String> adopted, List<MapSets.Opened> others) {
 
-        boolean isNew = Abi.maps().stream().anyMatch(shape -> !adopted.contains(shape.name()));
+        boolean isNew = Abi.maps().stream().anyMatch(map -> !adopted.contains(map.name()));
         List<MapSets.Opened> sources = new ArrayList<>(others);
-        if (isNew && !own.maps().isEmpty()) {
-            sources.add(own);
+        if (isNew && !current.maps().isEmpty()) {
+            sources.add(current);
         }
         if (isNew && !sources.isEmpty()) {
             requireCapacity(sources.getLast());
         } else if (!isNew && buckets() == sizes.buckets() && sizes.maxConnections() < settings.maxFlows()) {
-            requireCapacity(own); // check that the existing flows fit within the lowered connection limit
+            requireCapacity(current); // check that the existing flows fit within the lowered connection limit
         }
-        Jiffies jiffies = clock(own.maps(), adopted);
+        Jiffies jiffies = tickRate(current.maps(), adopted);
         attachments.loadPrograms();
-        boolean hasSniMaps = Stream.concat(Stream.of(own), sources.stream())
+        boolean hasSniMaps = Stream.concat(Stream.of(current), sources.stream())
                 .anyMatch(set -> set.maps().containsKey(MapShape.HELLOS));
         if (hasSniMaps) {
             // As a side effect, this call loads the SNI program, which creates the SNI maps. Ignore any error that it
             // returns: a failure affects only SNI routing.
-            objects.refusal(BpfObjects.HELLO);
+            objects.loadError(BpfObjects.HELLO);
         }
         if (isNew) {
-            sets.make(objects.maps());
-            steps.accept(Step.MADE);
+            sets.create(objects.maps());
+            onStep.accept(Step.MADE);
         }
         long since = now() - (long) OVERLAP_SECONDS * jiffies.hz();
         pauseExpiry(sources, jiffies);
@@ -142,44 +142,44 @@ public final class Takeover implements AutoCloseable {
         if (hasSniMaps) {
             DelayedBinding.start(objects); // must follow copy(), which carries over the SYN cookie secret
         }
-        begin(jiffies);
+        initialize(jiffies);
         pauseExpiry(sources, jiffies);
         if (isNew) {
-            steps.accept(Step.COPIED);
+            onStep.accept(Step.COPIED);
             sets.markComplete();
-            steps.accept(Step.ANNOUNCED);
+            onStep.accept(Step.ANNOUNCED);
         }
-        long switched = now();
-        attachments.replacePrograms(listening, () -> steps.accept(Step.REPLACED));
+        long switchTime = now();
+        attachments.replacePrograms(listenInterfaces, () -> onStep.accept(Step.REPLACED));
         objects.startExpiry();
-        steps.accept(Step.EXPIRY);
+        onStep.accept(Step.EXPIRY);
         pauseExpiry(sources, jiffies);
-        migrations.forEach(migration -> migration.complete(since));
-        if (sizes.shadows() > 0) {
+        migrations.forEach(migration -> migration.copyChangedFlows(since));
+        if (sizes.maxReplicas() > 0) {
             pauseExpiry(sources, jiffies);
             migrations.forEach(migration -> migration.claimMovedFlows(since));
         }
-        migrations.forEach(migration -> migration.closeEnded(migrations, switched));
+        migrations.forEach(migration -> migration.closeEnded(migrations, switchTime));
         pauseExpiry(sources, jiffies);
         sources.forEach(source -> RouteMarks.copy(source.maps(), objects));
-        steps.accept(Step.COMPLETED);
+        onStep.accept(Step.COMPLETED);
         sets.retireOthers();
-        steps.accept(Step.RETIRED);
+        onStep.accept(Step.RETIRED);
         settings.resumeExpiry();
         sets.activate();
-        steps.accept(Step.ENFORCED);
-        sets.tidy();
-        steps.accept(Step.TIDIED);
+        onStep.accept(Step.ENFORCED);
+        sets.removeStale();
+        onStep.accept(Step.TIDIED);
         return jiffies;
     }
 
     /** Throws if the flows exceed the new connection limit. Tries to evict timed-out flows first. */
     private void requireCapacity(MapSets.Opened source) {
         int limit = sizes.maxConnections();
-        if (source.isOwnAbi() && Migration.flows(source) > limit) {
+        if (source.isCurrentAbi() && Migration.flowCount(source) > limit) {
             evictSilentFlows(source, limit);
         }
-        long flows = Migration.flows(source);
+        long flows = Migration.flowCount(source);
         if (flows > limit) {
             throw new DataplaneException(
                     flows + " flows are established, but :max-connections is " + limit + ": set it to " + flows
@@ -200,10 +200,10 @@ public final class Takeover implements AutoCloseable {
             if (PortIndex.exists(sources.getLast().maps())) {
                 PortIndex.create(objects, sizes);
             }
-            begin(jiffies); // restore the new settings, which copyMaps() has overwritten
+            initialize(jiffies); // restore the new settings, which copyMaps() has overwritten
             pauseExpiry(sources, jiffies);
             newest.copyFlows();
-            if (sizes.shadows() > 0) {
+            if (sizes.maxReplicas() > 0) {
                 pauseExpiry(sources, jiffies);
                 newest.copyReplicas();
             }
@@ -211,9 +211,9 @@ public final class Takeover implements AutoCloseable {
             migrations.add(newest);
         }
         for (MapSets.Opened source : olderSets.reversed()) {
-            Migration flows = new Migration(source, objects, commands);
-            flows.copyFlows();
-            migrations.add(flows);
+            Migration older = new Migration(source, objects, commands);
+            older.copyFlows();
+            migrations.add(older);
         }
     }
 
@@ -232,7 +232,7 @@ public final class Takeover implements AutoCloseable {
         }
         for (MapSets.Opened source : sources) {
             BpfMap map = source.maps().get(MapShape.SETTINGS);
-            if (source.isOwnAbi() && map != null) {
+            if (source.isCurrentAbi() && map != null) {
                 try (SettingsTable table = new SettingsTable(map)) {
                     table.pauseExpiry(now, jiffies);
                 }
@@ -241,10 +241,10 @@ public final class Takeover implements AutoCloseable {
     }
 
     /** Returns the kernel's tick rate (HZ): the stored value if there is one, otherwise a new measurement. */
-    private Jiffies clock(Map<String, BpfMap> own, Set<String> adopted) {
+    private Jiffies tickRate(Map<String, BpfMap> current, Set<String> adopted) {
         if (adopted.contains(MapShape.EXPIRY_STATE)) {
             try (SettingsTable table =
-                    new SettingsTable(own.getOrDefault(MapShape.SETTINGS, objects.map(MapShape.SETTINGS)))) {
+                    new SettingsTable(current.getOrDefault(MapShape.SETTINGS, objects.map(MapShape.SETTINGS)))) {
                 return table.jiffies();
             }
         }
@@ -252,17 +252,17 @@ public final class Takeover implements AutoCloseable {
         // expires early.
         settings.writeTimeouts(Settings.Timeouts.DEFAULT, Jiffies.FASTEST);
         objects.startExpiry();
-        Jiffies found = Jiffies.at(now(), System.nanoTime());
-        settings.writeTimeouts(Settings.Timeouts.DEFAULT, found);
-        return found;
+        Jiffies measured = Jiffies.calibrate(now(), System.nanoTime());
+        settings.writeTimeouts(Settings.Timeouts.DEFAULT, measured);
+        return measured;
     }
 
     /** Writes the settings and host tables that the programs need before their first packet. */
-    private void begin(Jiffies jiffies) {
+    private void initialize(Jiffies jiffies) {
         attachments.read();
-        new HostTables(objects).refresh(attachments.names(), attachments.withXdp());
-        settings.begin(jiffies, sizes, buckets());
-        settings.raiseGeneration(); // invalidate the next hops that the copied flows have cached
+        new HostTables(objects).refresh(attachments.names(), attachments.xdpInterfaces());
+        settings.initialize(jiffies, sizes, buckets());
+        settings.invalidateNextHops(); // invalidate the next hops that the copied flows have cached
     }
 
     private int buckets() {
@@ -270,10 +270,10 @@ public final class Takeover implements AutoCloseable {
     }
 
     String summary(Set<String> adopted) {
-        String done = adopted.isEmpty() && migrations.isEmpty()
+        String action = adopted.isEmpty() && migrations.isEmpty()
                 ? "created new maps"
                 : "adopted " + Plural.of(adopted.size(), "map");
-        StringBuilder text = new StringBuilder(done);
+        StringBuilder text = new StringBuilder(action);
         migrations.forEach(migration -> text.append("; ").append(migration.summary()));
         return text + "; the tables take " + MemoryEstimate.text(objects, sizes);
     }
@@ -288,17 +288,17 @@ public final class Takeover implements AutoCloseable {
      * Frees deleted and timed-out flows, so that the live flows fit into a smaller table. The expiry timer lets such
      * flows linger unless space is short. So this method fakes a shortage by briefly setting the high watermark to 0.
      */
-    private static void evictSilentFlows(MapSets.Opened source, int room) {
+    private static void evictSilentFlows(MapSets.Opened source, int limit) {
         Counters counters = new Counters(source::map);
         try (SettingsTable settings = new SettingsTable(source.map(MapShape.SETTINGS))) {
             int highWatermark = settings.highWatermark();
             settings.writeHighWatermark(0);
             Counters.Expiry before = counters.expiry();
-            long until = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
-            Counters.Expiry now = before;
-            while (now.flows() > room && now.rounds() - before.rounds() < 2 && System.nanoTime() < until) {
+            long deadlineNanos = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
+            Counters.Expiry latest = before;
+            while (latest.flows() > limit && latest.rounds() - before.rounds() < 2 && System.nanoTime() < deadlineNanos) {
                 LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
-                now = counters.expiry();
+                latest = counters.expiry();
             }
             settings.writeHighWatermark(highWatermark);
         }
@@ -315,8 +315,8 @@ public final class Takeover implements AutoCloseable {
         private static final int LIST_BYTES = 8;
 
         static String text(BpfObjects objects, Sizes sizes) {
-            long now = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portSets() : 0;
-            long full = now;
+            long initialBytes = PortIndex.exists(objects.maps()) ? (long) PortIndex.SET_BYTES * sizes.portBuckets() : 0;
+            long fullBytes = initialBytes;
             for (BpfMap map : objects.maps().values()) {
                 long buckets =
                         isHash(map) ? BUCKET_BYTES * powerOfTwo(map.info().maxEntries()) : 0;
@@ -324,10 +324,10 @@ public final class Takeover implements AutoCloseable {
                 long element =
                         preallocated || !isHash(map) ? elementBytes(map) : allocated(elementBytes(map) + LIST_BYTES);
                 long elements = map.info().maxEntries() * element;
-                now += buckets + (preallocated ? elements : 0);
-                full += buckets + elements;
+                initialBytes += buckets + (preallocated ? elements : 0);
+                fullBytes += buckets + elements;
             }
-            return (now >> 20) + " MB, " + (full >> 20) + " MB when full";
+            return (initialBytes >> 20) + " MB, " + (fullBytes >> 20) + " MB when full";
         }
 
         private static long elementBytes(BpfMap map) {

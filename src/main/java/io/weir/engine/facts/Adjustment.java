@@ -22,15 +22,15 @@ import java.util.Set;
  *
  * @param halfOpenShare the weight factor while the circuit is half-open
  * @param recoveryPercent the weight in percent during slow start; otherwise 100
- * @param keepsDatagrams whether the target keeps its existing UDP clients while it is drained
- * @param doubt why the target counts as unhealthy without having failed this node's checks; otherwise NONE
+ * @param keepsUdpFlows whether the target keeps its existing UDP clients while it is drained
+ * @param origin why the target counts as unhealthy without having failed this node's checks; otherwise NONE
  */
 public record Adjustment(
         List<Exclusion> exclusions,
         OptionalDouble halfOpenShare,
         int recoveryPercent,
-        boolean keepsDatagrams,
-        UnhealthyOrigin doubt) {
+        boolean keepsUdpFlows,
+        UnhealthyOrigin origin) {
 
     public static final Adjustment NONE =
             new Adjustment(List.of(), OptionalDouble.empty(), 100, false, UnhealthyOrigin.NONE);
@@ -42,10 +42,10 @@ public record Adjustment(
         return exclusions.stream()
                 .map(Exclusion::cause)
                 .anyMatch(cause -> cause == Cause.ADMINISTRATIVELY_DOWN
-                        || cause == Cause.UNHEALTHY && doubt == UnhealthyOrigin.NONE);
+                        || cause == Cause.UNHEALTHY && origin == UnhealthyOrigin.NONE);
     }
 
-    public Candidate applied(Candidate candidate) {
+    public Candidate applyTo(Candidate candidate) {
         Candidate result = candidate.recovering(recoveryPercent);
         for (Exclusion exclusion : exclusions) {
             result = result.excluded(exclusion);
@@ -56,7 +56,7 @@ public record Adjustment(
     /** Returns the weight adjustment of each target. Targets that need no adjustment are omitted. */
     static Map<ProxyTarget, Adjustment> all(State state, long now) {
         Conditions conditions = state.conditions();
-        Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().own(), own -> own.status() == Status.UNKNOWN);
+        Set<ProxyTarget> adjusted = StateMaps.keys(state.checks().local(), result -> result.status() == Status.UNKNOWN);
         adjusted.addAll(StateMaps.unhealthy(conditions));
         adjusted.addAll(conditions.forced().keySet());
         adjusted.addAll(conditions.circuits().keySet());
@@ -66,14 +66,14 @@ public record Adjustment(
             return Map.of();
         }
         Map<String, CircuitBreaker> breakers = state.breakers();
-        Map<ProxyTarget, Adjustment> all = new HashMap<>();
+        Map<ProxyTarget, Adjustment> adjustments = new HashMap<>();
         for (ProxyTarget target : adjusted) {
             if (breakers.get(target.proxy()) instanceof CircuitBreaker breaker) {
-                all.put(target, of(target, state, breaker, now));
+                adjustments.put(target, of(target, state, breaker, now));
             }
         }
-        all.values().removeIf(NONE::equals);
-        return Map.copyOf(all);
+        adjustments.values().removeIf(NONE::equals);
+        return Map.copyOf(adjustments);
     }
 
     private static Adjustment of(ProxyTarget target, State state, CircuitBreaker breaker, long now) {
@@ -88,14 +88,14 @@ public record Adjustment(
         if (forced != null && !forced) {
             candidate = candidate.excluded(Exclusion.ADMINISTRATIVELY_DOWN);
         } else if (forced == null && health != null && health.status() == Status.UNHEALTHY) {
-            candidate = candidate.excluded(Exclusion.unhealthy(state.checks().text(target, health)));
+            candidate = candidate.excluded(Exclusion.unhealthy(state.checks().errorText(target, health)));
         }
-        UnhealthyOrigin doubt = forced == null ? state.checks().doubt(target) : UnhealthyOrigin.NONE;
-        candidate = doubt == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
+        UnhealthyOrigin origin = forced == null ? state.checks().origin(target) : UnhealthyOrigin.NONE;
+        candidate = origin == UnhealthyOrigin.UNCHECKED ? candidate.excluded(UNCHECKED) : candidate;
         List<Exclusion> exclusions = candidate.exclusions();
-        boolean keepsDatagrams = drain instanceof Drain.Draining && exclusions.equals(List.of(Exclusion.DRAINED));
+        boolean keepsUdpFlows = drain instanceof Drain.Draining && exclusions.equals(List.of(Exclusion.DRAINED));
         Long since = conditions.backSince().get(target);
         int percent = since == null ? 100 : Recovery.percent(since, state.recoveryStep(), now);
-        return new Adjustment(exclusions, candidate.halfOpenShare(), percent, keepsDatagrams, doubt);
+        return new Adjustment(exclusions, candidate.halfOpenShare(), percent, keepsUdpFlows, origin);
     }
 }

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * <li>Any report from a peer. It applies only if this node does not check the target at all.
  * </ol>
  *
- * @param own this node's results. A new target is UNKNOWN until it has been checked; an UNKNOWN result with an error
+ * @param local this node's results. A new target is UNKNOWN until it has been checked; an UNKNOWN result with an error
  *     means that the check could not run
  * @param localFaults the targets whose check failed because this host has no route or link to them
  * @param reports the cluster's latest health report about each target
  */
 public record CheckResults(
-        Map<ProxyTarget, HealthStatus> own, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
+        Map<ProxyTarget, HealthStatus> local, Set<ProxyTarget> localFaults, Map<ProxyTarget, Report> reports) {
 
     static final CheckResults NONE = new CheckResults(Map.of(), Set.of(), Map.of());
 
@@ -40,13 +40,13 @@ public record CheckResults(
      */
     record Report(SharedFact.Health fact, Optional<NodeId> peer, String peerName, boolean awaitsCheck) {
 
-        Report checked() {
+        Report verified() {
             return new Report(fact, peer, peerName, false);
         }
     }
 
     public CheckResults {
-        own = Map.copyOf(own);
+        local = Map.copyOf(local);
         localFaults = Set.copyOf(localFaults);
         reports = Map.copyOf(reports);
     }
@@ -54,37 +54,37 @@ public record CheckResults(
     @Nullable
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
-        HealthStatus here = own.get(target);
-        if (report != null && (report.fact.byHand() || report.awaitsCheck || here == null && report.peer.isPresent())) {
+        HealthStatus localResult = local.get(target);
+        if (report != null && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;
             return new HealthStatus(status, report.fact.error(), now, report.peer);
         }
-        return here == null || here.status() == Status.UNKNOWN ? null : here;
+        return localResult == null || localResult.status() == Status.UNKNOWN ? null : localResult;
     }
 
-    public String text(ProxyTarget target, HealthStatus health) {
+    public String errorText(ProxyTarget target, HealthStatus health) {
         return health.text(peer -> reports.get(target) instanceof Report report ? report.peerName : peer.name());
     }
 
-    UnhealthyOrigin doubt(ProxyTarget target) {
+    UnhealthyOrigin origin(ProxyTarget target) {
         Report report = reports.get(target);
         if (report != null && report.awaitsCheck) {
-            return is(target, Status.HEALTHY) ? UnhealthyOrigin.REPORTED : UnhealthyOrigin.NONE;
+            return hasStatus(target, Status.HEALTHY) ? UnhealthyOrigin.REPORTED : UnhealthyOrigin.NONE;
         }
-        boolean isUnchecked = is(target, Status.UNKNOWN) && (report == null || !report.fact.byHand());
+        boolean isUnchecked = hasStatus(target, Status.UNKNOWN) && (report == null || !report.fact.manual());
         return isUnchecked ? UnhealthyOrigin.UNCHECKED : UnhealthyOrigin.NONE;
     }
 
     public Status status(ProxyTarget target) {
-        return Optional.ofNullable(own.get(target)).map(HealthStatus::status).orElse(Status.UNKNOWN);
+        return Optional.ofNullable(local.get(target)).map(HealthStatus::status).orElse(Status.UNKNOWN);
     }
 
     public String error(ProxyTarget target) {
-        return Optional.ofNullable(own.get(target)).map(HealthStatus::error).orElse("");
+        return Optional.ofNullable(local.get(target)).map(HealthStatus::error).orElse("");
     }
 
-    boolean is(ProxyTarget target, Status status) {
-        return own.get(target) instanceof HealthStatus result && result.status() == status;
+    boolean hasStatus(ProxyTarget target, Status status) {
+        return local.get(target) instanceof HealthStatus result && result.status() == status;
     }
 
     /** Returns the peers' failure reports that this node must now verify with its own health check. */
@@ -104,28 +104,28 @@ public record CheckResults(
      */
     public boolean isUndisputed(ProxyTarget target) {
         Report report = reports.get(target);
-        return is(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.byHand());
+        return hasStatus(target, Status.HEALTHY) && (report == null || report.fact.healthy() || report.fact.manual());
     }
 
     boolean isFailedForPeer(ProxyTarget target) {
         Report report = reports.get(target);
-        return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.byHand());
+        return report != null && !report.fact.healthy() && (report.peer.isPresent() || report.fact.manual());
     }
 
     public boolean awaitsFirstCheck(ProxyTarget target) {
-        return is(target, Status.UNKNOWN) && error(target).isEmpty();
+        return hasStatus(target, Status.UNKNOWN) && error(target).isEmpty();
     }
 
     boolean isEmpty() {
-        return own.isEmpty() && reports.isEmpty();
+        return local.isEmpty() && reports.isEmpty();
     }
 
-    CheckResults withReports(Map<ProxyTarget, Report> other) {
-        return new CheckResults(own, localFaults, other);
+    CheckResults withReports(Map<ProxyTarget, Report> updated) {
+        return new CheckResults(local, localFaults, updated);
     }
 
-    CheckResults only(Predicate<ProxyTarget> kept) {
-        Set<ProxyTarget> faults = localFaults.stream().filter(kept).collect(Collectors.toSet());
-        return new CheckResults(StateMaps.only(own, kept), faults, StateMaps.only(reports, kept));
+    CheckResults filter(Predicate<ProxyTarget> keep) {
+        Set<ProxyTarget> faults = localFaults.stream().filter(keep).collect(Collectors.toSet());
+        return new CheckResults(StateMaps.filter(local, keep), faults, StateMaps.filter(reports, keep));
     }
 }

@@ -17,7 +17,7 @@ import java.util.function.Function;
  *
  * @param self this node's id, to recognize its own reports in the update
  * @param counts each peer's remaining connections to each drained target
- * @param draining the peers that a drain must wait for; empty if unchanged
+ * @param drainPeers the peers that a drain must wait for; empty if unchanged
  * @param unshared the kinds of state that are no longer shared; the engine discards the peers' earlier reports of them
  * @param names returns a node's display name
  */
@@ -27,19 +27,19 @@ public record ClusterUpdate(
         Map<ProxyTarget, SharedFact.Circuit> circuits,
         Map<ProxyTarget, SharedFact.Drain> drains,
         Map<ProxyTarget, SharedFact.Forced> forced,
-        Map<ProxyTarget, PeersCounted> counts,
-        Optional<Set<NodeId>> draining,
+        Map<ProxyTarget, PeerCounts> counts,
+        Optional<Set<NodeId>> drainPeers,
         Set<Kind> unshared,
         Function<NodeId, String> names)
         implements Event.ExternalFact {
 
     private ClusterUpdate(
-            NodeId self, Map<ProxyTarget, PeersCounted> counts, Optional<Set<NodeId>> draining, Set<Kind> unshared) {
-        this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, draining, unshared, NodeId::name);
+            NodeId self, Map<ProxyTarget, PeerCounts> counts, Optional<Set<NodeId>> drainPeers, Set<Kind> unshared) {
+        this(self, Map.of(), Map.of(), Map.of(), Map.of(), counts, drainPeers, unshared, NodeId::name);
     }
 
-    public static ClusterUpdate ofCounts(NodeId self, ProxyTarget target, PeersCounted counted) {
-        return new ClusterUpdate(self, Map.of(target, counted), Optional.empty(), Set.of());
+    public static ClusterUpdate ofCounts(NodeId self, ProxyTarget target, PeerCounts peerCounts) {
+        return new ClusterUpdate(self, Map.of(target, peerCounts), Optional.empty(), Set.of());
     }
 
     public static ClusterUpdate ofDraining(NodeId self, Set<NodeId> peers) {
@@ -57,12 +57,12 @@ public record ClusterUpdate(
         drains = Map.copyOf(drains);
         forced = Map.copyOf(forced);
         counts = Map.copyOf(counts);
-        draining = draining.map(Set::copyOf);
+        drainPeers = drainPeers.map(Set::copyOf);
     }
 
-    /** @param drain the start time of the drain, which serves as its id */
-    public record PeersCounted(HybridTime drain, Map<NodeId, Long> connections) {
-        public PeersCounted {
+    /** @param drainId the start time of the drain, which serves as its id */
+    public record PeerCounts(HybridTime drainId, Map<NodeId, Long> connections) {
+        public PeerCounts {
             connections = Map.copyOf(connections);
         }
     }
@@ -71,15 +71,15 @@ public record ClusterUpdate(
     public Set<ProxyTarget> newDrains(State state) {
         PeerFacts known = unshared.contains(Kind.DRAIN) ? PeerFacts.NONE : state.peers();
         Map<ProxyTarget, SharedFact.Drain> started = new HashMap<>(drains);
-        started.entrySet().removeIf(drain -> known.knows(drain.getKey(), drain.getValue()));
+        started.entrySet().removeIf(drain -> known.hasDrain(drain.getKey(), drain.getValue()));
         return StateMaps.keys(started, SharedFact.Drain::isDrained);
     }
 
     @Override
-    public Event.Fact after(Event.Fact earlier) {
+    public Event.Fact mergeWith(Event.Fact earlier) {
         ClusterUpdate before = (ClusterUpdate) earlier;
-        Set<Kind> forgotten = new HashSet<>(before.unshared);
-        forgotten.addAll(unshared);
+        Set<Kind> allUnshared = new HashSet<>(before.unshared);
+        allUnshared.addAll(unshared);
         return new ClusterUpdate(
                 self,
                 merged(Kind.HEALTH, before.health, health),
@@ -87,8 +87,8 @@ public record ClusterUpdate(
                 merged(Kind.DRAIN, before.drains, drains),
                 merged(Kind.FORCED, before.forced, forced),
                 merged(Kind.DRAIN, before.counts, counts),
-                draining.or(() -> before.draining),
-                forgotten,
+                drainPeers.or(() -> before.drainPeers),
+                allUnshared,
                 health.isEmpty() && circuits.isEmpty() ? before.names : names);
     }
 

@@ -33,13 +33,13 @@ final class ConfigValidation {
     private ConfigValidation() {}
 
     /** Validates a configuration. Per-proxy checks are skipped for unchanged proxies. */
-    static Desired checked(Desired desired, State state) {
-        Map<String, Proxy> named = state.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
-        Function<Proxy, Optional<Proxy>> previous = proxy -> Optional.ofNullable(named.get(proxy.name()));
-        Predicate<Proxy> isChanged = proxy -> named.get(proxy.name()) != proxy;
+    static Desired validate(Desired desired, State state) {
+        Map<String, Proxy> byName = state.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
+        Function<Proxy, Optional<Proxy>> previous = proxy -> Optional.ofNullable(byName.get(proxy.name()));
+        Predicate<Proxy> isChanged = proxy -> byName.get(proxy.name()) != proxy;
         List<Proxy> changed = desired.proxies().stream().filter(isChanged).toList();
         changed.forEach(ConfigValidation::refuseSniWithoutTcp);
-        refuseAgainstPoolRules(desired, state, isChanged);
+        checkPoolRules(desired, state, isChanged);
         Rules.check(desired.proxies(), desired.settings(), previous, contradiction -> {
             throw new RefusedException(reason(contradiction), message(contradiction, desired.proxies()));
         });
@@ -58,33 +58,33 @@ final class ConfigValidation {
     static Proxy withListFiles(Proxy proxy, State state) {
         Proxy result = proxy;
         for (ProxyOption<Optional<Prefixes>> option : LISTS) {
-            Prefixes named = proxy.option(option).orElse(null);
-            if (named != null && !named.isRead()) {
-                Prefixes read = state.proxies().stream()
-                        .flatMap(running -> LISTS.stream().flatMap(each -> running.option(each).stream()))
-                        .filter(list -> list.file().equals(named.file()))
+            Prefixes given = proxy.option(option).orElse(null);
+            if (given != null && !given.isRead()) {
+                Prefixes loaded = state.proxies().stream()
+                        .flatMap(running -> LISTS.stream().flatMap(kind -> running.option(kind).stream()))
+                        .filter(list -> list.file().equals(given.file()))
                         .findFirst()
                         .orElseThrow(() -> new RefusedException(
                                 Reason.INVALID_GROUP,
-                                "proxy '" + proxy.name() + "': only the configuration file may name the file " + named
+                                "proxy '" + proxy.name() + "': only the configuration file may name the file " + given
                                         + ": write it there and run 'weir reload', or send the prefixes"));
-                result = result.with(option, Optional.empty()).with(option, Optional.of(read));
+                result = result.with(option, Optional.empty()).with(option, Optional.of(loaded));
             }
         }
         return result;
     }
 
     private static void refuseTooManyAddresses(Desired desired, Observed observed) {
-        AddressRoom room = AddressRoom.of(desired, Heap.LIMIT);
-        long need = 0;
+        AddressRoom budget = AddressRoom.of(desired, Heap.LIMIT);
+        long neededBytes = 0;
         for (var name : observed.names().entrySet()) {
-            need += room.need(name.getKey(), name.getValue().size());
+            neededBytes += budget.need(name.getKey(), name.getValue().size());
         }
         for (var source : observed.sources().entrySet()) {
-            need += room.need(source.getKey(), source.getValue().members().size());
+            neededBytes += budget.need(source.getKey(), source.getValue().members().size());
         }
-        if (need > room.bytes()) {
-            throw new RefusedException(Reason.NO_ROOM, room.shortage(need));
+        if (neededBytes > budget.bytes()) {
+            throw new RefusedException(Reason.NO_ROOM, budget.shortage(neededBytes));
         }
     }
 
@@ -95,7 +95,7 @@ final class ConfigValidation {
         }
     }
 
-    private static void refuseAgainstPoolRules(Desired desired, State state, Predicate<Proxy> isChanged) {
+    private static void checkPoolRules(Desired desired, State state, Predicate<Proxy> isChanged) {
         boolean hasSameSettings = state.desired().isPresent() && state.settings() == desired.settings();
         PoolRules rules = new PoolRules(desired.settings());
         rules.addressHookError().ifPresent(error -> {
@@ -103,8 +103,8 @@ final class ConfigValidation {
         });
         for (Proxy proxy : desired.proxies()) {
             if (!hasSameSettings || isChanged.test(proxy) || PoolRules.dependsOnOthers(proxy)) {
-                rules.violations(proxy).stream().findFirst().ifPresent(found -> {
-                    throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + found.text());
+                rules.violations(proxy).stream().findFirst().ifPresent(error -> {
+                    throw new RefusedException(Reason.INVALID_GROUP, "proxy '" + proxy.name() + "': " + error.text());
                 });
             }
         }

@@ -40,10 +40,10 @@ final class ConfiguredTargets {
         }
         Set<ProxyTarget> removed = new HashSet<>();
         for (Proxy proxy : Alignment.missing(before.proxies(), positions)) {
-            Proxy now = changed.get(proxy.name());
-            Set<Endpoint> gone =
-                    now == null ? candidates(groups(proxy), List.of(), observed) : gone(proxy, now, observed);
-            gone.forEach(endpoint -> removed.add(new ProxyTarget(proxy.name(), endpoint)));
+            Proxy updated = changed.get(proxy.name());
+            Set<Endpoint> unused =
+                    updated == null ? candidates(groups(proxy), List.of(), observed) : unused(proxy, updated, observed);
+            unused.forEach(endpoint -> removed.add(new ProxyTarget(proxy.name(), endpoint)));
         }
         return removed;
     }
@@ -60,39 +60,39 @@ final class ConfiguredTargets {
             }
         }
         Set<ProxyTarget> missing = new HashSet<>();
-        byProxy.forEach((proxy, endpoints) -> endpoints.forEach(left -> missing.add(new ProxyTarget(proxy, left))));
+        byProxy.forEach((proxy, endpoints) -> endpoints.forEach(endpoint -> missing.add(new ProxyTarget(proxy, endpoint))));
         return missing;
     }
 
-    private static Set<Endpoint> gone(Proxy before, Proxy now, Observed observed) {
-        boolean hasSameRoutes = before.sourceRoutes() == now.sourceRoutes() && before.sniRoutes() == now.sniRoutes();
-        Set<Endpoint> gone = hasSameRoutes
-                ? candidates(List.of(before.defaultGroup()), List.of(now.defaultGroup()), observed)
-                : candidates(groups(before), groups(now), observed);
-        if (!gone.isEmpty()) {
-            removeTargets(now, gone, observed);
+    private static Set<Endpoint> unused(Proxy before, Proxy updated, Observed observed) {
+        boolean hasSameRoutes = before.sourceRoutes() == updated.sourceRoutes() && before.sniRoutes() == updated.sniRoutes();
+        Set<Endpoint> unused = hasSameRoutes
+                ? candidates(List.of(before.defaultGroup()), List.of(updated.defaultGroup()), observed)
+                : candidates(groups(before), groups(updated), observed);
+        if (!unused.isEmpty()) {
+            removeTargets(updated, unused, observed);
         }
-        return gone;
+        return unused;
     }
 
     /** Returns the endpoints that may have become unused, because their group was removed or changed. */
-    private static Set<Endpoint> candidates(List<Group> earlier, List<Group> later, Observed observed) {
-        int[] positions = Alignment.of(later, earlier);
+    private static Set<Endpoint> candidates(List<Group> before, List<Group> after, Observed observed) {
+        int[] positions = Alignment.of(after, before);
         Set<Endpoint> candidates = new HashSet<>();
         for (int i = 0; i < positions.length; i++) {
-            boolean isKept = positions[i] >= 0 || i < later.size() && hasSameDestinations(earlier.get(i), later.get(i));
+            boolean isKept = positions[i] >= 0 || i < after.size() && hasSameDestinations(before.get(i), after.get(i));
             if (!isKept) {
-                earlier.get(i).targets().forEach(target -> candidates.addAll(observed.endpoints(target)));
+                before.get(i).targets().forEach(target -> candidates.addAll(observed.endpoints(target)));
             }
         }
         return candidates;
     }
 
-    private static boolean hasSameDestinations(Group one, Group other) {
-        List<Target> targets = one.targets();
-        boolean isSame = targets.size() == other.targets().size();
+    private static boolean hasSameDestinations(Group first, Group second) {
+        List<Target> targets = first.targets();
+        boolean isSame = targets.size() == second.targets().size();
         for (int i = 0; isSame && i < targets.size(); i++) {
-            isSame = targets.get(i).destination().equals(other.targets().get(i).destination());
+            isSame = targets.get(i).destination().equals(second.targets().get(i).destination());
         }
         return isSame;
     }

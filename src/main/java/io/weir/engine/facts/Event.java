@@ -82,7 +82,7 @@ public sealed interface Event {
     record EnableStatistics(boolean enabled) implements Command {}
 
     /** Sets the given rate limits, and leaves the others unchanged. */
-    record LimitRates(RateLimits limits) implements Command {}
+    record SetRateLimits(RateLimits limits) implements Command {}
 
     record ClearRateLimits() implements Command {}
 
@@ -124,9 +124,9 @@ public sealed interface Event {
      *     handshakes may have no entry.
      * @param remaining the number of connections that each draining target still has
      */
-    record Counted(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)
+    record CountersRead(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)
             implements Event {
-        public Counted {
+        public CountersRead {
             samples = Map.copyOf(samples);
             tallies = Map.copyOf(tallies);
             remaining = Map.copyOf(remaining);
@@ -144,7 +144,7 @@ public sealed interface Event {
          * <p>The merge must be associative. If the events a, b and c arrive in that order, the queue may compute either
          * {@code c.after(b.after(a))} or {@code c.after(b).after(a)}.
          */
-        default Fact after(Fact earlier) {
+        default Fact mergeWith(Fact earlier) {
             return this;
         }
     }
@@ -159,14 +159,14 @@ public sealed interface Event {
      * @param overrides the interfaces that the operator attached (true) or detached (false)
      * @param circuits circuit breaker updates already applied from peers, kept so that none is applied twice
      * @param drains drain updates already applied from peers
-     * @param draining the peers whose connections must also end before a drain is complete
+     * @param drainPeers the peers whose connections must also end before a drain is complete
      */
     record Restored(
             Conditions conditions,
             Map<String, Boolean> overrides,
             Map<ProxyTarget, SharedFact.Circuit> circuits,
             Map<ProxyTarget, SharedFact.Drain> drains,
-            Set<NodeId> draining)
+            Set<NodeId> drainPeers)
             implements ExternalFact {}
 
     record LinksChanged(Map<String, Link> links) implements Fact {
@@ -214,7 +214,7 @@ public sealed interface Event {
         }
 
         @Override
-        public Fact after(Fact earlier) {
+        public Fact mergeWith(Fact earlier) {
             NamesResolved before = (NamesResolved) earlier;
             return new NamesResolved(
                     StateMaps.merged(before.addresses, addresses), StateMaps.merged(before.former, former));
@@ -239,7 +239,7 @@ public sealed interface Event {
         }
 
         @Override
-        public ReplicasStored after(Fact earlier) {
+        public ReplicasStored mergeWith(Fact earlier) {
             return new ReplicasStored(Stream.concat(((ReplicasStored) earlier).targets.stream(), targets.stream())
                     .distinct()
                     .limit(State.TARGET_CAPACITY)
@@ -248,7 +248,7 @@ public sealed interface Event {
     }
 
     /** Changed results of health checks. An empty value means that the target is no longer checked. */
-    record HealthChanged(Map<ProxyTarget, Optional<Checked>> targets) implements Fact {
+    record HealthChanged(Map<ProxyTarget, Optional<Result>> targets) implements Fact {
 
         /**
          * @param error the message of the last failed check, or empty. If the status is UNKNOWN, it says why the check
@@ -256,9 +256,9 @@ public sealed interface Event {
          * @param isLocalFault whether the check failed because this host has no route or link to the target. Such a
          *     failure says nothing about the target, so it is not sent to peers
          */
-        public record Checked(HealthTrack.Status status, String error, boolean isLocalFault) {
+        public record Result(HealthTrack.Status status, String error, boolean isLocalFault) {
 
-            public Checked(HealthTrack.Status status, String error) {
+            public Result(HealthTrack.Status status, String error) {
                 this(status, error, false);
             }
         }
@@ -268,7 +268,7 @@ public sealed interface Event {
         }
 
         @Override
-        public Fact after(Fact earlier) {
+        public Fact mergeWith(Fact earlier) {
             return new HealthChanged(StateMaps.merged(((HealthChanged) earlier).targets, targets));
         }
     }
@@ -280,10 +280,10 @@ public sealed interface Event {
         }
 
         @Override
-        public Fact after(Fact earlier) {
-            Map<ProxyTarget, Long> all = new HashMap<>(((ChecksFailed) earlier).targets);
-            targets.forEach((target, failures) -> all.merge(target, failures, Long::sum));
-            return new ChecksFailed(all);
+        public Fact mergeWith(Fact earlier) {
+            Map<ProxyTarget, Long> totals = new HashMap<>(((ChecksFailed) earlier).targets);
+            targets.forEach((target, failures) -> totals.merge(target, failures, Long::sum));
+            return new ChecksFailed(totals);
         }
     }
 }

@@ -49,21 +49,21 @@ public final class Failovers {
      * @param planned the proxies, with the weights computed for this state
      * @return the same State instance if nothing changes
      */
-    public static State settled(State state, Stream<ProxyStatus> planned, long now) {
+    public static State apply(State state, Stream<ProxyStatus> planned, long now) {
         if (state.adjustments().isEmpty()) {
             return state;
         }
         Failovers next = new Failovers(state, now);
-        planned.forEach(next::settle);
+        planned.forEach(next::update);
         return next.drains.equals(state.conditions().drains()) ? state : state.withDrains(next.drains);
     }
 
-    private void settle(ProxyStatus status) {
+    private void update(ProxyStatus status) {
         Proxy proxy = status.proxy();
         if (proxy.option(ProxyOption.FAILBACK)) {
             state.conditions().drains().keySet().stream()
                     .filter(target -> target.proxy().equals(proxy.name()))
-                    .forEach(this::end);
+                    .forEach(this::endDrain);
             return;
         }
         Iterator<Group> groups = proxy.groups().iterator();
@@ -72,28 +72,28 @@ public final class Failovers {
         status.groups().forEach(targets -> classify(proxy.name(), groups.next(), targets, needed, replaced));
         // Drain failed targets that a backup has replaced, and undrain targets that are needed again. A target can be
         // replaced in one group but needed in another. It then stays drained, because drains are not per group.
-        needed.stream().filter(target -> !replaced.contains(target)).forEach(this::end);
-        replaced.stream().filter(this::hasFailedForAll).forEach(this::begin);
+        needed.stream().filter(target -> !replaced.contains(target)).forEach(this::endDrain);
+        replaced.stream().filter(this::isConfirmedDown).forEach(this::startDrain);
     }
 
     private void classify(
             String proxy, Group group, List<TargetStatus> targets, Set<ProxyTarget> needed, Set<ProxyTarget> replaced) {
-        int serving = IntStream.range(0, targets.size())
-                .filter(i -> BackupMarks.isBackup(group, targets, targets.get(i)) && serves(proxy, targets.get(i)))
+        int activeBackup = IntStream.range(0, targets.size())
+                .filter(i -> BackupMarks.isBackup(group, targets, targets.get(i)) && isServing(proxy, targets.get(i)))
                 .findFirst()
                 .orElse(-1);
         for (int i = 0; i < targets.size(); i++) {
             TargetStatus target = targets.get(i);
             Optional<ProxyTarget> key = target.endpoint().map(endpoint -> new ProxyTarget(proxy, endpoint));
-            if (serves(proxy, target)) {
+            if (isServing(proxy, target)) {
                 key.ifPresent(needed::add);
-            } else if (serving >= 0 && (i < serving || !BackupMarks.isBackup(group, targets, target))) {
+            } else if (activeBackup >= 0 && (i < activeBackup || !BackupMarks.isBackup(group, targets, target))) {
                 key.ifPresent(replaced::add);
             }
         }
     }
 
-    private boolean serves(String proxy, TargetStatus target) {
+    private boolean isServing(String proxy, TargetStatus target) {
         if (target.reason() instanceof Weights.Reason.Excluded
                 || target.endpoint().isEmpty()) {
             return false;
@@ -106,8 +106,8 @@ public final class Failovers {
      * Whether the target has failed, and must be drained on all nodes. If the nodes share health results, one node's
      * failed check is not enough: a peer must confirm the failure.
      */
-    private boolean hasFailedForAll(ProxyTarget target) {
-        boolean decidesAlone = state.drainingPeers().isEmpty()
+    private boolean isConfirmedDown(ProxyTarget target) {
+        boolean decidesAlone = state.drainPeers().isEmpty()
                 || !state.settings().control().cluster().sync().health()
                 || state.conditions().forced().containsKey(target);
         return state.adjustment(target).hasFailed()
@@ -115,13 +115,13 @@ public final class Failovers {
                 || state.circuit(target) instanceof Circuit.Open;
     }
 
-    private void begin(ProxyTarget target) {
+    private void startDrain(ProxyTarget target) {
         if (!state.conditions().isDrained(target)) {
-            drains.put(target, Drain.start(new Drain.Event.Start(Duration.ZERO, 0, state.drainingPeers()), now));
+            drains.put(target, Drain.start(new Drain.Event.Start(Duration.ZERO, 0, state.drainPeers()), now));
         }
     }
 
-    private void end(ProxyTarget target) {
+    private void endDrain(ProxyTarget target) {
         if (drains.get(target) instanceof Drain drain && drain.isFailover()) {
             drains.put(target, drain.on(new Drain.Event.Undrain(), now).state());
         }

@@ -25,21 +25,21 @@ final class HealthFold {
 
     private HealthFold() {}
 
-    static State checked(State state, Event.HealthChanged changed, long now) {
+    static State applyChecks(State state, Event.HealthChanged changed, long now) {
         CheckResults before = state.checks();
-        Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
+        Map<ProxyTarget, HealthStatus> local = new HashMap<>(before.local());
         Set<ProxyTarget> localFaults = new HashSet<>(before.localFaults());
         Map<ProxyTarget, Report> reports = new HashMap<>(before.reports());
         changed.targets().forEach((target, change) -> {
-            boolean isUnchecked = before.is(target, Status.UNKNOWN);
-            Event.HealthChanged.Checked result = change.orElse(null);
+            boolean isUnchecked = before.hasStatus(target, Status.UNKNOWN);
+            Event.HealthChanged.Result result = change.orElse(null);
             // A null result means that checks of the target have stopped, so forget its status. But keep the status
             // UNKNOWN: the target may have been added again since then, and must still wait for its first check.
             if (result == null && !isUnchecked) {
-                own.remove(target);
+                local.remove(target);
                 localFaults.remove(target);
             } else if (result != null && (isUnchecked || result.status() != Status.UNKNOWN)) {
-                own.put(target, new HealthStatus(result.status(), result.error(), now));
+                local.put(target, new HealthStatus(result.status(), result.error(), now));
                 if (result.isLocalFault()) {
                     localFaults.add(target);
                 } else {
@@ -47,23 +47,23 @@ final class HealthFold {
                 }
             }
             if (result == null || result.status() != Status.UNKNOWN) {
-                reports.computeIfPresent(target, (_, report) -> report.checked());
+                reports.computeIfPresent(target, (_, report) -> report.verified());
             }
         });
-        CheckResults after = new CheckResults(own, localFaults, reports);
-        return with(state, after, changed.targets().keySet(), now);
+        CheckResults after = new CheckResults(local, localFaults, reports);
+        return update(state, after, changed.targets().keySet(), now);
     }
 
-    static State reported(State state, Map<ProxyTarget, SharedFact.Health> facts, ClusterUpdate update, long now) {
+    static State applyReports(State state, Map<ProxyTarget, SharedFact.Health> facts, ClusterUpdate update, long now) {
         CheckResults before = state.checks();
         Map<ProxyTarget, Report> changed = new HashMap<>();
         facts.forEach((target, fact) -> {
             Report known = before.reports().get(target);
             if (known == null || !known.fact().equals(fact)) {
                 Optional<NodeId> peer = Optional.of(fact.node()).filter(node -> !node.equals(update.self()));
-                boolean isFailure = peer.isPresent() && !fact.healthy() && !fact.byHand();
+                boolean isFailure = peer.isPresent() && !fact.healthy() && !fact.manual();
                 boolean awaitsCheck =
-                        isFailure && before.own().containsKey(target) && !before.is(target, Status.UNHEALTHY);
+                        isFailure && before.local().containsKey(target) && !before.hasStatus(target, Status.UNHEALTHY);
                 changed.put(
                         target, new Report(fact, peer, peer.map(update.names()).orElse(""), awaitsCheck));
             }
@@ -71,12 +71,12 @@ final class HealthFold {
         if (changed.isEmpty()) {
             return state;
         }
-        return with(state, before.withReports(StateMaps.merged(before.reports(), changed)), changed.keySet(), now);
+        return update(state, before.withReports(StateMaps.merged(before.reports(), changed)), changed.keySet(), now);
     }
 
     static State withoutReports(State state, long now) {
         CheckResults before = state.checks();
-        return with(state, before.withReports(Map.of()), before.reports().keySet(), now);
+        return update(state, before.withReports(Map.of()), before.reports().keySet(), now);
     }
 
     /**
@@ -90,7 +90,7 @@ final class HealthFold {
         CheckResults before = state.checks();
 
         Set<String> proxies = added.stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
-        Map<ProxyTarget, HealthStatus> own = new HashMap<>(before.own());
+        Map<ProxyTarget, HealthStatus> local = new HashMap<>(before.local());
         Set<ProxyTarget> seen = new HashSet<>(); // if a target is listed twice, only its first entry counts
         for (Proxy proxy : state.proxies()) {
             if (proxies.contains(proxy.name()) && proxy.isChecked(state.settings())) {
@@ -100,13 +100,13 @@ final class HealthFold {
                     for (Endpoint endpoint : state.observed().endpoints(target)) {
                         ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
                         if (added.contains(key) && seen.add(key) && isChecked) {
-                            own.putIfAbsent(key, UNCHECKED);
+                            local.putIfAbsent(key, UNCHECKED);
                         }
                     }
                 });
             }
         }
-        return state.with(new CheckResults(own, before.localFaults(), before.reports()));
+        return state.with(new CheckResults(local, before.localFaults(), before.reports()));
     }
 
     /**
@@ -114,26 +114,26 @@ final class HealthFold {
      * begins slow start. A removed target that reappears counts as new, because another server may now have its
      * address.
      */
-    static State discovered(State state, Map<String, Listing> sources, long now) {
+    static State applyDiscovery(State state, Map<String, Listing> sources, long now) {
         State next = state.with(state.observed().withSources(sources));
-        Set<ProxyTarget> joined = new HashSet<>();
+        Set<ProxyTarget> added = new HashSet<>();
         for (Proxy proxy : state.proxies()) {
             if (proxy.isChecked(state.settings()) && proxy.names().anyMatch(name -> sources.containsKey(name.host()))) {
-                joined.addAll(next.observed().targets(proxy).toList());
-                state.observed().targets(proxy).forEach(joined::remove);
+                added.addAll(next.observed().targets(proxy).toList());
+                state.observed().targets(proxy).forEach(added::remove);
             }
         }
-        State marked = withUnchecked(next.withConfiguredTargetsOnly(), joined);
-        Map<ProxyTarget, Long> backSince = new HashMap<>(marked.conditions().backSince());
-        joined.stream()
-                .filter(target -> marked.checks().is(target, Status.UNKNOWN))
-                .forEach(target -> backSince.put(target, now));
-        return marked.with(marked.conditions().withBackSince(backSince));
+        State marked = withUnchecked(next.withConfiguredTargetsOnly(), added);
+        Map<ProxyTarget, Long> slowStarts = new HashMap<>(marked.conditions().backSince());
+        added.stream()
+                .filter(target -> marked.checks().hasStatus(target, Status.UNKNOWN))
+                .forEach(target -> slowStarts.put(target, now));
+        return marked.with(marked.conditions().withBackSince(slowStarts));
     }
 
-    private static State with(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
+    private static State update(State state, CheckResults results, Set<ProxyTarget> changed, long now) {
         Map<ProxyTarget, HealthStatus> health = new HashMap<>(state.conditions().health());
-        Map<ProxyTarget, Long> backSince = new HashMap<>(state.conditions().backSince());
+        Map<ProxyTarget, Long> slowStarts = new HashMap<>(state.conditions().backSince());
         for (ProxyTarget target : changed) {
             HealthStatus before = health.remove(target);
             HealthStatus after = results.health(target, now);
@@ -141,22 +141,22 @@ final class HealthFold {
                 long since = before != null && before.status() == after.status() ? before.since() : now;
                 health.put(target, new HealthStatus(after.status(), after.error(), since, after.seenBy()));
             }
-            if (isDown(after, results.doubt(target))) {
-                backSince.remove(target);
-            } else if (after != null && isDown(before, state.checks().doubt(target))) {
-                backSince.put(target, now);
-            } else if (state.checks().is(target, Status.UNKNOWN)) {
-                backSince.replace(target, now); // count a new target's slow start from its first check result
+            if (isDown(after, results.origin(target))) {
+                slowStarts.remove(target);
+            } else if (after != null && isDown(before, state.checks().origin(target))) {
+                slowStarts.put(target, now);
+            } else if (state.checks().hasStatus(target, Status.UNKNOWN)) {
+                slowStarts.replace(target, now); // count a new target's slow start from its first check result
             }
         }
-        return state.with(results).with(state.conditions().withHealth(health).withBackSince(backSince));
+        return state.with(results).with(state.conditions().withHealth(health).withBackSince(slowStarts));
     }
 
     /**
      * Whether the target is confirmed unhealthy, and so needs a slow start when it recovers. A peer's unverified report
      * does not count, or a false report would put a healthy target into slow start.
      */
-    private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin doubt) {
-        return doubt == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
+    private static boolean isDown(@Nullable HealthStatus health, UnhealthyOrigin origin) {
+        return origin == UnhealthyOrigin.NONE && health != null && health.status() == Status.UNHEALTHY;
     }
 }

@@ -29,7 +29,7 @@ public record Observed(
         Map<String, List<IpAddress>> former,
         Map<String, Listing> sources) {
 
-    public static final Observed NOTHING =
+    public static final Observed EMPTY =
             new Observed(Optional.empty(), Optional.empty(), Map.of(), Map.of(), Map.of());
 
     public Observed {
@@ -38,16 +38,16 @@ public record Observed(
         sources = Map.copyOf(sources);
     }
 
-    public Observed withLinks(Map<String, Event.Link> other) {
-        return new Observed(Optional.of(other), paths, names, former, sources);
+    public Observed withLinks(Map<String, Event.Link> updated) {
+        return new Observed(Optional.of(updated), paths, names, former, sources);
     }
 
-    Observed withPaths(Map<Endpoint, String> other) {
-        return new Observed(links, Optional.of(other), names, former, sources);
+    Observed withPaths(Map<Endpoint, String> updated) {
+        return new Observed(links, Optional.of(updated), names, former, sources);
     }
 
-    Observed withSources(Map<String, Listing> other) {
-        return new Observed(links, paths, names, former, other);
+    Observed withSources(Map<String, Listing> updated) {
+        return new Observed(links, paths, names, former, updated);
     }
 
     public Listing listing(Destination destination) {
@@ -89,22 +89,22 @@ public record Observed(
                         .flatMap(name -> Stream.concat(endpoints(name, former), listing(name).former().stream()));
     }
 
-    public Observed withNames(Map<String, List<IpAddress>> more) {
-        return withNames(more, Map.of());
+    public Observed withNames(Map<String, List<IpAddress>> added) {
+        return withNames(added, Map.of());
     }
 
     /** Returns this same instance if nothing changes, because callers compare by identity. */
-    public Observed withNames(Map<String, List<IpAddress>> more, Map<String, List<IpAddress>> moreFormer) {
-        Map<String, List<IpAddress>> allNames = merged(names, more);
-        Map<String, List<IpAddress>> allFormer = merged(former, moreFormer);
+    public Observed withNames(Map<String, List<IpAddress>> added, Map<String, List<IpAddress>> addedFormer) {
+        Map<String, List<IpAddress>> allNames = merged(names, added);
+        Map<String, List<IpAddress>> allFormer = merged(former, addedFormer);
         return allNames == names && allFormer == former
                 ? this
                 : new Observed(links, paths, allNames, allFormer, sources);
     }
 
     private static Map<String, List<IpAddress>> merged(
-            Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> more) {
-        return before.entrySet().containsAll(more.entrySet()) ? before : StateMaps.merged(before, more);
+            Map<String, List<IpAddress>> before, Map<String, List<IpAddress>> added) {
+        return before.entrySet().containsAll(added.entrySet()) ? before : StateMaps.merged(before, added);
     }
 
     public List<String> interfaces(Proxy proxy) {

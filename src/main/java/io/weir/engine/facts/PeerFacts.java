@@ -11,16 +11,16 @@ import java.util.function.Predicate;
 /**
  * The circuit and drain state last received from the peers. It is kept so that a repeated update is not applied twice.
  *
- * @param draining the peers that a drain must wait for
+ * @param drainPeers the peers that a drain must wait for
  * @param drains the latest state of each drain, with the peers' remaining connections
  */
 record PeerFacts(
-        Set<NodeId> draining, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {
+        Set<NodeId> drainPeers, Map<ProxyTarget, SharedFact.Circuit> circuits, Map<ProxyTarget, SharedDrain> drains) {
 
     static final PeerFacts NONE = new PeerFacts(Set.of(), Map.of(), Map.of());
 
     PeerFacts {
-        draining = Set.copyOf(draining);
+        drainPeers = Set.copyOf(drainPeers);
         circuits = Map.copyOf(circuits);
         drains = Map.copyOf(drains);
     }
@@ -31,32 +31,32 @@ record PeerFacts(
         return circuits.isEmpty() && drains.isEmpty();
     }
 
-    PeerFacts withDraining(Set<NodeId> other) {
-        return new PeerFacts(other, circuits, drains);
+    PeerFacts withDrainPeers(Set<NodeId> updated) {
+        return new PeerFacts(updated, circuits, drains);
     }
 
-    PeerFacts withCircuits(Map<ProxyTarget, SharedFact.Circuit> other) {
-        return new PeerFacts(draining, other, drains);
+    PeerFacts withCircuits(Map<ProxyTarget, SharedFact.Circuit> updated) {
+        return new PeerFacts(drainPeers, updated, drains);
     }
 
-    PeerFacts withDrains(Map<ProxyTarget, SharedDrain> other) {
-        return new PeerFacts(draining, circuits, other);
+    PeerFacts withDrains(Map<ProxyTarget, SharedDrain> updated) {
+        return new PeerFacts(drainPeers, circuits, updated);
     }
 
-    boolean knows(ProxyTarget target, SharedFact.Drain drain) {
+    boolean hasDrain(ProxyTarget target, SharedFact.Drain drain) {
         SharedDrain known = drains.get(target);
-        return known != null && known.drain().began().equals(drain.began());
+        return known != null && known.drain().startedAt().equals(drain.startedAt());
     }
 
     long remaining(ProxyTarget target) {
         Map<NodeId, Long> reported = connections(target);
-        return draining.stream()
+        return drainPeers.stream()
                 .mapToLong(peer -> reported.getOrDefault(peer, 0L))
                 .sum();
     }
 
     Set<NodeId> uncounted(ProxyTarget target) {
-        Set<NodeId> uncounted = new HashSet<>(draining);
+        Set<NodeId> uncounted = new HashSet<>(drainPeers);
         uncounted.removeAll(connections(target).keySet());
         return uncounted;
     }
@@ -65,7 +65,7 @@ record PeerFacts(
         return drains.get(target) instanceof SharedDrain drain ? drain.connections() : Map.of();
     }
 
-    PeerFacts only(Predicate<ProxyTarget> kept) {
-        return new PeerFacts(draining, StateMaps.only(circuits, kept), StateMaps.only(drains, kept));
+    PeerFacts filter(Predicate<ProxyTarget> keep) {
+        return new PeerFacts(drainPeers, StateMaps.filter(circuits, keep), StateMaps.filter(drains, keep));
     }
 }

@@ -19,9 +19,9 @@ final class PeerFold {
 
     private PeerFold() {}
 
-    static State folded(State state, ClusterUpdate update, Map<ProxyTarget, Long> connections, long now) {
+    static State apply(State state, ClusterUpdate update, Map<ProxyTarget, Long> connections, long now) {
         State next =
-                state.with(update.draining().map(state.peers()::withDraining).orElse(state.peers()));
+                state.with(update.drainPeers().map(state.peers()::withDrainPeers).orElse(state.peers()));
         if (next.desired().isEmpty()) {
             return next;
         }
@@ -35,28 +35,28 @@ final class PeerFold {
             };
         }
         Predicate<ProxyTarget> isConfigured = ConfiguredTargets.of(next.requireDesired(), next.observed())::contains;
-        next = HealthFold.reported(next, StateMaps.only(update.health(), isConfigured), update, now);
-        next = forced(next, StateMaps.only(update.forced(), isConfigured));
-        next = circuits(next, StateMaps.only(update.circuits(), isConfigured), update, now);
-        next = drains(next, StateMaps.only(update.drains(), isConfigured), connections, now);
-        return counts(next, StateMaps.only(update.counts(), isConfigured));
+        next = HealthFold.applyReports(next, StateMaps.filter(update.health(), isConfigured), update, now);
+        next = applyForced(next, StateMaps.filter(update.forced(), isConfigured));
+        next = applyCircuits(next, StateMaps.filter(update.circuits(), isConfigured), update, now);
+        next = applyDrains(next, StateMaps.filter(update.drains(), isConfigured), connections, now);
+        return applyCounts(next, StateMaps.filter(update.counts(), isConfigured));
     }
 
     private static State withoutPeerCircuits(State state, NodeId self) {
-        Map<ProxyTarget, Circuit> own = new HashMap<>(state.conditions().circuits());
+        Map<ProxyTarget, Circuit> local = new HashMap<>(state.conditions().circuits());
         state.peers().circuits().forEach((target, fact) -> {
             if (fact.open() && !fact.node().equals(self)) {
-                own.remove(target);
+                local.remove(target);
             }
         });
-        return state.with(state.conditions().withCircuits(own))
+        return state.with(state.conditions().withCircuits(local))
                 .with(state.peers().withCircuits(Map.of()));
     }
 
     private static State withoutPeerDrains(State state, NodeId self, long now) {
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
         state.peers().drains().forEach((target, shared) -> {
-            if (shared.drain().isDrained() && !shared.drain().began().node().equals(self)) {
+            if (shared.drain().isDrained() && !shared.drain().startedAt().node().equals(self)) {
                 undrain(drains, target, now);
             }
         });
@@ -64,9 +64,9 @@ final class PeerFold {
     }
 
     private static State withChangedDrains(
-            State state, Map<ProxyTarget, Drain> own, Map<ProxyTarget, SharedDrain> all) {
+            State state, Map<ProxyTarget, Drain> local, Map<ProxyTarget, SharedDrain> shared) {
         PeerFacts peers = state.peers();
-        return all.equals(peers.drains()) ? state : state.withDrains(own).with(peers.withDrains(all));
+        return shared.equals(peers.drains()) ? state : state.withDrains(local).with(peers.withDrains(shared));
     }
 
     private static void undrain(Map<ProxyTarget, Drain> drains, ProxyTarget target, long now) {
@@ -74,7 +74,7 @@ final class PeerFold {
                 target, (_, drain) -> drain.on(new Drain.Event.Undrain(), now).state());
     }
 
-    private static State forced(State state, Map<ProxyTarget, SharedFact.Forced> facts) {
+    private static State applyForced(State state, Map<ProxyTarget, SharedFact.Forced> facts) {
         if (facts.isEmpty()) {
             return state;
         }
@@ -84,14 +84,14 @@ final class PeerFold {
         return state.with(state.conditions().withForced(forced));
     }
 
-    private static State circuits(
+    private static State applyCircuits(
             State state, Map<ProxyTarget, SharedFact.Circuit> facts, ClusterUpdate update, long now) {
         Map<ProxyTarget, SharedFact.Circuit> known = new HashMap<>(state.peers().circuits());
         Map<ProxyTarget, Circuit> next = new HashMap<>();
         facts.forEach((target, fact) -> {
             if (!fact.equals(known.put(target, fact))) {
-                Transition<Circuit> to = state.circuit(target).on(event(fact, update), state.breaker(target), now);
-                next.put(target, to.state());
+                Transition<Circuit> result = state.circuit(target).on(event(fact, update), state.breaker(target), now);
+                next.put(target, result.state());
             }
         });
         return next.isEmpty()
@@ -103,13 +103,13 @@ final class PeerFold {
         if (!fact.open()) {
             return new Circuit.Event.PeerClosed(fact.node());
         }
-        String why = fact.node().equals(update.self())
-                ? fact.why()
-                : fact.why() + " (seen by " + update.names().apply(fact.node()) + ")";
-        return new Circuit.Event.PeerOpened(fact.held(), why);
+        String reason = fact.node().equals(update.self())
+                ? fact.reason()
+                : fact.reason() + " (seen by " + update.names().apply(fact.node()) + ")";
+        return new Circuit.Event.PeerOpened(fact.held(), reason);
     }
 
-    private static State drains(
+    private static State applyDrains(
             State state, Map<ProxyTarget, SharedFact.Drain> facts, Map<ProxyTarget, Long> connections, long now) {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
@@ -117,29 +117,29 @@ final class PeerFold {
             if (!fact.isDrained()) {
                 known.put(target, new SharedDrain(fact, Map.of()));
                 undrain(drains, target, now);
-            } else if (!state.peers().knows(target, fact)) {
+            } else if (!state.peers().hasDrain(target, fact)) {
                 known.put(target, new SharedDrain(fact, Map.of()));
                 long initial = connections.getOrDefault(target, 0L);
-                var start = new Drain.Event.Start(fact.timeout(), initial, state.drainingPeers());
-                Transition<Drain> to = TargetFold.startDrain(drains.get(target), start, now);
-                drains.put(target, to.state());
+                var start = new Drain.Event.Start(fact.timeout(), initial, state.drainPeers());
+                Transition<Drain> result = TargetFold.startDrain(drains.get(target), start, now);
+                drains.put(target, result.state());
             }
         });
         return withChangedDrains(state, drains, known);
     }
 
-    private static State counts(State state, Map<ProxyTarget, ClusterUpdate.PeersCounted> facts) {
+    private static State applyCounts(State state, Map<ProxyTarget, ClusterUpdate.PeerCounts> facts) {
         Map<ProxyTarget, SharedDrain> known = new HashMap<>(state.peers().drains());
         Map<ProxyTarget, Drain> drains = new HashMap<>(state.conditions().drains());
-        facts.forEach((target, counted) -> {
+        facts.forEach((target, counts) -> {
             SharedDrain before = known.get(target);
-            if (before != null && before.drain().began().equals(counted.drain())) {
-                known.put(target, new SharedDrain(before.drain(), counted.connections()));
-                long joined = counted.connections().entrySet().stream()
+            if (before != null && before.drain().startedAt().equals(counts.drainId())) {
+                known.put(target, new SharedDrain(before.drain(), counts.connections()));
+                long added = counts.connections().entrySet().stream()
                         .filter(entry -> !before.connections().containsKey(entry.getKey()))
                         .mapToLong(Map.Entry::getValue)
                         .sum();
-                drains.computeIfPresent(target, (_, drain) -> drain.joined(joined));
+                drains.computeIfPresent(target, (_, drain) -> drain.joined(added));
             }
         });
         return withChangedDrains(state, drains, known);

@@ -45,10 +45,10 @@ public record State(
     /** The limit on targets, including those of replicated flows. */
     public static final int TARGET_CAPACITY = MapLimits.WEIR_TARGETS;
 
-    public static final State UNKNOWN = new State(
+    public static final State INITIAL = new State(
             Optional.empty(),
             Map.of(),
-            Observed.NOTHING,
+            Observed.EMPTY,
             Conditions.NONE,
             Map.of(),
             PeerFacts.NONE,
@@ -67,7 +67,7 @@ public record State(
                 drains.put(target, new PeerFacts.SharedDrain(fact, Map.of()));
             }
         });
-        PeerFacts peers = new PeerFacts(restored.draining(), restored.circuits(), drains);
+        PeerFacts peers = new PeerFacts(restored.drainPeers(), restored.circuits(), drains);
         CheckResults checks = new CheckResults(conditions.health(), Set.of(), Map.of());
         return new State(
                 Optional.empty(), restored.overrides(), observed, conditions, Map.of(), peers, checks, Map.of());
@@ -146,52 +146,52 @@ public record State(
     }
 
     /** The peers that a drain waits for. A drain is complete only when they too have no connections to the target. */
-    public Set<NodeId> drainingPeers() {
-        return peers.draining();
+    public Set<NodeId> drainPeers() {
+        return peers.drainPeers();
     }
 
-    public State with(Desired other) {
-        State changed = configured(other);
-        Set<String> checked = checkedProxies(other);
+    public State with(Desired value) {
+        State changed = withConfig(value);
+        Set<String> checked = checkedProxies(value);
         Set<String> unchecked = desired.map(State::checkedProxies).orElseGet(HashSet::new);
         unchecked.removeAll(checked);
         if (!unchecked.isEmpty()) {
-            changed = changed.with(changed.checks.only(
-                    target -> !unchecked.contains(target.proxy()) || !checks.is(target, HealthTrack.Status.UNKNOWN)));
+            changed = changed.with(changed.checks.filter(
+                    target -> !unchecked.contains(target.proxy()) || !checks.hasStatus(target, HealthTrack.Status.UNKNOWN)));
         }
         if (checked.isEmpty()) {
             return changed;
         }
-        Set<ProxyTarget> added = desired.map(before -> ConfiguredTargets.removed(other, before, observed))
-                .orElseGet(() -> ConfiguredTargets.of(other, observed));
+        Set<ProxyTarget> added = desired.map(before -> ConfiguredTargets.removed(value, before, observed))
+                .orElseGet(() -> ConfiguredTargets.of(value, observed));
         return HealthFold.withUnchecked(changed, added);
     }
 
-    private State configured(Desired other) {
+    private State withConfig(Desired value) {
         State changed =
-                new State(Optional.of(other), overrides, observed, conditions, adjustments, peers, checks, steering);
+                new State(Optional.of(value), overrides, observed, conditions, adjustments, peers, checks, steering);
         if (desired.isEmpty() || hasNoTargetState()) {
             return changed.withConfiguredTargetsOnly();
         }
-        Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), other, observed);
+        Set<ProxyTarget> removed = ConfiguredTargets.removed(desired.get(), value, observed);
         return removed.isEmpty() ? changed : changed.withTargets(target -> !removed.contains(target));
     }
 
-    public State with(Observed other) {
-        State changed = new State(desired, overrides, other, conditions, adjustments, peers, checks, steering);
-        if (other.names() == observed.names() && other.former() == observed.former()) {
+    public State with(Observed value) {
+        State changed = new State(desired, overrides, value, conditions, adjustments, peers, checks, steering);
+        if (value.names() == observed.names() && value.former() == observed.former()) {
             return changed;
         }
         Set<ProxyTarget> added = new HashSet<>();
-        desired.filter(known -> !checkedProxies(known).isEmpty()).ifPresent(known -> {
-            added.addAll(ConfiguredTargets.of(known, other));
-            added.removeAll(ConfiguredTargets.of(known, observed));
+        desired.filter(config -> !checkedProxies(config).isEmpty()).ifPresent(config -> {
+            added.addAll(ConfiguredTargets.of(config, value));
+            added.removeAll(ConfiguredTargets.of(config, observed));
         });
         return HealthFold.withUnchecked(changed.withConfiguredTargetsOnly(), added);
     }
 
-    State with(CheckResults other) {
-        return new State(desired, overrides, observed, conditions, adjustments, peers, other, steering);
+    State with(CheckResults value) {
+        return new State(desired, overrides, observed, conditions, adjustments, peers, value, steering);
     }
 
     State withOverrides(List<String> interfaces, boolean attached) {
@@ -200,23 +200,23 @@ public record State(
         return new State(desired, changed, observed, conditions, adjustments, peers, checks, steering);
     }
 
-    State withSteering(String proxy, Steering other) {
+    State withSteering(String proxy, Steering value) {
         Map<String, Steering> changed = new HashMap<>(steering);
-        changed.put(proxy, other);
+        changed.put(proxy, value);
         changed.remove(proxy, Steering.NONE);
         return new State(desired, overrides, observed, conditions, adjustments, peers, checks, Map.copyOf(changed));
     }
 
-    public State with(Conditions other) {
-        return new State(desired, overrides, observed, other, adjustments, peers, checks, steering);
+    public State with(Conditions value) {
+        return new State(desired, overrides, observed, value, adjustments, peers, checks, steering);
     }
 
     State withDrains(Map<ProxyTarget, Drain> drains) {
         return with(conditions.withDrains(drains));
     }
 
-    State with(PeerFacts other) {
-        return new State(desired, overrides, observed, conditions, adjustments, other, checks, steering);
+    State with(PeerFacts value) {
+        return new State(desired, overrides, observed, conditions, adjustments, value, checks, steering);
     }
 
     /** Recomputes the weights that depend on time, such as those of slow start. */
@@ -235,7 +235,7 @@ public record State(
 
     /** Returns the targets that are not configured. A host name's current and former addresses count as configured. */
     public Set<ProxyTarget> unconfigured(Set<ProxyTarget> targets) {
-        return desired.map(known -> ConfiguredTargets.missing(targets, known, observed))
+        return desired.map(config -> ConfiguredTargets.missing(targets, config, observed))
                 .orElse(Set.of());
     }
 
@@ -247,14 +247,14 @@ public record State(
         return withTargets(present::contains);
     }
 
-    private State withTargets(Predicate<ProxyTarget> kept) {
-        Conditions rest = conditions
-                .withHealth(StateMaps.only(conditions.health(), kept))
-                .withForced(StateMaps.only(conditions.forced(), kept))
-                .withCircuits(StateMaps.only(conditions.circuits(), kept))
-                .withDrains(StateMaps.only(conditions.drains(), kept))
-                .withBackSince(StateMaps.only(conditions.backSince(), kept));
-        return with(rest).with(peers.only(kept)).with(checks.only(kept));
+    private State withTargets(Predicate<ProxyTarget> keep) {
+        Conditions filtered = conditions
+                .withHealth(StateMaps.filter(conditions.health(), keep))
+                .withForced(StateMaps.filter(conditions.forced(), keep))
+                .withCircuits(StateMaps.filter(conditions.circuits(), keep))
+                .withDrains(StateMaps.filter(conditions.drains(), keep))
+                .withBackSince(StateMaps.filter(conditions.backSince(), keep));
+        return with(filtered).with(peers.filter(keep)).with(checks.filter(keep));
     }
 
     private boolean hasNoTargetState() {

@@ -36,64 +36,64 @@ public final class StateFold {
     /** Applies an event. {@code connections} has this node's count per target, which is needed to start a drain. */
     public static State fold(State state, Event event, Map<ProxyTarget, Long> connections, long now) {
         return switch (event) {
-            case Event.Apply apply -> applied(state, apply.desired());
-            case Event.Replace replace -> applied(state, withInterfaces(replace.desired(), state));
+            case Event.Apply apply -> applyConfig(state, apply.desired());
+            case Event.Replace replace -> applyConfig(state, checkInterfaces(replace.desired(), state));
             case Event.AddProxy add ->
-                changed(state, proxies -> proxies.add(ConfigValidation.withListFiles(add.proxy(), state)));
+                editProxies(state, proxies -> proxies.add(ConfigValidation.withListFiles(add.proxy(), state)));
             case Event.RemoveProxy remove ->
-                changed(state, proxies -> proxies.remove(position(proxies, remove.name())));
+                editProxies(state, proxies -> proxies.remove(indexOf(proxies, remove.name())));
             case Event.AddRoute add ->
-                replaced(state, add.proxy(), proxy -> withRoutes(proxy, routes -> routes.add(add.route())));
+                editProxy(state, add.proxy(), proxy -> withRoutes(proxy, routes -> routes.add(add.route())));
             case Event.RemoveRoute(String name, Source source) ->
-                replaced(state, name, proxy -> withRoutes(proxy, routes -> routes.remove(position(proxy, source))));
+                editProxy(state, name, proxy -> withRoutes(proxy, routes -> routes.remove(indexOf(proxy, source))));
             case Event.ReplaceTargets(String name, Optional<Source> route, Group group) ->
-                replaced(state, name, proxy -> regrouped(proxy, route, _ -> group));
-            case Event.SetWeight set -> replaced(state, set.proxy(), proxy -> reweighted(proxy, set));
+                editProxy(state, name, proxy -> editGroup(proxy, route, _ -> group));
+            case Event.SetWeight set -> editProxy(state, set.proxy(), proxy -> setWeight(proxy, set));
             case Event.AddSniRoute(String name, SniRoute route) ->
-                replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.add(route)));
+                editProxy(state, name, proxy -> withSniRoutes(proxy, routes -> routes.add(route)));
             case Event.ReplaceSniRoute(String name, SniRoute route) ->
-                replaced(state, name, proxy -> withSniRoute(proxy, route.hostname(), _ -> route));
+                editProxy(state, name, proxy -> withSniRoute(proxy, route.hostname(), _ -> route));
             case Event.ReplaceSniTargets(String name, String hostname, Group group) ->
-                replaced(state, name, proxy -> withSniRoute(proxy, hostname, route -> route.withGroup(group)));
+                editProxy(state, name, proxy -> withSniRoute(proxy, hostname, route -> route.withGroup(group)));
             case Event.RemoveSniRoute(String name, String host) ->
-                replaced(state, name, proxy -> withSniRoutes(proxy, routes -> routes.remove(position(proxy, host))));
-            case Event.SetAttached set -> overridden(state, set.interfaces(), set.attached());
+                editProxy(state, name, proxy -> withSniRoutes(proxy, routes -> routes.remove(indexOf(proxy, host))));
+            case Event.SetAttached set -> setAttached(state, set.interfaces(), set.attached());
             case Event.EnableStatistics(boolean enabled) ->
                 state.with(new Desired(state.proxies(), state.settings().withStatsEnabled(enabled)));
-            case Event.LimitRates limit -> limited(state, limits -> limits.with(limit.limits()));
-            case Event.ClearRateLimits _ -> limited(state, _ -> RateLimits.NONE);
+            case Event.SetRateLimits limit -> editLimits(state, limits -> limits.with(limit.limits()));
+            case Event.ClearRateLimits _ -> editLimits(state, _ -> RateLimits.NONE);
 
             case Event.Restored restored -> State.of(restored, state.observed());
-            case ClusterUpdate update -> PeerFold.folded(state, update, connections, now);
-            case Event.ForceHealth force -> TargetFold.forced(state, force);
-            case Event.StartDrain start -> TargetFold.drained(state, start, connections, now);
-            case Event.Undrain undrain -> TargetFold.undrained(state, undrain, now);
+            case ClusterUpdate update -> PeerFold.apply(state, update, connections, now);
+            case Event.ForceHealth force -> TargetFold.forceHealth(state, force);
+            case Event.StartDrain start -> TargetFold.drain(state, start, connections, now);
+            case Event.Undrain undrain -> TargetFold.undrain(state, undrain, now);
             case Event.Steer steer -> state.withSteering(steer.proxy(), steer.steering());
-            case Event.ForceCircuit force -> TargetFold.circuit(state, force, now);
-            case Event.HealthChanged changed -> HealthFold.checked(state, changed, now);
-            case Event.ChecksFailed failed -> state.desired().isEmpty() ? state : TargetFold.failed(state, failed, now);
-            case Event.Counted counted -> state.desired().isEmpty() ? state : TargetFold.counted(state, counted, now);
+            case Event.ForceCircuit force -> TargetFold.forceCircuit(state, force, now);
+            case Event.HealthChanged changed -> HealthFold.applyChecks(state, changed, now);
+            case Event.ChecksFailed failed -> state.desired().isEmpty() ? state : TargetFold.addFailures(state, failed, now);
+            case Event.CountersRead counts -> state.desired().isEmpty() ? state : TargetFold.addCounts(state, counts, now);
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
             case Event.NetworkChanged _, Event.ReplicasStored _ -> state; // the class Reconciliation handles these
             case Event.NamesResolved resolved ->
                 state.with(state.observed().withNames(resolved.addresses(), resolved.former()));
-            case Event.Discovered discovered -> HealthFold.discovered(state, discovered.sources(), now);
+            case Event.Discovered discovered -> HealthFold.applyDiscovery(state, discovered.sources(), now);
         };
     }
 
-    private static State applied(State state, Desired desired) {
+    private static State applyConfig(State state, Desired desired) {
         List<Proxy> proxies = desired.proxies().stream()
                 .map(proxy -> ConfigValidation.withListFiles(proxy, state))
                 .toList();
-        return state.with(ConfigValidation.checked(new Desired(proxies, desired.settings()), state));
+        return state.with(ConfigValidation.validate(new Desired(proxies, desired.settings()), state));
     }
 
     /**
      * Rejects a new listener on an interface that does not exist, because the name is probably a typo. A missing
      * interface that the previous configuration already used is accepted, because it may come back.
      */
-    private static Desired withInterfaces(Desired next, State state) {
+    private static Desired checkInterfaces(Desired next, State state) {
         Set<String> known = new HashSet<>();
         state.proxies().forEach(proxy -> known.addAll(proxy.listen().interfaces()));
         state.links().ifPresent(links -> known.addAll(links.keySet()));
@@ -110,17 +110,17 @@ public final class StateFold {
         return next;
     }
 
-    private static State changed(State state, Consumer<List<Proxy>> edit) {
+    private static State editProxies(State state, Consumer<List<Proxy>> edit) {
         Desired desired = state.requireDesired();
         Desired next = new Desired(edited(desired.proxies(), edit), desired.settings());
-        return state.with(ConfigValidation.checked(next, state));
+        return state.with(ConfigValidation.validate(next, state));
     }
 
-    private static State replaced(State state, String name, UnaryOperator<Proxy> change) {
-        return changed(state, proxies -> replace(proxies, position(proxies, name), change));
+    private static State editProxy(State state, String name, UnaryOperator<Proxy> change) {
+        return editProxies(state, proxies -> replace(proxies, indexOf(proxies, name), change));
     }
 
-    private static State limited(State state, UnaryOperator<RateLimits> change) {
+    private static State editLimits(State state, UnaryOperator<RateLimits> change) {
         ControlPlane control = state.settings().control();
         ControlPlane changed = control.withRateLimits(change.apply(control.rateLimits()));
         return state.with(new Desired(state.proxies(), state.settings().withControl(changed)));
@@ -135,7 +135,7 @@ public final class StateFold {
     }
 
     private static Proxy withSniRoute(Proxy proxy, String hostname, UnaryOperator<SniRoute> change) {
-        return withSniRoutes(proxy, routes -> replace(routes, position(proxy, hostname), change));
+        return withSniRoutes(proxy, routes -> replace(routes, indexOf(proxy, hostname), change));
     }
 
     private static <T> List<T> edited(List<T> list, Consumer<List<T>> edit) {
@@ -148,21 +148,21 @@ public final class StateFold {
         list.set(position, change.apply(list.get(position)));
     }
 
-    private static int position(List<Proxy> proxies, String name) {
-        return position(proxies, Proxy::name, name).orElseThrow(() -> RefusedException.unknownProxy(name));
+    private static int indexOf(List<Proxy> proxies, String name) {
+        return indexOf(proxies, Proxy::name, name).orElseThrow(() -> RefusedException.unknownProxy(name));
     }
 
-    private static int position(Proxy proxy, Source source) {
-        return position(proxy.sourceRoutes(), SourceRoute::source, source)
+    private static int indexOf(Proxy proxy, Source source) {
+        return indexOf(proxy.sourceRoutes(), SourceRoute::source, source)
                 .orElseThrow(() -> unknownRoute(proxy, "route for " + source.text()));
     }
 
-    private static int position(Proxy proxy, String hostname) {
-        return position(proxy.sniRoutes(), SniRoute::hostname, hostname)
+    private static int indexOf(Proxy proxy, String hostname) {
+        return indexOf(proxy.sniRoutes(), SniRoute::hostname, hostname)
                 .orElseThrow(() -> unknownRoute(proxy, "SNI route for " + hostname));
     }
 
-    private static <T, K> Optional<Integer> position(List<T> list, Function<T, K> key, K wanted) {
+    private static <T, K> Optional<Integer> indexOf(List<T> list, Function<T, K> key, K wanted) {
         return Optional.of(MappedList.of(list, key).indexOf(wanted)).filter(index -> index >= 0);
     }
 
@@ -170,22 +170,22 @@ public final class StateFold {
         return new RefusedException(Reason.UNKNOWN_ROUTE, "proxy '" + proxy.name() + "' has no " + route);
     }
 
-    private static Proxy regrouped(Proxy proxy, Optional<Source> source, UnaryOperator<Group> change) {
+    private static Proxy editGroup(Proxy proxy, Optional<Source> source, UnaryOperator<Group> change) {
         if (source.isEmpty()) {
             return proxy.withDefaultGroup(change.apply(proxy.defaultGroup()));
         }
         UnaryOperator<SourceRoute> regroup =
                 route -> new SourceRoute(route.source(), change.apply(route.group()), route.sessionPersistence());
-        return withRoutes(proxy, routes -> replace(routes, position(proxy, source.get()), regroup));
+        return withRoutes(proxy, routes -> replace(routes, indexOf(proxy, source.get()), regroup));
     }
 
-    private static Proxy reweighted(Proxy proxy, Event.SetWeight set) {
+    private static Proxy setWeight(Proxy proxy, Event.SetWeight set) {
         return set.hostname().isPresent()
-                ? withSniRoute(proxy, set.hostname().get(), route -> route.withGroup(reweighted(route.group(), set)))
-                : regrouped(proxy, set.source(), group -> reweighted(group, set));
+                ? withSniRoute(proxy, set.hostname().get(), route -> route.withGroup(setWeight(route.group(), set)))
+                : editGroup(proxy, set.source(), group -> setWeight(group, set));
     }
 
-    private static Group reweighted(Group group, Event.SetWeight set) {
+    private static Group setWeight(Group group, Event.SetWeight set) {
         List<Target> targets = new ArrayList<>(group.targets());
         for (int i = 0; i < targets.size(); i++) {
             Target target = targets.get(i);
@@ -200,7 +200,7 @@ public final class StateFold {
                 "the selected group of proxy '" + set.proxy() + "' has no target " + set.target());
     }
 
-    private static State overridden(State state, List<String> names, boolean attached) {
+    private static State setAttached(State state, List<String> names, boolean attached) {
         for (String name : names) {
             boolean isMissing = state.links().isPresent() && !state.hasLink(name);
             if (isMissing && (attached || !isInUse(state, name))) {

@@ -29,18 +29,18 @@ public final class StateMaps {
     }
 
     /** Filters a map by key. Returns the same instance if all entries are kept. */
-    static <V> Map<ProxyTarget, V> only(Map<ProxyTarget, V> map, Predicate<ProxyTarget> kept) {
-        if (map.keySet().stream().allMatch(kept)) {
+    static <V> Map<ProxyTarget, V> filter(Map<ProxyTarget, V> map, Predicate<ProxyTarget> keep) {
+        if (map.keySet().stream().allMatch(keep)) {
             return map;
         }
-        Map<ProxyTarget, V> rest = new HashMap<>(map);
-        rest.keySet().removeIf(kept.negate());
-        return rest;
+        Map<ProxyTarget, V> result = new HashMap<>(map);
+        result.keySet().removeIf(keep.negate());
+        return result;
     }
 
-    static <K, V> Map<K, V> merged(Map<K, V> earlier, Map<K, V> later) {
-        Map<K, V> all = new HashMap<>(earlier);
-        all.putAll(later);
-        return all;
+    static <K, V> Map<K, V> merged(Map<K, V> older, Map<K, V> newer) {
+        Map<K, V> result = new HashMap<>(older);
+        result.putAll(newer);
+        return result;
     }
 }

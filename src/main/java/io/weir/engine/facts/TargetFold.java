@@ -28,7 +28,7 @@ final class TargetFold {
 
     private TargetFold() {}
 
-    static State failed(State state, Event.ChecksFailed failed, long now) {
+    static State addFailures(State state, Event.ChecksFailed failed, long now) {
         Map<String, CircuitBreaker> breakers = state.breakers();
         Map<ProxyTarget, Circuit> next = new HashMap<>();
         failed.targets().forEach((target, checks) -> {
@@ -41,7 +41,7 @@ final class TargetFold {
         return withCircuits(state, next, now);
     }
 
-    static State counted(State state, Event.Counted counted, long now) {
+    static State addCounts(State state, Event.CountersRead counts, long now) {
         Set<String> withCircuits = state.conditions().circuits().keySet().stream()
                 .map(ProxyTarget::proxy)
                 .collect(Collectors.toSet());
@@ -50,39 +50,39 @@ final class TargetFold {
             CircuitBreaker breaker = proxy.circuitBreaker(state.settings());
             if (breaker.enabled() || withCircuits.contains(proxy.name())) {
                 state.observed().targets(proxy).forEach(target -> {
-                    var sample = new Circuit.Event.Counted(counted.samples().getOrDefault(target, Sample.NONE));
-                    Transition<Circuit> to = state.circuit(target).on(sample, breaker, now);
-                    next.put(target, to.state());
+                    var sample = new Circuit.Event.Counted(counts.samples().getOrDefault(target, Sample.NONE));
+                    Transition<Circuit> result = state.circuit(target).on(sample, breaker, now);
+                    next.put(target, result.state());
                 });
             }
         }
         Conditions conditions = withCircuits(state, next, now).conditions();
         Map<ProxyTarget, Drain> drains = new HashMap<>(conditions.drains());
         PeerFacts peers = state.peers();
-        counted.remaining().forEach((target, here) -> {
-            var total = new Drain.Event.Counted(here + peers.remaining(target), peers.uncounted(target));
+        counts.remaining().forEach((target, local) -> {
+            var total = new Drain.Event.Counted(local + peers.remaining(target), peers.uncounted(target));
             drains.computeIfPresent(target, (_, drain) -> drain.on(total, now).state());
         });
-        return state.with(conditions.withDrains(drains).withTallies(counted.tallies()));
+        return state.with(conditions.withDrains(drains).withTallies(counts.tallies()));
     }
 
     static State withCircuits(State state, Map<ProxyTarget, Circuit> next, long now) {
         Conditions conditions = state.conditions();
         Map<ProxyTarget, Circuit> circuits = new HashMap<>(conditions.circuits());
-        Map<ProxyTarget, Long> backSince = new HashMap<>(conditions.backSince());
+        Map<ProxyTarget, Long> slowStarts = new HashMap<>(conditions.backSince());
         next.forEach((target, after) -> {
             Circuit before = circuits.getOrDefault(target, Circuit.CLOSED);
             circuits.compute(target, (_, _) -> after.equals(Circuit.CLOSED) ? null : after);
             if (after instanceof Circuit.Closed && !(before instanceof Circuit.Closed)) {
-                backSince.put(target, now);
+                slowStarts.put(target, now);
             } else if (!(after instanceof Circuit.Closed) && !after.equals(before)) {
-                backSince.remove(target);
+                slowStarts.remove(target);
             }
         });
-        return state.with(conditions.withCircuits(circuits).withBackSince(backSince));
+        return state.with(conditions.withCircuits(circuits).withBackSince(slowStarts));
     }
 
-    static State forced(State state, Event.ForceHealth force) {
+    static State forceHealth(State state, Event.ForceHealth force) {
         Map<ProxyTarget, Boolean> forced = new HashMap<>(state.conditions().forced());
         for (ProxyTarget target : requireTargets(state, Optional.of(force.proxy()), force.target())) {
             force.healthy().ifPresentOrElse(healthy -> forced.put(target, healthy), () -> forced.remove(target));
@@ -90,18 +90,18 @@ final class TargetFold {
         return state.with(state.conditions().withForced(forced));
     }
 
-    static State drained(State state, Event.StartDrain start, Map<ProxyTarget, Long> connections, long now) {
+    static State drain(State state, Event.StartDrain start, Map<ProxyTarget, Long> connections, long now) {
         List<ProxyTarget> targets = requireTargets(state, start.proxy(), start.target());
         Duration timeout =
                 start.timeout().orElse(state.settings().control().drains().timeout());
         Map<ProxyTarget, Drain> before = state.conditions().drains();
         Map<ProxyTarget, Drain> started = transitions(targets, target -> {
-            var event = new Drain.Event.Start(timeout, connections.getOrDefault(target, 0L), state.drainingPeers());
+            var event = new Drain.Event.Start(timeout, connections.getOrDefault(target, 0L), state.drainPeers());
             return startDrain(before.get(target), event, now);
         });
         // The connection counts that peers reported for an earlier drain do not apply to a new one.
         Map<ProxyTarget, Drain> after = StateMaps.merged(before, started);
-        var counts = StateMaps.only(state.peers().drains(), key -> Objects.equals(before.get(key), after.get(key)));
+        var counts = StateMaps.filter(state.peers().drains(), key -> Objects.equals(before.get(key), after.get(key)));
         return state.withDrains(after).with(state.peers().withDrains(counts));
     }
 
@@ -111,7 +111,7 @@ final class TargetFold {
                 : previous.on(start, now);
     }
 
-    static State undrained(State state, Event.Undrain undrain, long now) {
+    static State undrain(State state, Event.Undrain undrain, long now) {
         List<ProxyTarget> targets = requireTargets(state, undrain.proxy(), undrain.target());
         Map<ProxyTarget, Drain> drains = state.conditions().drains();
         List<ProxyTarget> drained = targets.stream().filter(drains::containsKey).toList();
@@ -135,13 +135,13 @@ final class TargetFold {
         }
     }
 
-    static State circuit(State state, Event.ForceCircuit force, long now) {
+    static State forceCircuit(State state, Event.ForceCircuit force, long now) {
         Map<ProxyTarget, Circuit> next = transitions(
                 requireTargets(state, force.proxy(), force.target()),
                 target -> state.circuit(target).on(force.action().event(), state.breaker(target), now));
         Conditions after = withCircuits(state, next, now).conditions();
         if (force.action() == Event.CircuitAction.RESET) { // a reset skips slow start
-            after = after.withBackSince(StateMaps.only(after.backSince(), target -> !next.containsKey(target)));
+            after = after.withBackSince(StateMaps.filter(after.backSince(), target -> !next.containsKey(target)));
         }
         return state.with(after);
     }
@@ -162,10 +162,10 @@ final class TargetFold {
         Map<ProxyTarget, S> states = new HashMap<>();
         List<String> refusals = new ArrayList<>();
         for (ProxyTarget target : targets) {
-            Transition<S> to = command.apply(target);
-            states.put(target, to.state());
-            if (to.outcome() == Transition.Outcome.REFUSED) {
-                refusals.add(text(target) + ": " + to.why());
+            Transition<S> result = command.apply(target);
+            states.put(target, result.state());
+            if (result.outcome() == Transition.Outcome.REFUSED) {
+                refusals.add(text(target) + ": " + result.why());
             }
         }
         if (refusals.size() == targets.size()) {

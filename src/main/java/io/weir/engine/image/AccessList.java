@@ -18,10 +18,10 @@ import java.util.function.BiConsumer;
  * @param id a checksum of both lists, or 0 if there are none
  */
 public record AccessList(long id, Optional<Prefixes> allowed, Optional<Prefixes> denied) {
-    public static final AccessList NONE = known(0);
+    public static final AccessList NONE = ofId(0);
 
     /** Returns a reference to a list that is already in the kernel. It holds the id, but no prefixes. */
-    public static AccessList known(long id) {
+    public static AccessList ofId(long id) {
         return new AccessList(id, Optional.empty(), Optional.empty());
     }
 

@@ -21,7 +21,7 @@ public interface Dataplane extends AutoCloseable {
     void apply(Write write);
 
     /** Removes map entries that have become unused. Called after all writes of a change. */
-    void tidy();
+    void removeUnused();
 
     /**
      * Loads the BPF programs for SNI routing, if necessary. SNI routes can be written to the maps before that, but
@@ -30,13 +30,13 @@ public interface Dataplane extends AutoCloseable {
      * @return an error message with advice if the kernel rejects the programs; empty on success
      * @throws DataplaneException if loading fails for another reason
      */
-    Optional<String> loadDelayedBinding();
+    Optional<String> loadSniPrograms();
 
     /** The actual attach mode of each interface, by name. */
     Map<String, Attachment> attachments();
 
     /** An interface's actual attach mode (never {@code AUTO}), with a one-sentence explanation for the operator. */
-    record Attachment(Settings.XdpMode mode, String why) {}
+    record Attachment(Settings.XdpMode mode, String reason) {}
 
     /** Invalidates the cached next hops, after links, addresses, routes or neighbours have changed. */
     void networkChanged();

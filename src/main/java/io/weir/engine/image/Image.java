@@ -40,8 +40,8 @@ public record Image(
         return new Image(Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), parameters);
     }
 
-    public Image withHooks(Map<String, Hook> other) {
-        return new Image(targets, slots, groups, services, routes, ports, Map.copyOf(other), parameters);
+    public Image withHooks(Map<String, Hook> newHooks) {
+        return new Image(targets, slots, groups, services, routes, ports, Map.copyOf(newHooks), parameters);
     }
 
     public Set<Integer> groupIds() {
@@ -73,13 +73,13 @@ public record Image(
         /** Unboxed, because a boxed table of 655,373 slots would take 13 MB. */
         private final int[] targets;
 
-        private final List<Integer> staying;
+        private final List<Integer> draining;
         private final int hash;
 
-        public Slots(int[] targets, List<Integer> staying) {
+        public Slots(int[] targets, List<Integer> draining) {
             this.targets = targets.clone();
-            this.staying =
-                    staying.isEmpty() ? List.of() : staying.stream().sorted().toList();
+            this.draining =
+                    draining.isEmpty() ? List.of() : draining.stream().sorted().toList();
             this.hash = Arrays.hashCode(targets);
         }
 
@@ -92,15 +92,15 @@ public record Image(
         }
 
         /** The draining targets, which have no slot but keep their existing UDP flows. */
-        public List<Integer> staying() {
-            return staying;
+        public List<Integer> draining() {
+            return draining;
         }
 
         @Override
         public boolean equals(Object other) {
             return other instanceof Slots slots
                     && Arrays.equals(targets, slots.targets)
-                    && staying.equals(slots.staying);
+                    && draining.equals(slots.draining);
         }
 
         @Override

@@ -24,9 +24,9 @@ import java.util.function.Predicate;
  */
 public final class ImageDiff {
 
-    private static final Comparator<GroupKey> GROUPS =
+    private static final Comparator<GroupKey> GROUP_ORDER =
             Comparator.comparing(GroupKey::group).thenComparing(GroupKey::family);
-    private static final Comparator<Slice> SLICES =
+    private static final Comparator<Slice> SLICE_ORDER =
             Comparator.comparing(Slice::offset).thenComparing(Slice::size);
 
     private static final Comparator<Image.Match> ROUTE_PRECEDENCE = Comparator.comparingInt(ImageDiff::rank);
@@ -34,7 +34,7 @@ public final class ImageDiff {
     private static final Comparator<Image.ServiceKey> SERVICE_PRECEDENCE = Comparator.comparingInt(ImageDiff::rank);
 
     /** Gives listeners of equal precedence a reproducible order. */
-    private static final Comparator<Image.ServiceKey> SERVICES = Comparator.comparing(
+    private static final Comparator<Image.ServiceKey> SERVICE_ORDER = Comparator.comparing(
                     (Image.ServiceKey key) -> key.address().orElse(null),
                     Comparator.nullsFirst(Comparator.<IpAddress>naturalOrder()))
             .thenComparingInt(Image.ServiceKey::interfaceIndex)
@@ -42,7 +42,7 @@ public final class ImageDiff {
             .thenComparing(Image.ServiceKey::protocol);
 
     /** Added to the sort rank of a listener without a VIP. The value is large enough to sort such listeners last. */
-    private static final int WITHOUT_VIP = 32;
+    private static final int NO_VIP_RANK = 32;
 
     private static final int LONGEST_PREFIX = 128;
 
@@ -76,37 +76,37 @@ public final class ImageDiff {
             writes.add(new Write.PutParameters(image.parameters()));
         }
         emit(changed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.PutTarget::new);
-        emit(changed(installed.slots(), image.slots()), SLICES, Write.PutSlots::new);
-        emit(changed(installed.groups(), image.groups()), GROUPS, Write.PutGroup::new);
+        emit(changed(installed.slots(), image.slots()), SLICE_ORDER, Write.PutSlots::new);
+        emit(changed(installed.groups(), image.groups()), GROUP_ORDER, Write.PutGroup::new);
         // Remove a group's obsolete Maglev tables before a new listener or route uses the group. Otherwise new
         // connections could reach the old targets.
-        emptyGroups(key -> newlyReferencedGroups.contains(key.group()));
+        clearGroups(key -> newlyReferencedGroups.contains(key.group()));
         // Only add port flags here (see PortBits). Obsolete flags are cleared later, in removals().
-        new TreeMap<>(SharedMap.without(image.ports(), installed.ports())).forEach((port, bits) -> {
+        new TreeMap<>(SharedMap.mayDiffer(image.ports(), installed.ports())).forEach((port, bits) -> {
             int before = installed.ports().getOrDefault(port, 0);
             if ((before | bits) != before) {
                 writes.add(new Write.PutPort(port, before | bits));
             }
         });
         emit(newRoutes, ROUTE_PRECEDENCE.thenComparing(ImageDiff::compareEqualRanks), Write.PutRoute::new);
-        emit(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICES), Write.PutService::new);
+        emit(newServices, SERVICE_PRECEDENCE.thenComparing(SERVICE_ORDER), Write.PutService::new);
         emit(changed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), Write.Attach::new);
     }
 
     private void removals() {
         emit(removed(installed.hooks(), image.hooks()), Comparator.naturalOrder(), (name, _) -> new Write.Detach(name));
         Comparator<Image.ServiceKey> serviceOrder =
-                SERVICE_PRECEDENCE.reversed().thenComparing(SERVICES);
+                SERVICE_PRECEDENCE.reversed().thenComparing(SERVICE_ORDER);
         emit(removed(installed.services(), image.services()), serviceOrder, (key, _) -> new Write.RemoveService(key));
         Comparator<Image.Match> routeOrder = ROUTE_PRECEDENCE.reversed().thenComparing(ImageDiff::compareEqualRanks);
         emit(removed(installed.routes(), image.routes()), routeOrder, (match, _) -> new Write.RemoveRoute(match));
-        new TreeMap<>(SharedMap.without(installed.ports(), image.ports())).forEach((port, before) -> {
+        new TreeMap<>(SharedMap.mayDiffer(installed.ports(), image.ports())).forEach((port, before) -> {
             int bits = image.ports().getOrDefault(port, 0);
             if ((before & ~bits) != 0) {
                 writes.add(new Write.PutPort(port, bits));
             }
         });
-        emptyGroups(key -> !newlyReferencedGroups.contains(key.group()));
+        clearGroups(key -> !newlyReferencedGroups.contains(key.group()));
         emit(removed(installed.targets(), image.targets()), Comparator.naturalOrder(), Write.RemoveTarget::new);
     }
 
@@ -118,7 +118,7 @@ public final class ImageDiff {
 
     private static <K, V> Map<K, V> changed(Map<K, V> before, Map<K, V> after) {
         Map<K, V> changed = new HashMap<>();
-        SharedMap.without(after, before).forEach((key, value) -> {
+        SharedMap.mayDiffer(after, before).forEach((key, value) -> {
             if (!value.equals(before.get(key))) {
                 changed.put(key, value);
             }
@@ -139,25 +139,25 @@ public final class ImageDiff {
      * those without one. Within each group, smaller port ranges come first.
      */
     private static int rank(Image.ServiceKey key) {
-        int byPorts = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();
-        return key.address().isPresent() ? byPorts : WITHOUT_VIP + byPorts;
+        int portRank = key.portBits() == 0 ? 0 : 1 + Character.SIZE - key.portBits();
+        return key.address().isPresent() ? portRank : NO_VIP_RANK + portRank;
     }
 
     /** Breaks ties when sorting routes, so that the order is reproducible. Both routes must have the same type. */
-    private static int compareEqualRanks(Image.Match one, Image.Match other) {
-        if (one.proxy() != other.proxy()) {
-            return Integer.compare(one.proxy(), other.proxy());
+    private static int compareEqualRanks(Image.Match left, Image.Match right) {
+        if (left.proxy() != right.proxy()) {
+            return Integer.compare(left.proxy(), right.proxy());
         }
-        if (one instanceof Image.RouteKey first && other instanceof Image.RouteKey second) {
+        if (left instanceof Image.RouteKey first && right instanceof Image.RouteKey second) {
             return first.source().address().compareTo(second.source().address());
         }
-        return ((Image.SniKey) one).name().compareTo(((Image.SniKey) other).name());
+        return ((Image.SniKey) left).name().compareTo(((Image.SniKey) right).name());
     }
 
-    private void emptyGroups(Predicate<GroupKey> which) {
+    private void clearGroups(Predicate<GroupKey> filter) {
         Map<GroupKey, Slice> groups = removed(installed.groups(), image.groups());
-        groups.keySet().removeIf(which.negate());
-        emit(groups, GROUPS, (key, _) -> new Write.PutGroup(key, Slice.EMPTY));
+        groups.keySet().removeIf(filter.negate());
+        emit(groups, GROUP_ORDER, (key, _) -> new Write.PutGroup(key, Slice.EMPTY));
     }
 
     private static <K, V> Map<K, V> removed(Map<K, V> before, Map<K, V> after) {

@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
-    private static final int PIECE_BITS = 10;
+    private static final int SHARD_BITS = 10;
 
-    private final List<Map<K, V>> pieces;
+    private final List<Map<K, V>> shards;
     private final int size;
 
-    private SharedMap(List<Map<K, V>> pieces, int size) {
-        this.pieces = pieces;
+    private SharedMap(List<Map<K, V>> shards, int size) {
+        this.shards = shards;
         this.size = size;
     }
 
     public static <K, V> SharedMap<K, V> empty() {
-        return new SharedMap<>(Collections.nCopies(1 << PIECE_BITS, Map.of()), 0);
+        return new SharedMap<>(Collections.nCopies(1 << SHARD_BITS, Map.of()), 0);
     }
 
     public static <K, V> SharedMap<K, V> copyOf(Map<K, V> map) {
@@ -40,35 +40,35 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
         }
         Edit<K, V> edit = SharedMap.<K, V>empty().edit();
         map.forEach(edit::put);
-        return edit.done();
+        return edit.build();
     }
 
     /**
      * Returns the entries of {@code map} that may differ from {@code other}. The result has every new or changed entry,
      * and possibly some unchanged ones.
      */
-    public static <K, V> Map<K, V> without(Map<K, V> map, Map<K, V> other) {
+    public static <K, V> Map<K, V> mayDiffer(Map<K, V> map, Map<K, V> other) {
         if (map == other) {
             return Map.of();
         }
-        if (!(map instanceof SharedMap<K, V> these) || !(other instanceof SharedMap<K, V> those)) {
+        if (!(map instanceof SharedMap<K, V> left) || !(other instanceof SharedMap<K, V> right)) {
             return map;
         }
-        Map<K, V> rest = new HashMap<>();
-        for (int i = 0; i < these.pieces.size(); i++) {
-            if (these.pieces.get(i) != those.pieces.get(i)) {
-                rest.putAll(these.pieces.get(i));
+        Map<K, V> result = new HashMap<>();
+        for (int i = 0; i < left.shards.size(); i++) {
+            if (left.shards.get(i) != right.shards.get(i)) {
+                result.putAll(left.shards.get(i));
             }
         }
-        return rest;
+        return result;
     }
 
     public Edit<K, V> edit() {
         return new Edit<>(this);
     }
 
-    private static int piece(Object key) {
-        return key.hashCode() * 0x9E3779B9 >>> Integer.SIZE - PIECE_BITS;
+    private static int shardOf(Object key) {
+        return key.hashCode() * 0x9E3779B9 >>> Integer.SIZE - SHARD_BITS;
     }
 
     @Override
@@ -78,17 +78,17 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
     @Override
     public boolean containsKey(Object key) {
-        return pieces.get(piece(key)).containsKey(key);
+        return shards.get(shardOf(key)).containsKey(key);
     }
 
     @Override
     public @Nullable V get(Object key) {
-        return pieces.get(piece(key)).get(key);
+        return shards.get(shardOf(key)).get(key);
     }
 
     @Override
     public void forEach(BiConsumer<? super K, ? super V> action) {
-        pieces.forEach(piece -> piece.forEach(action));
+        shards.forEach(shard -> shard.forEach(action));
     }
 
     @Override
@@ -109,7 +109,7 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
     /** An iterator that returns copies of the entries, so that callers cannot change the map. */
     private final class Entries implements Iterator<Entry<K, V>> {
 
-        private final Iterator<Map<K, V>> remaining = pieces.iterator();
+        private final Iterator<Map<K, V>> remaining = shards.iterator();
         private Iterator<Entry<K, V>> current = Collections.emptyIterator();
 
         @Override
@@ -131,30 +131,30 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
 
     /** A mutable copy of a {@link SharedMap}, which copies parts of the original only when they are written. */
     public static final class Edit<K, V> {
-        private final SharedMap<K, V> before;
-        private List<Map<K, V>> pieces;
-        private final BitSet own = new BitSet();
+        private final SharedMap<K, V> original;
+        private List<Map<K, V>> shards;
+        private final BitSet copied = new BitSet();
         private int size;
 
-        private Edit(SharedMap<K, V> before) {
-            this.before = before;
-            this.pieces = before.pieces;
-            this.size = before.size;
+        private Edit(SharedMap<K, V> original) {
+            this.original = original;
+            this.shards = original.shards;
+            this.size = original.size;
         }
 
         public @Nullable V get(K key) {
-            return pieces.get(piece(key)).get(key);
+            return shards.get(shardOf(key)).get(key);
         }
 
         /** Sets a key's value, and returns the previous value. Passing null removes the key. */
         public @Nullable V put(K key, @Nullable V value) {
-            int piece = piece(key);
-            V old = pieces.get(piece).get(key);
+            int shard = shardOf(key);
+            V old = shards.get(shard).get(key);
             if (value == null && old != null) {
-                owned(piece).remove(key);
+                writable(shard).remove(key);
                 size--;
             } else if (value != null && !value.equals(old)) {
-                owned(piece).put(key, value);
+                writable(shard).put(key, value);
                 size += old == null ? 1 : 0;
             }
             return old;
@@ -164,20 +164,20 @@ public final class SharedMap<K, V> extends AbstractMap<K, V> {
             return put(key, null);
         }
 
-        private Map<K, V> owned(int index) {
-            if (own.isEmpty()) {
-                pieces = new ArrayList<>(pieces);
+        private Map<K, V> writable(int index) {
+            if (copied.isEmpty()) {
+                shards = new ArrayList<>(shards);
             }
-            if (!own.get(index)) {
-                own.set(index);
-                pieces.set(index, new HashMap<>(pieces.get(index)));
+            if (!copied.get(index)) {
+                copied.set(index);
+                shards.set(index, new HashMap<>(shards.get(index)));
             }
-            return pieces.get(index);
+            return shards.get(index);
         }
 
         /** Returns the changed map, or the original if nothing changed. This editor must not be used afterwards. */
-        public SharedMap<K, V> done() {
-            return own.isEmpty() ? before : new SharedMap<>(pieces, size);
+        public SharedMap<K, V> build() {
+            return copied.isEmpty() ? original : new SharedMap<>(shards, size);
         }
     }
 }

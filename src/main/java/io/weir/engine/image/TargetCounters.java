@@ -20,5 +20,5 @@ public interface TargetCounters {
     }
 
     /** Reads the counters of targets, by index. Unknown targets are absent. May throw {@link DataplaneException}. */
-    Map<Integer, Reading> tallies(Set<Integer> targets);
+    Map<Integer, Reading> readCounters(Set<Integer> targets);
 }

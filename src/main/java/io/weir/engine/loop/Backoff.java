@@ -5,15 +5,15 @@ record Backoff(int failures, long retryAt) {
 
     static final Backoff NONE = new Backoff(0, Long.MIN_VALUE);
 
-    private static final long FIRST_MS = 100;
+    private static final long INITIAL_MS = 100;
     private static final long MAX_MS = 10_000;
 
     Backoff failed(long now) {
-        long wait = Math.min(MAX_MS, FIRST_MS << Math.min(failures, 10));
-        return new Backoff(failures + 1, now + wait);
+        long delayMs = Math.min(MAX_MS, INITIAL_MS << Math.min(failures, 10));
+        return new Backoff(failures + 1, now + delayMs);
     }
 
-    boolean allows(long now) {
+    boolean isDue(long now) {
         return now >= retryAt;
     }
 }

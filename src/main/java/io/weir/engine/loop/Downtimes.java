@@ -16,10 +16,10 @@ import java.util.function.LongSupplier;
 /** Adds up each target's {@link Downtime}. Only the engine's thread updates it; any thread can read it. */
 final class Downtimes {
 
-    private record Period(boolean isDown, long changedAt, long earlierMs) {
+    private record Period(boolean isDown, long changedAt, long priorDowntimeMs) {
 
         long totalMs(long now) {
-            return earlierMs + (isDown ? now - changedAt : 0);
+            return priorDowntimeMs + (isDown ? now - changedAt : 0);
         }
     }
 
@@ -44,11 +44,11 @@ final class Downtimes {
 
     /** Updates the targets' downtimes after a state change. Compares the states' maps by reference, for speed. */
     void update(State before, State after) {
-        Conditions earlier = before.conditions();
+        Conditions previous = before.conditions();
         Conditions conditions = after.conditions();
-        if (earlier.health() != conditions.health()
-                || earlier.forced() != conditions.forced()
-                || earlier.circuits() != conditions.circuits()) {
+        if (previous.health() != conditions.health()
+                || previous.forced() != conditions.forced()
+                || previous.circuits() != conditions.circuits()) {
             recordChanges(downTargets(conditions));
         }
         boolean mayHaveRemovals =

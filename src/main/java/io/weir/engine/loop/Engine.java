@@ -40,20 +40,20 @@ public final class Engine implements AutoCloseable {
     private final Reconciliation reconciliation;
 
     private volatile boolean closed;
-    private volatile long lastTurn;
+    private volatile long lastRunMs;
     private final Thread thread =
             Thread.ofPlatform().name("weir-engine").daemon().unstarted(() -> Interrupts.await(this::run));
 
     /** The clock must be monotonic and count milliseconds. */
     public Engine(
-            Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, LongSupplier clock, Outbox outbox) {
+            Dataplane dataplane, ActiveFlows activeFlows, TargetCounters counters, LongSupplier clock, Outbox outbox) {
         this.publisher = new SnapshotPublisher(new Downtimes(clock));
-        this.reconciliation = new Reconciliation(dataplane, activeFlows, tallies, publisher, outbox);
+        this.reconciliation = new Reconciliation(dataplane, activeFlows, counters, publisher, outbox);
         this.clock = clock;
     }
 
-    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters tallies, Outbox outbox) {
-        this(dataplane, activeFlows, tallies, () -> System.nanoTime() / 1_000_000, outbox);
+    public Engine(Dataplane dataplane, ActiveFlows activeFlows, TargetCounters counters, Outbox outbox) {
+        this(dataplane, activeFlows, counters, () -> System.nanoTime() / 1_000_000, outbox);
     }
 
     /**
@@ -103,12 +103,12 @@ public final class Engine implements AutoCloseable {
     }
 
     /** When the loop last finished an iteration, in milliseconds of the engine's clock. */
-    public long lastTurn() {
-        return lastTurn;
+    public long lastRunMs() {
+        return lastRunMs;
     }
 
     /** Publishes another component's notice, for example that a VIP or a cluster member has changed. */
-    public void announce(Notice notice) {
+    public void publish(Notice notice) {
         publisher.notices.tell(notice);
     }
 
@@ -135,8 +135,8 @@ public final class Engine implements AutoCloseable {
     private void run() throws InterruptedException {
         while (!closed) {
             long now = clock.getAsLong();
-            long pause = Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, MAX_WAIT_MS);
-            mailbox.await(pause, reconciliation.isReady());
+            long waitMs = Math.clamp(Math.max(reconciliation.nextAt(), now) - now, 1, MAX_WAIT_MS);
+            mailbox.await(waitMs, reconciliation.isReady());
             runOnce(clock.getAsLong());
         }
     }
@@ -144,13 +144,13 @@ public final class Engine implements AutoCloseable {
     /** Handles queued events and due timers at {@code now}, in milliseconds. Returns the number of events. */
     public int runOnce(long now) {
         long generation = publisher.latest().generation();
-        int taken = reconciliation.turn(mailbox, now);
-        lastTurn = now;
+        int handled = reconciliation.runOnce(mailbox, now);
+        lastRunMs = now;
         if (publisher.latest().generation() != generation) {
             // Wake the threads in awaitAfter() last, so that the callers of submit() get their results first.
             publisher.wake();
         }
-        return taken;
+        return handled;
     }
 
     /** Stops the loop and refuses queued commands. The data path keeps forwarding. */

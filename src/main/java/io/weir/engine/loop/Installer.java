@@ -53,26 +53,26 @@ final class Installer {
      * Refuses a configuration change that enables SNI routing if the kernel cannot load the SNI programs. The initial
      * configuration is not checked, so that one unusable proxy does not keep all the others from starting.
      */
-    void requireServable(State before, State after) {
-        Set<String> gaining = withSniRoutes(after);
-        gaining.removeAll(withSniRoutes(before));
-        if (before.desired().isPresent() && !gaining.isEmpty()) {
-            dataplane.loadDelayedBinding().ifPresent(error -> {
+    void requireSniSupport(State before, State after) {
+        Set<String> newSniProxies = sniProxies(after);
+        newSniProxies.removeAll(sniProxies(before));
+        if (before.desired().isPresent() && !newSniProxies.isEmpty()) {
+            dataplane.loadSniPrograms().ifPresent(error -> {
                 throw new RefusedException(
                         RefusedException.Reason.UNSUPPORTED,
-                        "no SNI routes can be added to " + String.join(", ", gaining) + ": " + error);
+                        "no SNI routes can be added to " + String.join(", ", newSniProxies) + ": " + error);
             });
         }
     }
 
-    private static Set<String> withSniRoutes(State state) {
+    private static Set<String> sniProxies(State state) {
         return state.proxies().stream()
                 .filter(proxy -> !proxy.sniRoutes().isEmpty())
                 .map(Proxy::name)
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    boolean holds(Image image) {
+    boolean isInstalled(Image image) {
         return hookFailures.isEmpty() && installed.filter(image::equals).isPresent();
     }
 
@@ -99,7 +99,7 @@ final class Installer {
                 dataplane.apply(write);
             }
         }
-        dataplane.tidy();
+        dataplane.removeUnused();
         installed = Optional.of(hooks.equals(image.hooks()) ? image : image.withHooks(hooks));
         return newFailures;
     }
@@ -111,9 +111,9 @@ final class Installer {
     private List<Write> writes(Image before, Image image) {
         List<Write> writes = new ArrayList<>(ImageDiff.diff(before, image));
         for (String name : hookFailures.keySet()) {
-            Hook wanted = image.hooks().get(name);
-            if (Objects.equals(wanted, before.hooks().get(name))) {
-                writes.add(wanted == null ? new Write.Detach(name) : new Write.Attach(name, wanted));
+            Hook desired = image.hooks().get(name);
+            if (Objects.equals(desired, before.hooks().get(name))) {
+                writes.add(desired == null ? new Write.Detach(name) : new Write.Attach(name, desired));
             }
         }
         return writes;
@@ -122,7 +122,7 @@ final class Installer {
     private boolean tryHook(Write write, String name, long now, Map<String, String> newFailures) {
         HookFailure last = hookFailures.get(name);
         Backoff backoff = last != null && last.write().equals(write) ? last.backoff() : Backoff.NONE;
-        if (!backoff.allows(now)) {
+        if (!backoff.isDue(now)) {
             return false;
         }
         try {
@@ -184,7 +184,7 @@ final class Installer {
         }
         String text = plan.retirements().since().containsKey(index)
                 ? "no listener is left; it is detached when its connections have ended"
-                : attachment.get().why();
+                : attachment.get().reason();
         return new HookStatus(name, purposes, index, attachment.map(Attachment::mode), text);
     }
 }

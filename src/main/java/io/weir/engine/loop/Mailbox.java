@@ -20,20 +20,20 @@ final class Mailbox {
 
     static final int CAPACITY = 4096;
 
-    record PendingCommand(Command event, CompletableFuture<Snapshot> answer) {
+    record PendingCommand(Command event, CompletableFuture<Snapshot> result) {
         boolean isReplace() {
             return event instanceof Event.Replace;
         }
 
         void fail(RuntimeException failure) {
-            answer.completeExceptionally(failure);
+            result.completeExceptionally(failure);
         }
     }
 
     /** Consecutive events that were merged into one. {@code count} is the number of original events. */
     private record Merged(Fact fact, long count) {
-        Merged after(Merged earlier) {
-            return new Merged(fact.after(earlier.fact), count + earlier.count);
+        Merged mergeWith(Merged older) {
+            return new Merged(fact.mergeWith(older.fact), count + older.count);
         }
     }
 
@@ -43,16 +43,16 @@ final class Mailbox {
 
     synchronized CompletableFuture<Snapshot> put(Command command) {
         if (closed) {
-            return CompletableFuture.failedFuture(closed());
+            return CompletableFuture.failedFuture(closedError());
         }
         if (commands.size() >= CAPACITY) {
             return CompletableFuture.failedFuture(
                     new RefusedException(Reason.BUSY, CAPACITY + " commands are already queued: try again later"));
         }
-        CompletableFuture<Snapshot> answer = new CompletableFuture<>();
-        commands.add(new PendingCommand(command, answer));
+        CompletableFuture<Snapshot> result = new CompletableFuture<>();
+        commands.add(new PendingCommand(command, result));
         notifyAll();
-        return answer;
+        return result;
     }
 
     /**
@@ -63,7 +63,7 @@ final class Mailbox {
         Deque<Merged> queued = facts.computeIfAbsent(fact.getClass(), _ -> new ArrayDeque<>());
         Merged latest = new Merged(fact, 1);
         while (!queued.isEmpty() && queued.getLast().count() == latest.count()) {
-            latest = latest.after(queued.removeLast());
+            latest = latest.mergeWith(queued.removeLast());
         }
         queued.add(latest);
         notifyAll();
@@ -71,7 +71,7 @@ final class Mailbox {
 
     synchronized List<Fact> takeFacts() {
         List<Fact> taken = facts.values().stream()
-                .flatMap(queued -> queued.stream().reduce((earlier, later) -> later.after(earlier)).stream())
+                .flatMap(queued -> queued.stream().reduce((older, newer) -> newer.mergeWith(older)).stream())
                 .map(Merged::fact)
                 .toList();
         facts.clear();
@@ -104,9 +104,9 @@ final class Mailbox {
     }
 
     /** Waits for an event, but may return early. Queued commands are ignored if {@code takesCommands} is false. */
-    synchronized void await(long milliseconds, boolean takesCommands) throws InterruptedException {
+    synchronized void await(long timeoutMs, boolean takesCommands) throws InterruptedException {
         if (!closed && facts.isEmpty() && (!takesCommands || commands.isEmpty())) {
-            TimeUnit.MILLISECONDS.timedWait(this, milliseconds);
+            TimeUnit.MILLISECONDS.timedWait(this, timeoutMs);
         }
     }
 
@@ -115,10 +115,10 @@ final class Mailbox {
             closed = true;
             notifyAll();
         }
-        takeCommands(CAPACITY).forEach(command -> command.fail(closed()));
+        takeCommands(CAPACITY).forEach(command -> command.fail(closedError()));
     }
 
-    static RefusedException closed() {
+    static RefusedException closedError() {
         return new RefusedException(Reason.CLOSED, "the load balancer has been closed");
     }
 }

@@ -15,11 +15,11 @@ public interface Outbox {
 
     Outbox NONE = new Outbox() {};
 
-    default void decided(List<Decision> decisions) {}
+    default void sendDecisions(List<Decision> decisions) {}
 
     /** Sends health overrides to the peers. An empty value removes a target's override. */
-    default void forced(Map<ProxyTarget, Optional<Boolean>> overrides) {}
+    default void sendOverrides(Map<ProxyTarget, Optional<Boolean>> overrides) {}
 
     /** For each drained target, sends the number of this node's remaining connections. */
-    default void counted(Map<ProxyTarget, Long> remaining) {}
+    default void sendDrainCounts(Map<ProxyTarget, Long> remaining) {}
 }

@@ -2,7 +2,7 @@ package io.weir.engine.loop;
 
 import io.weir.engine.Conditions;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.facts.State;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Circuit;
@@ -21,7 +21,7 @@ import java.util.TreeMap;
 final class PeerUpdates {
 
     private final Outbox outbox;
-    private final List<Decision> checked = new ArrayList<>();
+    private final List<Decision> checkResults = new ArrayList<>();
     private final Set<ProxyTarget> failedChecks = new HashSet<>();
     private Map<ProxyTarget, Long> remaining = Map.of();
     private Conditions before = Conditions.NONE;
@@ -30,71 +30,71 @@ final class PeerUpdates {
         this.outbox = outbox;
     }
 
-    void begin(Conditions conditions) {
-        checked.clear();
+    void reset(Conditions conditions) {
+        checkResults.clear();
         failedChecks.clear();
         remaining = Map.of();
         before = conditions;
     }
 
-    void folded(Event event) {
+    void onEvent(Event event) {
         switch (event) {
-            case Event.HealthChanged(var results) -> results.forEach(this::checked);
+            case Event.HealthChanged(var results) -> results.forEach(this::addCheck);
             case Event.ChecksFailed failed ->
                 failedChecks.addAll(failed.targets().keySet());
-            case Event.Counted counted -> remaining = counted.remaining();
+            case Event.CountersRead counts -> remaining = counts.remaining();
             default -> {}
         }
     }
 
     /** Queues a health check result for the peers. A target that this host cannot route to is reported as unchecked. */
-    private void checked(ProxyTarget target, Optional<Checked> change) {
-        Checked result = change.orElse(null);
+    private void addCheck(ProxyTarget target, Optional<Result> change) {
+        Result result = change.orElse(null);
         if (result == null || result.isLocalFault()) {
-            checked.add(new Decision.Unchecked(target));
+            checkResults.add(new Decision.Unchecked(target));
         } else if (result.status() != Status.UNKNOWN) {
-            checked.add(new Decision.Checked(target, result.status() == Status.HEALTHY, result.error()));
+            checkResults.add(new Decision.Checked(target, result.status() == Status.HEALTHY, result.error()));
         }
     }
 
     void send(State after) {
-        Conditions now = after.conditions();
-        List<Decision> decisions = new ArrayList<>(checked);
+        Conditions next = after.conditions();
+        List<Decision> decisions = new ArrayList<>(checkResults);
         if (after.desired().isPresent()) {
-            Conditions.differing(before.circuits(), now.circuits()).forEach(key -> addCircuit(decisions, key, after));
-            Conditions.differing(before.drains(), now.drains()).forEach(key -> addDrain(decisions, key, now));
+            Conditions.differing(before.circuits(), next.circuits()).forEach(key -> addCircuit(decisions, key, after));
+            Conditions.differing(before.drains(), next.drains()).forEach(key -> addDrain(decisions, key, next));
         }
         Map<ProxyTarget, Optional<Boolean>> forced = new TreeMap<>();
-        for (ProxyTarget target : Conditions.differing(before.forced(), now.forced())) {
+        for (ProxyTarget target : Conditions.differing(before.forced(), next.forced())) {
             if (isConfigured(target, after)) {
-                forced.put(target, Optional.ofNullable(now.forced().get(target)));
+                forced.put(target, Optional.ofNullable(next.forced().get(target)));
             }
         }
-        Map<ProxyTarget, Long> counted = remaining;
-        begin(now);
+        Map<ProxyTarget, Long> counts = remaining;
+        reset(next);
         if (!decisions.isEmpty()) {
-            outbox.decided(decisions);
+            outbox.sendDecisions(decisions);
         }
         if (!forced.isEmpty()) {
-            outbox.forced(forced);
+            outbox.sendOverrides(forced);
         }
-        if (!counted.isEmpty()) {
-            outbox.counted(counted);
+        if (!counts.isEmpty()) {
+            outbox.sendDrainCounts(counts);
         }
     }
 
     private void addCircuit(List<Decision> decisions, ProxyTarget target, State after) {
-        Circuit earlier = before.circuits().getOrDefault(target, Circuit.CLOSED);
-        boolean wasHeld = earlier instanceof Circuit.Open open && open.held();
+        Circuit old = before.circuits().getOrDefault(target, Circuit.CLOSED);
+        boolean wasHeld = old instanceof Circuit.Open open && open.held();
         if (after.circuit(target) instanceof Circuit.Open open) {
-            boolean isNew = !(earlier instanceof Circuit.Open was) || was.since() != open.since();
+            boolean isNew = !(old instanceof Circuit.Open oldOpen) || oldOpen.since() != open.since();
             // Two causes of an open circuit are not reported to the peers. A local fault, such as a missing route, does
             // not affect them. A failed health check is sent to them separately, so that they can verify it.
             boolean isLocal = after.checks().localFaults().contains(target) || failedChecks.contains(target);
             if (open.held() ? isNew || !wasHeld : isNew && !isLocal) {
                 decisions.add(new Decision.Opened(target, open.held(), open.why()));
             }
-        } else if (after.circuit(target) instanceof Circuit.Closed && !(earlier instanceof Circuit.Closed)) {
+        } else if (after.circuit(target) instanceof Circuit.Closed && !(old instanceof Circuit.Closed)) {
             // Tell the peers that the circuit has closed. Skip this if it closed only because this node removed the
             // target or disabled the breaker.
             if (isConfigured(target, after) && (wasHeld || after.breaker(target).enabled())) {
@@ -104,12 +104,12 @@ final class PeerUpdates {
     }
 
     private void addDrain(List<Decision> decisions, ProxyTarget target, Conditions after) {
-        Drain earlier = before.isDrained(target) ? before.drains().get(target) : null;
+        Drain old = before.isDrained(target) ? before.drains().get(target) : null;
         Drain drain = after.drains().get(target);
-        if (drain instanceof Drain.Draining(Drain.Course course)
-                && (earlier == null || earlier.course().since() != course.since())) {
-            decisions.add(new Decision.Drained(target, course.timeout()));
-        } else if (drain instanceof Drain.Cancelled && earlier != null) {
+        if (drain instanceof Drain.Draining(Drain.Course progress)
+                && (old == null || old.course().since() != progress.since())) {
+            decisions.add(new Decision.Drained(target, progress.timeout()));
+        } else if (drain instanceof Drain.Cancelled && old != null) {
             decisions.add(new Decision.Undrained(target));
         }
     }

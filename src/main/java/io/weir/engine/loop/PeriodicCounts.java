@@ -33,7 +33,7 @@ final class PeriodicCounts {
     /** How often to read the counters for circuit breakers, which need a new sample at least once a second. */
     private static final long CIRCUIT_INTERVAL_MS = 500;
 
-    private final TargetCounters tallies;
+    private final TargetCounters counters;
     private final ActiveFlows activeFlows;
     private final Consumer<String> errors;
     private long circuitsAt = Long.MIN_VALUE;
@@ -42,9 +42,9 @@ final class PeriodicCounts {
     /** Maps each target's index to the previous reading of its circuit breaker counters. */
     private Map<Integer, Reading> previous = Map.of();
 
-    PeriodicCounts(TargetCounters tallies, ActiveFlows activeFlows, Consumer<String> errors) {
+    PeriodicCounts(TargetCounters counters, ActiveFlows activeFlows, Consumer<String> errors) {
         this.errors = errors;
-        this.tallies = tallies;
+        this.counters = counters;
         this.activeFlows = activeFlows;
     }
 
@@ -54,7 +54,7 @@ final class PeriodicCounts {
             return Long.MAX_VALUE;
         }
         long next = Long.MAX_VALUE;
-        if (wantsCircuits(state)) {
+        if (usesBreakers(state)) {
             next = circuitsAt;
         } else {
             previous = Map.of(); // a circuit breaker that is enabled later must not count old errors
@@ -70,32 +70,32 @@ final class PeriodicCounts {
     }
 
     /** Reads the counters if a read is due. A failed read throws, and is retried after the next interval. */
-    Optional<Event.Counted> due(State state, ImagePlan plan, long now) {
-        boolean circuits = wantsCircuits(state) && circuitsAt <= now;
-        boolean drains = !draining(state).isEmpty() && drainsAt <= now;
+    Optional<Event.CountersRead> readIfDue(State state, ImagePlan plan, long now) {
+        boolean circuitsDue = usesBreakers(state) && circuitsAt <= now;
+        boolean drainsDue = !draining(state).isEmpty() && drainsAt <= now;
 
-        if (!circuits && !drains) {
+        if (!circuitsDue && !drainsDue) {
             return Optional.empty();
         }
-        circuitsAt = circuits ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
+        circuitsAt = circuitsDue ? now + CIRCUIT_INTERVAL_MS : circuitsAt;
         Duration drainInterval = state.settings().control().drains().checkInterval();
-        drainsAt = drains ? now + drainInterval.toMillis() : drainsAt;
-        Map<ProxyTarget, Long> remaining = drains ? connections(draining(state), plan.ids()) : Map.of();
-        return circuits
+        drainsAt = drainsDue ? now + drainInterval.toMillis() : drainsAt;
+        Map<ProxyTarget, Long> remaining = drainsDue ? connections(draining(state), plan.ids()) : Map.of();
+        return circuitsDue
                 ? Optional.of(countForCircuits(plan, remaining))
-                : Optional.of(new Event.Counted(state.conditions().tallies(), Map.of(), remaining));
+                : Optional.of(new Event.CountersRead(state.conditions().tallies(), Map.of(), remaining));
     }
 
     /** If the event starts draining any targets, returns this node's connection count for each of them. */
-    Map<ProxyTarget, Long> drainedBy(Event event, State state, Ids ids) {
+    Map<ProxyTarget, Long> initialCounts(Event event, State state, Ids ids) {
         if (event instanceof Event.StartDrain drain) {
             return connections(state.find(drain.proxy(), drain.target()), ids);
         }
         if (event instanceof ClusterUpdate update) {
             try {
                 return connections(update.newDrains(state), ids);
-            } catch (DataplaneException unreadable) { // apply the peer's drain even if counting connections fails
-                errors.accept(String.valueOf(unreadable.getMessage()));
+            } catch (DataplaneException e) { // apply the peer's drain even if counting connections fails
+                errors.accept(String.valueOf(e.getMessage()));
             }
         }
         return Map.of();
@@ -109,23 +109,23 @@ final class PeriodicCounts {
         if (targets.isEmpty()) {
             return Map.of();
         }
-        Map<Integer, Long> former =
+        Map<Integer, Long> orphaned =
                 activeFlows.flowsOfOtherProxies(Set.copyOf(ids.proxies().values()));
         Map<ProxyTarget, Long> connections = new HashMap<>();
         for (ProxyTarget target : targets) {
             if (ids.proxies().get(target.proxy()) instanceof Integer proxy) {
                 Ids.TargetId id = ids.targets().ids().get(target.endpoint());
                 long flows =
-                        id == null ? 0 : activeFlows.flowsOn(proxy, id.index()) + former.getOrDefault(id.index(), 0L);
+                        id == null ? 0 : activeFlows.flowsOn(proxy, id.index()) + orphaned.getOrDefault(id.index(), 0L);
                 connections.put(target, Math.max(0, flows));
             }
         }
         return connections;
     }
 
-    private Event.Counted countForCircuits(ImagePlan plan, Map<ProxyTarget, Long> remaining) {
+    private Event.CountersRead countForCircuits(ImagePlan plan, Map<ProxyTarget, Long> remaining) {
         Map<Integer, Endpoint> targets = plan.ids().targets().endpoints();
-        Map<Integer, Reading> readings = tallies.tallies(Set.copyOf(targets.keySet()));
+        Map<Integer, Reading> readings = counters.readCounters(Set.copyOf(targets.keySet()));
         Map<Integer, String> names = plan.proxyNames();
         Map<Endpoint, Tally> totals = new HashMap<>();
         Map<ProxyTarget, Sample> samples = new HashMap<>();
@@ -140,7 +140,7 @@ final class PeriodicCounts {
             });
         });
         previous = readings;
-        return new Event.Counted(totals, samples, remaining);
+        return new Event.CountersRead(totals, samples, remaining);
     }
 
     /** Returns the counters' increase. Returns NONE if they were reset because a new target reused the index. */
@@ -157,7 +157,7 @@ final class PeriodicCounts {
                 0);
     }
 
-    private static boolean wantsCircuits(State state) {
+    private static boolean usesBreakers(State state) {
         Predicate<Proxy> hasBreaker =
                 proxy -> proxy.circuitBreaker(state.settings()).enabled();
         return !state.conditions().circuits().isEmpty()

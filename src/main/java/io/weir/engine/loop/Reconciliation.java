@@ -42,7 +42,7 @@ final class Reconciliation {
     private final SnapshotPublisher publisher;
     private final PeerUpdates peerUpdates;
 
-    private State state = State.UNKNOWN;
+    private State state = State.INITIAL;
     private Optional<ImagePlan> plan = Optional.empty();
     private Backoff backoff = Backoff.NONE;
     /** Stays true until the data path's cached next hops have been invalidated. */
@@ -56,13 +56,13 @@ final class Reconciliation {
     Reconciliation(
             Dataplane dataplane,
             ActiveFlows activeFlows,
-            TargetCounters tallies,
+            TargetCounters counters,
             SnapshotPublisher publisher,
             Outbox outbox) {
         this.dataplane = dataplane;
         this.installer = new Installer(dataplane);
         this.activeFlows = activeFlows;
-        this.counts = new PeriodicCounts(tallies, activeFlows, publisher::logError);
+        this.counts = new PeriodicCounts(counters, activeFlows, publisher::logError);
         this.retirementChecks = new RetirementChecks(activeFlows, publisher::logError);
         this.publisher = publisher;
         this.peerUpdates = new PeerUpdates(outbox);
@@ -81,24 +81,24 @@ final class Reconciliation {
     }
 
     /** Handles queued events and due timers. Returns the number of events. */
-    int turn(Mailbox mailbox, long now) {
+    int runOnce(Mailbox mailbox, long now) {
         List<PendingCommand> commands = List.of();
         List<Fact> facts = mailbox.takeFacts();
         try {
-            fold(facts, now);
+            applyAll(facts, now);
             reportNetworkChange(now);
             commands = isReady() ? mailbox.takeCommands(MAX_COMMANDS_PER_BATCH) : List.of();
             List<Fact> late = commands.isEmpty() ? List.of() : mailbox.takeFacts();
             if (!late.isEmpty()) { // apply newly arrived events first, because the commands may depend on them
                 sendToPeers();
-                fold(late, now);
+                applyAll(late, now);
             }
-            reconcileIfDue(commands, count(now) || !facts.isEmpty(), now);
-        } catch (RuntimeException broken) {
-            LOG.error("internal error in the engine; continuing", broken);
-            failed(String.valueOf(broken), now);
-            commands.forEach(command -> command.fail(broken));
-            publishAfter(broken);
+            reconcileIfDue(commands, pollCounters(now) || !facts.isEmpty(), now);
+        } catch (RuntimeException bug) {
+            LOG.error("internal error in the engine; continuing", bug);
+            onFailure(String.valueOf(bug), now);
+            commands.forEach(command -> command.fail(bug));
+            publishAfterError(bug);
         }
         sendToPeers();
         countsAt = counts.nextAt(state, now);
@@ -106,11 +106,11 @@ final class Reconciliation {
     }
 
     /** Publishes a snapshot after an unexpected error. If publishing fails, the next iteration tries again. */
-    private void publishAfter(RuntimeException broken) {
+    private void publishAfterError(RuntimeException bug) {
         try {
             publish();
-        } catch (RuntimeException again) {
-            LOG.error("cannot publish a snapshot after the error '{}': {}", broken.getMessage(), String.valueOf(again));
+        } catch (RuntimeException e) {
+            LOG.error("cannot publish a snapshot after the error '{}': {}", bug.getMessage(), String.valueOf(e));
         }
     }
 
@@ -118,42 +118,42 @@ final class Reconciliation {
      * Applies events to the state. Changes from external events, such as a peer's update, must not be sent to peers. So
      * this method applies those events first, then resets {@code peerUpdates}, and then applies the local events.
      */
-    private void fold(List<Fact> facts, long now) {
-        peerUpdates.begin(state.conditions());
+    private void applyAll(List<Fact> facts, long now) {
+        peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (fact instanceof Event.ExternalFact) {
-                state = folded(state, fact, now);
+                state = apply(state, fact, now);
             }
         }
-        peerUpdates.begin(state.conditions());
+        peerUpdates.reset(state.conditions());
         for (Fact fact : facts) {
             if (!(fact instanceof Event.ExternalFact)) {
-                foldLocal(fact, now);
+                applyLocal(fact, now);
                 networkChanged |= fact instanceof Event.NetworkChanged;
                 if (fact instanceof Event.ReplicasStored stored) {
-                    replicas = stored.after(replicas);
+                    replicas = stored.mergeWith(replicas);
                 }
             }
         }
     }
 
-    private void foldLocal(Event event, long now) {
+    private void applyLocal(Event event, long now) {
         state = StateFold.fold(state, event, now);
-        peerUpdates.folded(event);
+        peerUpdates.onEvent(event);
     }
 
-    private State folded(State before, Event event, long now) {
+    private State apply(State before, Event event, long now) {
         Map<ProxyTarget, Long> connections =
-                plan.map(last -> counts.drainedBy(event, before, last.ids())).orElse(Map.of());
+                plan.map(last -> counts.initialCounts(event, before, last.ids())).orElse(Map.of());
         return StateFold.fold(before, event, connections, now);
     }
 
     private void sendToPeers() {
         try {
             peerUpdates.send(state);
-        } catch (RuntimeException broken) {
-            LOG.error("cannot send decisions to the peers", broken);
-            publisher.logError(String.valueOf(broken));
+        } catch (RuntimeException bug) {
+            LOG.error("cannot send decisions to the peers", bug);
+            publisher.logError(String.valueOf(bug));
         }
     }
 
@@ -164,20 +164,20 @@ final class Reconciliation {
                 dataplane.networkChanged();
                 networkChanged = false;
             } catch (DataplaneException refused) {
-                failed(String.valueOf(refused.getMessage()), now);
+                onFailure(String.valueOf(refused.getMessage()), now);
             }
         }
     }
 
     /** Reads the data path's counters if a read is due. Returns whether the state may have changed. */
-    private boolean count(long now) {
+    private boolean pollCounters(long now) {
         boolean isDue = countsAt <= now;
         try {
             if (isDue) {
-                plan.flatMap(last -> counts.due(state, last, now)).ifPresent(counted -> foldLocal(counted, now));
+                plan.flatMap(last -> counts.readIfDue(state, last, now)).ifPresent(event -> applyLocal(event, now));
             }
-        } catch (DataplaneException unreadable) {
-            publisher.logError(String.valueOf(unreadable.getMessage()));
+        } catch (DataplaneException e) {
+            publisher.logError(String.valueOf(e.getMessage()));
         }
         return isDue;
     }
@@ -185,9 +185,9 @@ final class Reconciliation {
     private void reconcileIfDue(List<PendingCommand> commands, boolean factsChanged, long now) {
         Set<Integer> idle =
                 plan.map(last -> retirementChecks.idleTargets(last, state, now)).orElse(Set.of());
-        boolean retires = retirementChecks.isDue(now)
+        boolean retiring = retirementChecks.isDue(now)
                 && plan.filter(last -> !last.retirements().since().isEmpty()).isPresent();
-        if (isReady() && (factsChanged || retryAt() <= now || retires || !commands.isEmpty() || !idle.isEmpty())) {
+        if (isReady() && (factsChanged || retryAt() <= now || retiring || !commands.isEmpty() || !idle.isEmpty())) {
             for (List<PendingCommand> batch : Mailbox.batches(commands)) {
                 reconcile(batch, idle, now);
                 idle = Set.of(); // the set of idle targets may be outdated after a batch of commands
@@ -213,21 +213,21 @@ final class Reconciliation {
             sendToPeers(); // send the change to the peers before the commands complete
             publish();
             for (PendingCommand command : accepted) {
-                failure.ifPresentOrElse(command::fail, () -> command.answer().complete(publisher.latest()));
+                failure.ifPresentOrElse(command::fail, () -> command.result().complete(publisher.latest()));
             }
         } catch (DataplaneException refused) {
-            failed(String.valueOf(refused.getMessage()), now);
+            onFailure(String.valueOf(refused.getMessage()), now);
             if (mustRollBack) {
                 rollBack(before, now);
             }
             publish();
             // Fail all pending commands. A command that was already refused keeps its first error.
             commands.forEach(command -> command.fail(refused));
-        } catch (RuntimeException broken) {
+        } catch (RuntimeException bug) {
             if (mustRollBack) {
                 rollBack(before, now);
             }
-            throw broken;
+            throw bug;
         }
     }
 
@@ -248,57 +248,57 @@ final class Reconciliation {
     private void rollBack(State before, long now) {
         state = before;
         try {
-            derive(before, installed(Set.of(), now), now);
+            replan(before, installed(Set.of(), now), now);
             publisher.clearError();
             install(now).values().forEach(message -> LOG.warn("{}", message));
         } catch (RuntimeException refused) {
-            failed(String.valueOf(refused.getMessage()), now);
+            onFailure(String.valueOf(refused.getMessage()), now);
         }
     }
 
     /** Applies a batch of commands. If that fails, applies them one by one, and refuses only the faulty ones. */
     private List<PendingCommand> accept(List<PendingCommand> commands, Installed installed, long now) {
         State next = state;
-        List<PendingCommand> folded = new ArrayList<>();
+        List<PendingCommand> applied = new ArrayList<>();
         for (PendingCommand command : commands) {
             try {
-                State changed = folded(next, command.event(), now);
-                installer.requireServable(next, changed);
+                State changed = apply(next, command.event(), now);
+                installer.requireSniSupport(next, changed);
                 next = changed;
-                folded.add(command);
+                applied.add(command);
             } catch (RuntimeException refused) {
                 publisher.countRefusal();
                 command.fail(refused);
             }
         }
         try {
-            derive(next, installed, now);
-            return folded;
+            replan(next, installed, now);
+            return applied;
         } catch (RuntimeException refused) {
-            if (folded.isEmpty()) {
+            if (applied.isEmpty()) {
                 publisher.logError(String.valueOf(refused.getMessage()));
-                return folded;
+                return applied;
             }
-            if (folded.size() == 1) {
+            if (applied.size() == 1) {
                 publisher.countRefusal();
-                folded.getFirst().fail(refused);
+                applied.getFirst().fail(refused);
                 return accept(List.of(), installed, now);
             }
             List<PendingCommand> accepted = new ArrayList<>();
-            folded.forEach(command -> accepted.addAll(accept(List.of(command), installed, now)));
+            applied.forEach(command -> accepted.addAll(accept(List.of(command), installed, now)));
             return accepted;
         }
     }
 
-    private void derive(State wanted, Installed installed, long now) {
-        State next = wanted.at(now);
+    private void replan(State desired, Installed installed, long now) {
+        State next = desired.at(now);
         if (next.isComplete()) {
             ImagePlan before =
                     plan.orElseGet(() -> ImagePlan.recovered(installed.image(), activeFlows.highestProxy(), now));
             ImagePlan planned = ImagePlanner.derive(next, before, installed, now);
-            State settled = Failovers.settled(next, planned.statuses(), now);
-            if (settled != next) {
-                next = settled.at(now);
+            State withFailovers = Failovers.apply(next, planned.statuses(), now);
+            if (withFailovers != next) {
+                next = withFailovers.at(now);
                 planned = ImagePlanner.derive(next, before, installed, now);
             }
             plan = Optional.of(planned);
@@ -319,7 +319,7 @@ final class Reconciliation {
                 .map(message -> new DataplaneException(message, 0));
     }
 
-    private void failed(String message, long now) {
+    private void onFailure(String message, long now) {
         backoff = backoff.failed(now);
         publisher.logError(message);
     }

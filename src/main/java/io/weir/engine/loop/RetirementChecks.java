@@ -26,7 +26,7 @@ final class RetirementChecks {
 
     private final ActiveFlows flows;
     private final Consumer<String> errors;
-    private long nextAt = Long.MIN_VALUE;
+    private long nextScanAt = Long.MIN_VALUE;
     private long nextIdleCheck = Long.MIN_VALUE;
 
     RetirementChecks(ActiveFlows flows, Consumer<String> errors) {
@@ -35,16 +35,16 @@ final class RetirementChecks {
     }
 
     boolean isDue(long now) {
-        return now >= nextAt;
+        return now >= nextScanAt;
     }
 
     Map<Integer, Duration> oldestFlows(long now) {
-        long began = System.nanoTime();
+        long startNanos = System.nanoTime();
         try {
             return flows.oldestFlows();
         } finally {
-            long tookMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
-            nextAt = now + Math.max(INTERVAL_MS, PAUSE_FACTOR * tookMs);
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+            nextScanAt = now + Math.max(INTERVAL_MS, PAUSE_FACTOR * elapsedMs);
         }
     }
 
@@ -56,13 +56,13 @@ final class RetirementChecks {
         nextIdleCheck = now + INTERVAL_MS;
         Set<Integer> idle = new HashSet<>();
         try {
-            for (int index : ReuseDelay.waiting(plan.ids(), state.settings(), now)) {
+            for (int index : ReuseDelay.targetsToCheck(plan.ids(), state.settings(), now)) {
                 if (flows.flowsOn(index) <= 0) {
                     idle.add(index);
                 }
             }
-        } catch (DataplaneException unreadable) {
-            errors.accept(String.valueOf(unreadable.getMessage()));
+        } catch (DataplaneException e) {
+            errors.accept(String.valueOf(e.getMessage()));
         }
         return idle;
     }

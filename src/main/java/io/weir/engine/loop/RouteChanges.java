@@ -21,18 +21,18 @@ final class RouteChanges {
     private final List<RouteChange> changes = new ArrayList<>();
 
     static List<RouteChange> between(Snapshot before, Snapshot after) {
-        RouteChanges found = new RouteChanges();
-        Map<String, Proxy> gone = new LinkedHashMap<>();
-        before.proxies().forEach(status -> gone.put(status.proxy().name(), status.proxy()));
+        RouteChanges diff = new RouteChanges();
+        Map<String, Proxy> removed = new LinkedHashMap<>();
+        before.proxies().forEach(status -> removed.put(status.proxy().name(), status.proxy()));
         for (ProxyStatus status : after.proxies()) {
             Proxy proxy = status.proxy();
-            Proxy earlier = gone.remove(proxy.name());
-            if (earlier != proxy) {
-                found.compare(earlier == null ? withoutRoutes(proxy) : earlier, proxy);
+            Proxy previous = removed.remove(proxy.name());
+            if (previous != proxy) {
+                diff.compare(previous == null ? withoutRoutes(proxy) : previous, proxy);
             }
         }
-        gone.values().forEach(proxy -> found.compare(proxy, withoutRoutes(proxy)));
-        return List.copyOf(found.changes);
+        removed.values().forEach(proxy -> diff.compare(proxy, withoutRoutes(proxy)));
+        return List.copyOf(diff.changes);
     }
 
     private static Proxy withoutRoutes(Proxy proxy) {
@@ -74,10 +74,10 @@ final class RouteChanges {
         changes.addAll(removals.values());
     }
 
-    private static boolean equalsIgnoringOrder(Group one, Group other) {
-        return one.equals(other)
-                || one.options().equals(other.options())
-                        && one.optional().equals(other.optional())
-                        && Set.copyOf(one.targets()).equals(Set.copyOf(other.targets()));
+    private static boolean equalsIgnoringOrder(Group first, Group second) {
+        return first.equals(second)
+                || first.options().equals(second.options())
+                        && first.optional().equals(second.optional())
+                        && Set.copyOf(first.targets()).equals(Set.copyOf(second.targets()));
     }
 }

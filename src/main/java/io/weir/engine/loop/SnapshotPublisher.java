@@ -31,7 +31,7 @@ final class SnapshotPublisher {
     final Feed<List<RouteChange>> routes = new Feed<>();
     final Downtimes downtimes;
     private volatile Snapshot latest = Snapshot.NONE;
-    private volatile State latestState = State.UNKNOWN;
+    private volatile State latestState = State.INITIAL;
     private long errors;
     private long refusals;
     private Optional<String> lastError = Optional.empty();
@@ -84,7 +84,7 @@ final class SnapshotPublisher {
         latestState = state;
         latest = new Snapshot(
                 before.generation() + 1,
-                plan.filter(planned -> installer.holds(planned.image())).isPresent(),
+                plan.filter(planned -> installer.isInstalled(planned.image())).isPresent(),
                 plan.map(_ -> state.settings()),
                 plan.map(planned -> planned.statuses().toList()).orElse(List.of()),
                 plan.map(planned -> installer.hookStatuses(state, planned)).orElse(List.of()),
@@ -122,17 +122,17 @@ final class SnapshotPublisher {
                 HealthStatus health =
                         Objects.requireNonNull(after.conditions().health().get(target));
                 if (!isRemoved(target, after, state)) {
-                    notices.tell(new HealthNotice(target, status, state.checks().text(target, health)));
+                    notices.tell(new HealthNotice(target, status, state.checks().errorText(target, health)));
                 }
             } else {
                 notices.tell(notice);
             }
         }
-        Map<String, ProxyStatus> known = new HashMap<>();
-        before.proxies().forEach(proxy -> known.put(proxy.proxy().name(), proxy));
+        Map<String, ProxyStatus> byName = new HashMap<>();
+        before.proxies().forEach(proxy -> byName.put(proxy.proxy().name(), proxy));
         for (ProxyStatus proxy : after.proxies()) {
-            ProxyStatus earlier = known.get(proxy.proxy().name());
-            if (earlier != null && !proxy.hasWeightsOf(earlier)) {
+            ProxyStatus previous = byName.get(proxy.proxy().name());
+            if (previous != null && !proxy.hasWeightsOf(previous)) {
                 notices.tell(new Notice.WeightsNotice(proxy.proxy().name()));
             }
         }

@@ -38,7 +38,7 @@ final class GroupNumbers {
     private final Map<GroupKind, Integer> added = new LinkedHashMap<>();
 
     private final Set<GroupKind> unused = new LinkedHashSet<>();
-    private final Map<Integer, Set<@Nullable GroupKind>> switches = new TreeMap<>();
+    private final Map<Integer, Set<@Nullable GroupKind>> successors = new TreeMap<>();
 
     /**
      * @param inMaps the group numbers that are still in the BPF maps; they cannot be reused yet
@@ -57,9 +57,9 @@ final class GroupNumbers {
 
     void claim(GroupKind kind) {
         Integer number = numbers.get(kind);
-        int users = number == null ? added.merge(kind, 1, Integer::sum) : pool.addUses(number, 1);
-        if (users == 1) {
-            tables.use(kind, 1);
+        int uses = number == null ? added.merge(kind, 1, Integer::sum) : pool.addUses(number, 1);
+        if (uses == 1) {
+            tables.addUses(kind, 1);
             unused.remove(kind);
         }
     }
@@ -67,7 +67,7 @@ final class GroupNumbers {
     /** Drops one reference to a group. Make all {@link #claim} calls first, so that no group in use is freed. */
     void release(GroupKind kind) {
         if (pool.addUses(of(kind), -1) == 0) {
-            tables.use(kind, -1);
+            tables.addUses(kind, -1);
             unused.add(kind);
         }
     }
@@ -83,11 +83,11 @@ final class GroupNumbers {
     /**
      * Records that a listener or route has left a group.
      *
-     * @param to the new group; null if there is none
+     * @param successor the new group; null if there is none
      */
-    void switches(int number, @Nullable GroupKind to) {
+    void recordMove(int number, @Nullable GroupKind successor) {
         if (pool.uses(number) == 0) {
-            switches.computeIfAbsent(number, _ -> new HashSet<>()).add(to);
+            successors.computeIfAbsent(number, _ -> new HashSet<>()).add(successor);
         }
     }
 
@@ -104,29 +104,29 @@ final class GroupNumbers {
     }
 
     /** Frees unused ids and assigns new ones, after all claims and releases. Returns the freed groups' map keys. */
-    Set<GroupKey> settle() {
-        Set<GroupKey> gone = slices(unused).keySet();
+    Set<GroupKey> assignIds() {
+        Set<GroupKey> freedKeys = slices(unused).keySet();
         for (GroupKind kind : unused) {
             freed.put(of(kind), now);
             numbers.remove(kind);
         }
         Map<GroupKind, Integer> inherited = new HashMap<>();
-        switches.forEach((number, kinds) -> {
+        successors.forEach((number, kinds) -> {
             GroupKind successor = kinds.iterator().next();
             if (kinds.size() == 1 && successor != null && added.containsKey(successor)) {
                 inherited.putIfAbsent(successor, number);
             }
         });
         inherited.values().forEach(pool.taken::set);
-        added.forEach((kind, users) -> {
+        added.forEach((kind, uses) -> {
             Integer before = inherited.get(kind);
             int number = before == null ? nextFree() : before;
             pool.taken.set(number);
             freed.remove(number);
             numbers.put(kind, number);
-            pool.addUses(number, users);
+            pool.addUses(number, uses);
         });
-        return gone;
+        return freedKeys;
     }
 
     private int nextFree() {
@@ -137,7 +137,7 @@ final class GroupNumbers {
         return number;
     }
 
-    Ids.Groups done() {
-        return new Ids.Groups(numbers.done(), pool, freed);
+    Ids.Groups build() {
+        return new Ids.Groups(numbers.build(), pool, freed);
     }
 }

@@ -11,9 +11,9 @@ import java.util.Map;
  * state changes. Instances are compared by identity.
  *
  * @param persistent whether the target is chosen by the client's address alone
- * @param served whether a listener or route uses the group. An unused group has no Maglev tables
+ * @param isUsed whether a listener or route uses the group. An unused group has no Maglev tables
  */
-record GroupPart(Group group, boolean persistent, boolean served, GroupKind kind, List<TargetStatus> status) {
+record GroupPart(Group group, boolean persistent, boolean isUsed, GroupKind kind, List<TargetStatus> status) {
 
     /** Adds each target's connection limit to {@code limits}, which is keyed by target index. */
     void addLimits(Map<Integer, Integer> limits) {

@@ -35,7 +35,7 @@ import java.util.function.Function;
  * @param targets the targets in configuration order, with one entry for each address of a host name
  * @param backups the discovered targets whose SRV priority makes them backups
  */
-record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand v4, TableDemand v6) {
+record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v4, TableSpec v6) {
 
     private static final Exclusion NONE_LISTED = new Exclusion(Cause.UNRESOLVED, "the source lists no target");
     private static final Exclusion OTHER_PORT =
@@ -43,11 +43,11 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
 
     /**
      * @param endpoint the address and port; empty while the host name is unresolved
-     * @param keepsDatagrams whether the target keeps its UDP flows and persistence entries when its weight is 0
+     * @param keepsUdpFlows whether the target keeps its UDP flows and persistence entries when its weight is 0
      */
-    record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsDatagrams) {
+    record PlannedTarget(Target target, Optional<Endpoint> endpoint, Effective effective, boolean keepsUdpFlows) {
 
-        private Endpoint place() {
+        private Endpoint resolved() {
             return endpoint.orElseThrow();
         }
     }
@@ -59,7 +59,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
      *     existing UDP flows
      * @param sizes the possible table sizes, best first
      */
-    record TableDemand(List<Member> members, List<Integer> sizes, TableOrder order) {
+    record TableSpec(List<Member> members, List<Integer> sizes, TableOrder order) {
 
         boolean isEmpty() {
             for (Member member : members) {
@@ -72,7 +72,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /** One address of a target, with the inputs from which its effective weight is computed. */
-    private record Place(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
+    private record Address(Target target, Optional<Endpoint> endpoint, Adjustment adjustment, Backups.Member member) {}
 
     /** A configured or discovered target. A host name counts as one server, even if it has several addresses. */
     private record Server(Target target, List<Endpoint> endpoints, int tier) {}
@@ -84,8 +84,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
         Function<Endpoint, Family> clientFamily = target -> tunnelled.contains(target)
                 ? vipFamily.orElseThrow()
                 : target.address().family();
-        boolean isLeast = order == TableOrder.ROUND_ROBIN && inputs.algorithm() == Algorithm.LEAST_CONNECTIONS;
-        List<Place> places = new ArrayList<>();
+        boolean isLeastConn = order == TableOrder.ROUND_ROBIN && inputs.algorithm() == Algorithm.LEAST_CONNECTIONS;
+        List<Address> addresses = new ArrayList<>();
         Set<Endpoint> backups = new HashSet<>();
         int position = 0;
         for (Target entry : group.targets()) {
@@ -95,7 +95,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 List<Endpoint> endpoints = server.endpoints();
                 // If the target has no address in the VIP's family, tunnel across families (such as IPv4 in IPv6).
                 if (vipFamily.isPresent()
-                        && endpoints.stream().noneMatch(place -> place.address().family() == vipFamily.get())) {
+                        && endpoints.stream().noneMatch(address -> address.address().family() == vipFamily.get())) {
                     tunnelled.addAll(endpoints);
                 }
                 if (server.tier() > 0) {
@@ -103,27 +103,27 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 }
                 Candidate configured = Candidate.of(target.weight())
                         .sharedAmong(Math.max(1, endpoints.size()))
-                        .leastConnections(isLeast && !inputs.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
+                        .leastConnections(isLeastConn && !inputs.isWeighted() ? 1.0 / Math.max(1, target.weight()) : 1);
                 boolean isBackup = group.options(target).backup() || server.tier() > 0;
                 var member = new Backups.Member(configured, UnhealthyOrigin.NONE, isBackup, position + server.tier());
-                addPlaces(places, server, member, proxy, state);
+                addAddresses(addresses, server, member, proxy, state);
             }
             position += servers.getLast().tier() + 1;
         }
-        Effective[] effective = effective(places, clientFamily, inputs);
+        Effective[] effective = effective(addresses, clientFamily, inputs);
         List<PlannedTarget> planned = new ArrayList<>();
         for (int i = 0; i < effective.length; i++) {
-            Place place = places.get(i);
-            Effective share = isLeast && effective[i].reason() instanceof Weights.Reason.Configured
+            Address address = addresses.get(i);
+            Effective share = isLeastConn && effective[i].reason() instanceof Weights.Reason.Configured
                     ? new Effective(effective[i].weight(), effective[i].parts(), new Weights.Reason.FewestConnections())
                     : effective[i];
-            planned.add(new PlannedTarget(place.target(), place.endpoint(), share, keepsClients(place, inputs)));
+            planned.add(new PlannedTarget(address.target(), address.endpoint(), share, keepsClients(address, inputs)));
         }
         return new GroupPlan(
                 List.copyOf(planned),
                 Set.copyOf(backups),
-                demand(planned, clientFamily, servingFamily(planned, Family.V4, inputs), order),
-                demand(planned, clientFamily, servingFamily(planned, Family.V6, inputs), order));
+                tableSpec(planned, clientFamily, servingFamily(planned, Family.V4, inputs), order),
+                tableSpec(planned, clientFamily, servingFamily(planned, Family.V6, inputs), order));
     }
 
     private static List<Server> servers(Target entry, Observed observed) {
@@ -135,8 +135,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                         .toList();
     }
 
-    private static void addPlaces(
-            List<Place> places, Server server, Backups.Member configured, Proxy proxy, State state) {
+    private static void addAddresses(
+            List<Address> addresses, Server server, Backups.Member configured, Proxy proxy, State state) {
         Target target = server.target();
         if (server.endpoints().isEmpty()) {
             boolean isEmptyList =
@@ -144,7 +144,7 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
             Candidate unresolved = configured.candidate().excluded(isEmptyList ? NONE_LISTED : Exclusion.UNRESOLVED);
             var member =
                     new Backups.Member(unresolved, UnhealthyOrigin.NONE, configured.isBackup(), configured.position());
-            places.add(new Place(target, Optional.empty(), Adjustment.NONE, member));
+            addresses.add(new Address(target, Optional.empty(), Adjustment.NONE, member));
         }
         for (Endpoint endpoint : server.endpoints()) {
             Adjustment adjustment = state.adjustment(new ProxyTarget(proxy.name(), endpoint));
@@ -159,8 +159,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
                 candidate = candidate.excluded(OTHER_PORT);
             }
             var member = new Backups.Member(
-                    adjustment.applied(candidate), adjustment.doubt(), configured.isBackup(), configured.position());
-            places.add(new Place(target, Optional.of(endpoint), adjustment, member));
+                    adjustment.applyTo(candidate), adjustment.origin(), configured.isBackup(), configured.position());
+            addresses.add(new Address(target, Optional.of(endpoint), adjustment, member));
         }
     }
 
@@ -185,39 +185,39 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
      * <p>A sticky client (one in the persistence table) may open new connections even to a fully drained target. FTP
      * needs this, because each data connection must reach the server that has the control connection.
      */
-    private static boolean keepsClients(Place place, WeightInputs inputs) {
-        List<Exclusion> exclusions = place.member().candidate().exclusions();
-        return place.adjustment().keepsDatagrams()
-                || inputs.storesClients()
+    private static boolean keepsClients(Address address, WeightInputs inputs) {
+        List<Exclusion> exclusions = address.member().candidate().exclusions();
+        return address.adjustment().keepsUdpFlows()
+                || inputs.hasStickyTable()
                         && !exclusions.isEmpty()
                         && List.of(Exclusion.DRAINED, Exclusion.NO_WEIGHT).containsAll(exclusions);
     }
 
     /** Computes the weights separately for IPv4 and IPv6 clients. An unresolved target is included in both. */
     private static Effective[] effective(
-            List<Place> places, Function<Endpoint, Family> clientFamily, WeightInputs inputs) {
-        Effective[] effective = new Effective[places.size()];
+            List<Address> addresses, Function<Endpoint, Family> clientFamily, WeightInputs inputs) {
+        Effective[] effective = new Effective[addresses.size()];
         for (Family family : Family.values()) {
-            int[] members = new int[effective.length];
-            List<Backups.Member> all = new ArrayList<>();
-            List<UnhealthyOrigin> doubts = new ArrayList<>();
+            int[] indices = new int[effective.length];
+            List<Backups.Member> familyMembers = new ArrayList<>();
+            List<UnhealthyOrigin> origins = new ArrayList<>();
             for (int i = 0; i < effective.length; i++) {
-                Place place = places.get(i);
-                if (place.endpoint().map(clientFamily).orElse(family) == family) {
-                    members[all.size()] = i;
-                    all.add(place.member());
-                    doubts.add(place.member().doubt());
+                Address address = addresses.get(i);
+                if (address.endpoint().map(clientFamily).orElse(family) == family) {
+                    indices[familyMembers.size()] = i;
+                    familyMembers.add(address.member());
+                    origins.add(address.member().origin());
                 }
             }
-            if (all.isEmpty()) {
+            if (familyMembers.isEmpty()) {
                 continue;
             }
             List<Candidate> group =
-                    UnhealthyOrigin.readmitted(inputs.backups().applied(all), doubts, inputs.whenNoTarget());
+                    UnhealthyOrigin.readmitted(inputs.backups().apply(familyMembers), origins, inputs.whenNoTarget());
             List<Effective> shares = Weights.effective(group, inputs.whenNoTarget());
-            for (int i = 0; i < all.size(); i++) {
-                if (effective[members[i]] == null || isLast(effective[members[i]])) {
-                    effective[members[i]] = shares.get(i);
+            for (int i = 0; i < familyMembers.size(); i++) {
+                if (effective[indices[i]] == null || isLast(effective[indices[i]])) {
+                    effective[indices[i]] = shares.get(i);
                 }
             }
         }
@@ -233,43 +233,43 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableDemand
     }
 
     /** Collects the endpoints and weights for one table. The weights of duplicate endpoints are added up. */
-    private static TableDemand demand(
+    private static TableSpec tableSpec(
             List<PlannedTarget> targets, Function<Endpoint, Family> clientFamily, Family family, TableOrder order) {
         List<PlannedTarget> sorted = new ArrayList<>();
         for (PlannedTarget target : targets) {
-            if (target.endpoint().isPresent() && clientFamily.apply(target.place()) == family) {
+            if (target.endpoint().isPresent() && clientFamily.apply(target.resolved()) == family) {
                 sorted.add(target);
             }
         }
-        sorted.sort((one, other) -> one.place().compareTo(other.place())); // usually already sorted, so this is cheap
+        sorted.sort((a, b) -> a.resolved().compareTo(b.resolved())); // usually already sorted, so this is cheap
         int[] configured = new int[sorted.size()];
         List<Member> members = new ArrayList<>();
         int distinct = 0;
         for (int i = 0; i < sorted.size(); distinct++) {
-            Endpoint place = sorted.get(i).place();
+            Endpoint endpoint = sorted.get(i).resolved();
             int effective = 0;
-            boolean keepsDatagrams = false;
-            for (; i < sorted.size() && sorted.get(i).place().equals(place); i++) {
+            boolean keepsUdpFlows = false;
+            for (; i < sorted.size() && sorted.get(i).resolved().equals(endpoint); i++) {
                 configured[distinct] += sorted.get(i).target().weight();
                 effective += sorted.get(i).effective().parts();
-                keepsDatagrams |= sorted.get(i).keepsDatagrams();
+                keepsUdpFlows |= sorted.get(i).keepsUdpFlows();
             }
-            if (effective > 0 || keepsDatagrams) {
-                members.add(new Member(place, effective));
+            if (effective > 0 || keepsUdpFlows) {
+                members.add(new Member(endpoint, effective));
             }
         }
         if (members.isEmpty()) {
-            return new TableDemand(List.of(), List.of(), order);
+            return new TableSpec(List.of(), List.of(), order);
         }
         List<Integer> sizes = TableSize.choices(Arrays.copyOf(configured, distinct));
         int[] weights = Member.weights(members);
         if (order == TableOrder.ROUND_ROBIN) {
             sizes = RoundRobinTable.sizes(weights, sizes);
         }
-        int divisor = RoundRobinTable.divisor(weights); // reduce the weights, so that 2:4 and 1:2 share a table
+        int divisor = RoundRobinTable.gcd(weights); // reduce the weights, so that 2:4 and 1:2 share a table
         if (divisor > 1) {
             members.replaceAll(member -> new Member(member.endpoint(), member.weight() / divisor));
         }
-        return new TableDemand(List.copyOf(members), sizes, order);
+        return new TableSpec(List.copyOf(members), sizes, order);
     }
 }

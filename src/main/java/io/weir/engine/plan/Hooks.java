@@ -43,7 +43,7 @@ public record Hooks(Set<String> replies) {
         return new Hooks(names);
     }
 
-    Map<String, Hook> wanted(State state, Image installed) {
+    Map<String, Hook> desired(State state, Image installed) {
         Settings.XdpMode mode = state.settings().xdpMode();
         Map<String, Hook> hooks = new HashMap<>();
         for (String name : purposes(state).keySet()) {
@@ -71,8 +71,8 @@ public record Hooks(Set<String> replies) {
         Set<String> listening = new HashSet<>();
         state.proxies().forEach(proxy -> listening.addAll(state.observed().interfaces(proxy)));
         listening.forEach(name -> add(purposes, name, Purpose.LISTEN));
-        List<String> replying = state.settings().replyInterfaces().orElseGet(() -> replyInterfaces(state));
-        replying.forEach(name -> add(purposes, name, Purpose.REPLY));
+        List<String> replyNames = state.settings().replyInterfaces().orElseGet(() -> replyInterfaces(state));
+        replyNames.forEach(name -> add(purposes, name, Purpose.REPLY));
         StateMaps.keys(state.overrides(), attached -> attached).forEach(name -> add(purposes, name, Purpose.OPERATOR));
         return purposes;
     }

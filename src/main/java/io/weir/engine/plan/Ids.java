@@ -99,18 +99,18 @@ public record Ids(
             return new TableUse(slots, List.copyOf(all), uses);
         }
 
-        TableUse plus(int more) {
-            return new TableUse(slots, keys, uses + more);
+        TableUse plus(int delta) {
+            return new TableUse(slots, keys, uses + delta);
         }
     }
 
     public record PortUse(int tcp, int udp) {
         static final PortUse NONE = new PortUse(0, 0);
 
-        PortUse plus(int bits, int more) {
+        PortUse plus(int bits, int delta) {
             return new PortUse(
-                    (bits & PortBits.TARGET_TCP) == 0 ? tcp : tcp + more,
-                    (bits & PortBits.TARGET_UDP) == 0 ? udp : udp + more);
+                    (bits & PortBits.TARGET_TCP) == 0 ? tcp : tcp + delta,
+                    (bits & PortBits.TARGET_UDP) == 0 ? udp : udp + delta);
         }
 
         int bits() {
@@ -169,7 +169,7 @@ public record Ids(
                 ports.put(port, ports.getOrDefault(port, PortUse.NONE).plus(bits, 1));
             }
         });
-        return new Targets(targets.done(), endpoints.done(), SharedMap.copyOf(ports), pool);
+        return new Targets(targets.build(), endpoints.build(), SharedMap.copyOf(ports), pool);
     }
 
     private static Tables recoveredTables(Image image) {

@@ -51,7 +51,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             Endpoint endpoint = ids.targets().endpoints().get(index);
             edit.put(index, endpoint != null && GroupPlan.isReachable(endpoint, state) ? endpoint : null);
         }
-        return edit.done();
+        return edit.build();
     }
 
     Map<Slice, Slots> slots(Set<Slice> touched) {
@@ -60,41 +60,41 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             Ids.TableUse use = ids.tables().uses().get(slice);
             edit.put(slice, use == null ? null : use.slots());
         }
-        return edit.done();
+        return edit.build();
     }
 
-    Map<GroupKey, Slice> slices(Set<GroupKey> goneSlices) {
+    Map<GroupKey, Slice> slices(Set<GroupKey> freedKeys) {
         var edit = SharedMap.copyOf(base.groups()).edit();
-        goneSlices.forEach(edit::remove);
+        freedKeys.forEach(edit::remove);
         Set<GroupKind> kinds = new LinkedHashSet<>();
         parts.added.forEachGroupUse(kinds::add);
         groups.slices(kinds).forEach(edit::put);
-        return edit.done();
+        return edit.build();
     }
 
     Map<ServiceKey, Service> services(Settings settings) {
         var edit = SharedMap.copyOf(base.services()).edit();
         // Remove only the listeners that are gone for good. Removing and re-adding one would copy part of the map.
-        Set<ServiceKey> gone = new HashSet<>();
-        parts.removed.proxies().forEach(part -> gone.addAll(part.listeners()));
+        Set<ServiceKey> removed = new HashSet<>();
+        parts.removed.proxies().forEach(part -> removed.addAll(part.listeners()));
         for (ProxyPart part : parts.added.proxies()) {
             int group = groups.of(part.kind());
             Map<Protocol, Service> byProtocol = new EnumMap<>(Protocol.class);
             Function<Protocol, Service> service =
                     protocol -> new Service(part.number(), group, ServiceOptions.of(part.proxy(), protocol, settings));
             for (ServiceKey key : part.listeners()) {
-                gone.remove(key);
+                removed.remove(key);
                 edit.put(key, byProtocol.computeIfAbsent(key.protocol(), service));
             }
         }
-        gone.forEach(edit::remove);
+        removed.forEach(edit::remove);
 
-        Map<ServiceKey, Service> all = edit.done();
-        requireRoom(all.size(), Listen.MAX_LISTENERS, "listeners");
+        Map<ServiceKey, Service> all = edit.build();
+        checkLimit(all.size(), Listen.MAX_LISTENERS, "listeners");
         if (parts.added.proxies().stream()
                 .anyMatch(part -> !part.proxy().sourceAddresses(settings).isEmpty())) {
             Stream<IpAddress> sources = all.values().stream().flatMap(service -> service.options().sources().stream());
-            requireRoom((int) sources.distinct().count(), MAX_SOURCE_ADDRESSES, "source addresses");
+            checkLimit((int) sources.distinct().count(), MAX_SOURCE_ADDRESSES, "source addresses");
         }
         return all;
     }
@@ -106,22 +106,22 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             GroupPart group = part.group();
             part.keys().forEach(key -> edit.put(key, new Route(groups.of(group.kind()), group.persistent())));
         }
-        Map<Match, Route> all = edit.done();
+        Map<Match, Route> all = edit.build();
         int configured = 0;
         int served = 0;
         for (ProxyPart proxy : proxies) {
             configured += proxy.sniRoutes().size();
             served += proxy.listeners().isEmpty() ? 0 : proxy.sniRoutes().size();
         }
-        requireRoom(configured, SniRoute.MAX_ROUTES, "SNI routes");
-        requireRoom(all.size() - served, MapLimits.WEIR_SOURCE_ROUTES, "source routes");
+        checkLimit(configured, SniRoute.MAX_ROUTES, "SNI routes");
+        checkLimit(all.size() - served, MapLimits.WEIR_SOURCE_ROUTES, "source routes");
         return all;
     }
 
-    private static void requireRoom(int entries, int capacity, String what) {
+    private static void checkLimit(int entries, int capacity, String label) {
         if (entries > capacity) {
             throw new RefusedException(
-                    Reason.NO_ROOM, entries + " " + what + " are too many: the data path holds " + capacity);
+                    Reason.NO_ROOM, entries + " " + label + " are too many: the data path holds " + capacity);
         }
     }
 
@@ -140,7 +140,7 @@ record ImageEdit(Image base, Ids ids, GroupNumbers groups, ProxyParts parts) {
             }
             edit.put(port, bits == 0 ? null : bits);
         }
-        return edit.done();
+        return edit.build();
     }
 
     private int listenerBits(PortRange ports) {

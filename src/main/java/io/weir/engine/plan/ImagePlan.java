@@ -25,7 +25,7 @@ public record ImagePlan(
     /** Creates the first plan after a process start. {@code image} is the BPF map contents read from the kernel. */
     public static ImagePlan recovered(Image image, int highestProxy, long now) {
         Ids ids = Ids.recovered(image, highestProxy, now);
-        return new ImagePlan(image, ids, State.UNKNOWN, List.of(), Hooks.NONE, Retirements.recovered(image, now));
+        return new ImagePlan(image, ids, State.INITIAL, List.of(), Hooks.NONE, Retirements.recovered(image, now));
     }
 
     public Stream<ProxyStatus> statuses() {
@@ -39,7 +39,7 @@ public record ImagePlan(
     }
 
     boolean isRecovered() {
-        return basis == State.UNKNOWN;
+        return basis == State.INITIAL;
     }
 
     /** Whether this plan has been written to the BPF maps. If so, {@link #ids} has every id that the maps use. */
@@ -51,9 +51,9 @@ public record ImagePlan(
                 && installed.routes() == image.routes();
     }
 
-    Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges difference) {
+    Map<Proxy, ProxyPart> unaffectedParts(ObservedChanges changes) {
         Map<Proxy, ProxyPart> unaffected = new IdentityHashMap<>(parts.size());
-        Predicate<Proxy> touched = difference.touched();
+        Predicate<Proxy> touched = changes.affectedProxies();
         parts.stream().filter(part -> !touched.test(part.proxy())).forEach(part -> unaffected.put(part.proxy(), part));
         return unaffected;
     }

@@ -42,7 +42,7 @@ public final class ImagePlanner {
     private final ImagePlan previous;
     private final Installed installed;
     private final long now;
-    private final ObservedChanges difference;
+    private final ObservedChanges changes;
     private final boolean isPreviousInstalled;
     private final TargetNumbers targets;
     private final TableNumbers tables;
@@ -55,14 +55,14 @@ public final class ImagePlanner {
         this.previous = previous;
         this.installed = installed;
         this.now = now;
-        this.difference = ObservedChanges.between(previous.basis(), state);
+        this.changes = ObservedChanges.between(previous.basis(), state);
         this.isPreviousInstalled = previous.isInstalled(installed.image());
         Image inMaps = isPreviousInstalled ? Image.empty(installed.image().parameters()) : installed.image();
         Ids ids = previous.ids();
         this.targets = new TargetNumbers(ids.targets(), inMaps.targets().keySet());
         this.tables = new TableNumbers(ids.tables(), inMaps.groups().values(), previous.isRecovered(), targets, now);
         this.groups = new GroupNumbers(ids.groups(), inMaps.groupIds(), previous.isRecovered(), tables, now);
-        this.proxyParts = new ProxyParts(state, difference, targets, tables);
+        this.proxyParts = new ProxyParts(state, changes, targets, tables);
     }
 
     /**
@@ -75,24 +75,24 @@ public final class ImagePlanner {
     }
 
     private ImagePlan plan() {
-        Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(difference);
+        Map<Proxy, ProxyPart> unaffected = previous.unaffectedParts(changes);
         Map<String, Integer> proxies = ProxyNumbers.assign(state, unaffected, previous, installed);
         claim(unaffected, proxies);
         proxyParts.removedGroups.forEach(
                 group -> group.status().forEach(target -> targets.release(target.index(), now)));
         proxyParts.removed.forEachGroupUse(groups::release);
         installed.replicaTargets().forEach(target -> targets.retain(target, now));
-        switchGroups();
-        Set<GroupKey> goneSlices = groups.settle();
-        Set<Integer> goneTargets = targets.settle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
+        findSuccessors();
+        Set<GroupKey> freedKeys = groups.assignIds();
+        Set<Integer> freedTargets = targets.freeIdle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
         ListenerPorts listenerPorts = new ListenerPorts(previous.ids());
         listenerPorts.mark(proxyParts.added.proxies(), proxyParts.claimed);
         listenerPorts.expire(state, installed.idleTargets(), now);
-        listenerPorts.forget(goneTargets);
+        listenerPorts.removeTargets(freedTargets);
         int nextProxy = proxies.values().stream().reduce(previous.ids().nextProxy() - 1, Math::max) + 1;
         Map<String, Integer> proxyIds = Collections.unmodifiableMap(proxies);
-        Ids ids = new Ids(targets.done(), tables.settled(), groups.done(), proxyIds, nextProxy, listenerPorts.done());
-        return plan(ids, goneSlices, listenerPorts.changed);
+        Ids ids = new Ids(targets.build(), tables.build(), groups.build(), proxyIds, nextProxy, listenerPorts.build());
+        return plan(ids, freedKeys, listenerPorts.changed);
     }
 
     /**
@@ -100,22 +100,22 @@ public final class ImagePlanner {
      * shared ids and tables are not freed.
      */
     private void claim(Map<Proxy, ProxyPart> unaffected, Map<String, Integer> proxies) {
-        Map<String, ProxyPart> left = new LinkedHashMap<>();
-        previous.parts().forEach(part -> left.put(part.proxy().name(), part));
+        Map<String, ProxyPart> unmatched = new LinkedHashMap<>();
+        previous.parts().forEach(part -> unmatched.put(part.proxy().name(), part));
         for (Proxy proxy : state.proxies()) {
-            ProxyPart before = left.remove(proxy.name());
+            ProxyPart before = unmatched.remove(proxy.name());
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
                 part = proxyParts.plan(proxy, proxies.getOrDefault(proxy.name(), 0), before);
             }
             parts.add(part);
         }
-        left.values().forEach(proxyParts::remove);
+        unmatched.values().forEach(proxyParts::remove);
         proxyParts.added.forEachGroupUse(groups::claim);
     }
 
     /** Finds out which new target group replaces each old group, so that the new group can reuse the old id. */
-    private void switchGroups() {
+    private void findSuccessors() {
         Map<ServiceKey, GroupKind> listeners = new HashMap<>();
         Map<Match, GroupKind> routes = new HashMap<>();
         for (ProxyPart part : isPreviousInstalled ? proxyParts.added.proxies() : parts) {
@@ -127,31 +127,31 @@ public final class ImagePlanner {
         candidates.forEach(route -> route.keys().forEach(key -> routes.put(key, route.kind())));
         for (ProxyPart part : proxyParts.removed.proxies()) {
             int number = groups.of(part.kind());
-            part.listeners().forEach(key -> groups.switches(number, listeners.get(key)));
+            part.listeners().forEach(key -> groups.recordMove(number, listeners.get(key)));
         }
         for (RoutePart<?> route : proxyParts.removed.routes()) {
-            route.keys().forEach(key -> groups.switches(groups.of(route.kind()), routes.get(key)));
+            route.keys().forEach(key -> groups.recordMove(groups.of(route.kind()), routes.get(key)));
         }
         if (!isPreviousInstalled) { // the BPF maps may differ from the previous plan, so search both for old groups
             for (Image image : List.of(previous.image(), installed.image())) {
-                image.services().forEach((key, service) -> groups.switches(service.group(), listeners.get(key)));
-                image.routes().forEach((key, route) -> groups.switches(route.group(), routes.get(key)));
+                image.services().forEach((key, service) -> groups.recordMove(service.group(), listeners.get(key)));
+                image.routes().forEach((key, route) -> groups.recordMove(route.group(), routes.get(key)));
             }
         }
     }
 
-    private ImagePlan plan(Ids ids, Set<GroupKey> goneSlices, BitSet changedPorts) {
+    private ImagePlan plan(Ids ids, Set<GroupKey> freedKeys, BitSet changedPorts) {
         Hooks interfaces =
                 state.observed().paths().map(paths -> hooks(paths, ids)).orElse(Hooks.NONE);
-        Map<String, Image.Hook> hooks = interfaces.wanted(state, installed.image());
+        Map<String, Image.Hook> hooks = interfaces.desired(state, installed.image());
         Retirements retirements = previous.retirements().next(state, ids.proxies(), hooks, installed, now);
         hooks.putAll(retirements.hooks(state, installed.image()));
         Parameters parameters = parameters(ListenerPorts.ranges(ids.listenerPorts()), retirements);
         Image base = previous.isRecovered() ? Image.empty(parameters) : previous.image();
         Set<Integer> changedTargets = new LinkedHashSet<>(targets.changed);
-        if (previous.isRecovered() || !difference.links().isEmpty()) {
+        if (previous.isRecovered() || !changes.links().isEmpty()) {
             ids.targets().endpoints().forEach((index, endpoint) -> {
-                if (previous.isRecovered() || difference.isOnChangedLink(endpoint)) {
+                if (previous.isRecovered() || changes.isOnChangedLink(endpoint)) {
                     changedTargets.add(index);
                 }
             });
@@ -165,7 +165,7 @@ public final class ImagePlanner {
         Image image = new Image(
                 edit.endpoints(state, changedTargets),
                 edit.slots(tables.touched),
-                edit.slices(goneSlices),
+                edit.slices(freedKeys),
                 edit.services(state.settings()),
                 edit.routes(parts),
                 edit.ports(changedPorts),

@@ -38,15 +38,15 @@ final class ListenerPorts {
 
     /** @param claimed the indices of the targets that serve each port range */
     void mark(List<ProxyPart> added, Map<PortRange, Set<Integer>> claimed) {
-        Map<PortRange, Integer> marks = new HashMap<>();
+        Map<PortRange, Integer> bitsByRange = new HashMap<>();
         for (ProxyPart part : added) {
             int bits = bits(part.proxy());
-            part.proxy().listen().ports().forEach(range -> marks.merge(range, bits, (one, other) -> one | other));
+            part.proxy().listen().ports().forEach(range -> bitsByRange.merge(range, bits, (a, b) -> a | b));
         }
-        marks.forEach((range, bits) -> {
+        bitsByRange.forEach((range, bits) -> {
             Set<Integer> targets = claimed.getOrDefault(range, Set.of());
-            ListenerPort known = ports.get(range);
-            put(range, known == null ? new ListenerPort(bits, targets, Ids.IN_USE) : with(known, bits, targets));
+            ListenerPort entry = ports.get(range);
+            put(range, entry == null ? new ListenerPort(bits, targets, Ids.IN_USE) : with(entry, bits, targets));
         });
     }
 
@@ -54,13 +54,13 @@ final class ListenerPorts {
         long delayMs = ReuseDelay.targetMs(state.settings());
         Set<PortRange> inUse = new HashSet<>();
         state.proxies().forEach(proxy -> inUse.addAll(proxy.listen().ports()));
-        before.forEach((port, known) -> {
+        before.forEach((port, entry) -> {
             if (inUse.contains(port)) {
                 return;
             }
-            if (known.idleSince() == Ids.IN_USE) {
-                put(port, new ListenerPort(known.bits(), withUnconfigured(known.targets()), now));
-            } else if (ReuseDelay.isOver(known.idleSince(), delayMs, now) && idleTargets.containsAll(known.targets())) {
+            if (entry.idleSince() == Ids.IN_USE) {
+                put(port, new ListenerPort(entry.bits(), withUnconfigured(entry.targets()), now));
+            } else if (ReuseDelay.hasElapsed(entry.idleSince(), delayMs, now) && idleTargets.containsAll(entry.targets())) {
                 ports.remove(port);
                 changed.set(port.first(), port.last() + 1);
             }
@@ -79,32 +79,32 @@ final class ListenerPorts {
         return all;
     }
 
-    void forget(Set<Integer> gone) {
-        if (gone.isEmpty()) {
+    void removeTargets(Set<Integer> removed) {
+        if (removed.isEmpty()) {
             return;
         }
         before.keySet().forEach(port -> {
-            ListenerPort known = ports.get(port);
-            if (known != null && known.targets().stream().anyMatch(gone::contains)) {
-                Set<Integer> targets = new HashSet<>(known.targets());
-                targets.removeAll(gone);
-                put(port, new ListenerPort(known.bits(), targets, known.idleSince()));
+            ListenerPort entry = ports.get(port);
+            if (entry != null && entry.targets().stream().anyMatch(removed::contains)) {
+                Set<Integer> targets = new HashSet<>(entry.targets());
+                targets.removeAll(removed);
+                put(port, new ListenerPort(entry.bits(), targets, entry.idleSince()));
             }
         });
     }
 
-    private static ListenerPort with(ListenerPort known, int bits, Set<Integer> more) {
-        Set<Integer> targets = known.targets();
-        if (!targets.containsAll(more)) {
+    private static ListenerPort with(ListenerPort entry, int bits, Set<Integer> added) {
+        Set<Integer> targets = entry.targets();
+        if (!targets.containsAll(added)) {
             targets = new HashSet<>(targets);
-            targets.addAll(more);
+            targets.addAll(added);
         }
-        return new ListenerPort(known.bits() | bits, targets, Ids.IN_USE);
+        return new ListenerPort(entry.bits() | bits, targets, Ids.IN_USE);
     }
 
     private void put(PortRange port, ListenerPort value) {
-        ListenerPort known = ports.put(port, value);
-        if (known == null || known.bits() != value.bits()) {
+        ListenerPort entry = ports.put(port, value);
+        if (entry == null || entry.bits() != value.bits()) {
             changed.set(port.first(), port.last() + 1);
         }
     }
@@ -123,16 +123,16 @@ final class ListenerPorts {
         Map<PortRange, ListenerPort> found = new HashMap<>();
         Set<Integer> targets = image.targets().keySet();
         int[] bits = new int[PORTS + 1];
-        image.ports().forEach((port, of) -> bits[port] = (of & PortBits.LISTENER) == 0 ? 0 : of);
+        image.ports().forEach((port, flags) -> bits[port] = (flags & PortBits.LISTENER) == 0 ? 0 : flags);
         for (int first = 1; first < PORTS; first++) {
-            boolean ranged = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
+            boolean inRange = (image.parameters().ranges() >>> first / PORTS_PER_BLOCK & 1) != 0;
             int last = first;
-            while (ranged && bits[first] != 0 && bits[last + 1] == bits[first]) {
+            while (inRange && bits[first] != 0 && bits[last + 1] == bits[first]) {
                 last++;
             }
             if (bits[first] != 0) {
-                int kept = ranged ? bits[first] : bits[first] & PortBits.LISTENER;
-                found.put(new PortRange(first, last), new ListenerPort(kept, targets, now));
+                int keptBits = inRange ? bits[first] : bits[first] & PortBits.LISTENER;
+                found.put(new PortRange(first, last), new ListenerPort(keptBits, targets, now));
             }
             first = last;
         }
@@ -152,7 +152,7 @@ final class ListenerPorts {
         return ranges[0];
     }
 
-    SharedMap<PortRange, ListenerPort> done() {
-        return ports.done();
+    SharedMap<PortRange, ListenerPort> build() {
+        return ports.build();
     }
 }

@@ -29,11 +29,11 @@ final class NumberPool {
         return number < counts.length ? counts[number] : 0;
     }
 
-    int addUses(int number, int more) {
+    int addUses(int number, int delta) {
         if (number >= counts.length) {
             counts = Arrays.copyOf(counts, Math.max(number + 1, counts.length * 2));
         }
-        counts[number] += more;
+        counts[number] += delta;
         return counts[number];
     }
 }

@@ -35,14 +35,14 @@ public record ObservedChanges(
         Set<String> links, Set<String> hosts, Set<ProxyTarget> targets, boolean balancing, boolean sources) {
 
     public static ObservedChanges between(State before, State after) {
-        Settings earlier = before.desired().map(Desired::settings).orElse(Settings.DEFAULT);
-        Settings later = after.desired().map(Desired::settings).orElse(Settings.DEFAULT);
+        Settings oldSettings = before.desired().map(Desired::settings).orElse(Settings.DEFAULT);
+        Settings newSettings = after.desired().map(Desired::settings).orElse(Settings.DEFAULT);
         return new ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before.observed(), after.observed()),
                 reweighted(before, after),
-                !earlier.control().loadBalancing().equals(later.control().loadBalancing()),
-                !earlier.sourceAddresses().equals(later.sourceAddresses()));
+                !oldSettings.control().loadBalancing().equals(newSettings.control().loadBalancing()),
+                !oldSettings.sourceAddresses().equals(newSettings.sourceAddresses()));
     }
 
     private static Set<ProxyTarget> reweighted(State before, State after) {
@@ -75,12 +75,12 @@ public record ObservedChanges(
         return hosts;
     }
 
-    boolean isNone() {
+    boolean isEmpty() {
         return links.isEmpty() && hosts.isEmpty() && targets.isEmpty() && !balancing && !sources;
     }
 
-    public Predicate<Proxy> touched() {
-        if (isNone()) {
+    public Predicate<Proxy> affectedProxies() {
+        if (isEmpty()) {
             return proxy -> false;
         }
         Set<String> proxies = new HashSet<>();
@@ -89,23 +89,23 @@ public record ObservedChanges(
         return proxy -> balancing
                 || proxies.contains(proxy.name())
                 || sources && proxy.translatesSource()
-                || concernsListener(proxy)
-                || concerns(proxy.defaultGroup())
-                || concernsRoutes(proxy);
+                || affectsListener(proxy)
+                || usesChanged(proxy.defaultGroup())
+                || affectsRoutes(proxy);
     }
 
     private boolean hasLinksOrHosts() {
         return !links.isEmpty() || !hosts.isEmpty();
     }
 
-    private boolean concernsRoutes(Proxy proxy) {
+    private boolean affectsRoutes(Proxy proxy) {
         return hasLinksOrHosts()
-                && (proxy.sourceRoutes().stream().anyMatch(this::concerns)
-                        || proxy.sniRoutes().stream().anyMatch(route -> concerns(route.group())));
+                && (proxy.sourceRoutes().stream().anyMatch(this::usesChanged)
+                        || proxy.sniRoutes().stream().anyMatch(route -> usesChanged(route.group())));
     }
 
     /** Whether an interface change affects the proxy's listener. A listener with a VIP is never affected. */
-    private boolean concernsListener(Proxy proxy) {
+    private boolean affectsListener(Proxy proxy) {
         Listen listen = proxy.listen();
         return listen.address().isEmpty()
                 && (listen.interfaces().isEmpty()
@@ -113,20 +113,20 @@ public record ObservedChanges(
                         : proxy.withLoopback(listen.interfaces()).stream().anyMatch(links::contains));
     }
 
-    private boolean concerns(SourceRoute route) {
-        return route.source() instanceof Source.Host host && hosts.contains(host.name()) || concerns(route.group());
+    private boolean usesChanged(SourceRoute route) {
+        return route.source() instanceof Source.Host host && hosts.contains(host.name()) || usesChanged(route.group());
     }
 
-    boolean touches(String proxy, Group group) {
-        return balancing || concerns(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
+    boolean affects(String proxy, Group group) {
+        return balancing || usesChanged(group) || !targets.isEmpty() && mayHaveChanged(proxy, group);
     }
 
-    boolean touchesSourceRoutes(Proxy proxy) {
-        if (isNone()) {
+    boolean affectsSourceRoutes(Proxy proxy) {
+        if (isEmpty()) {
             return false;
         }
         for (SourceRoute route : proxy.sourceRoutes()) {
-            if (touches(proxy.name(), route.group())) {
+            if (affects(proxy.name(), route.group())) {
                 return true;
             }
         }
@@ -143,7 +143,7 @@ public record ObservedChanges(
         return false;
     }
 
-    private boolean concerns(Group group) {
+    private boolean usesChanged(Group group) {
         return hasLinksOrHosts()
                 && group.targets().stream().anyMatch(target -> switch (target.destination()) {
                     case Destination.Fixed fixed -> isOnChangedLink(fixed.endpoint());

@@ -32,17 +32,17 @@ final class ProxyNumbers {
             State state, Map<Proxy, ProxyPart> unaffected, ImagePlan previous, Installed installed) {
         Map<String, Integer> numbers = new HashMap<>();
         Set<Integer> claimed = new HashSet<>();
-        List<Proxy> fresh = new ArrayList<>();
+        List<Proxy> unassigned = new ArrayList<>();
         for (Proxy proxy : state.proxies()) {
             ProxyPart part = unaffected.get(proxy);
             if (part == null) {
-                fresh.add(proxy);
+                unassigned.add(proxy);
             } else {
                 numbers.put(proxy.name(), part.number());
                 claimed.add(part.number());
             }
         }
-        for (Proxy proxy : fresh) {
+        for (Proxy proxy : unassigned) {
             for (ServiceKey key : serviceKeys(proxy, state)) {
                 Image.Service service = previous.image().services().get(key);
                 if (service != null && !numbers.containsKey(proxy.name()) && claimed.add(service.proxy())) {
@@ -51,16 +51,16 @@ final class ProxyNumbers {
             }
         }
         int next = previous.ids().nextProxy();
-        fresh.removeIf(proxy -> numbers.containsKey(proxy.name()));
+        unassigned.removeIf(proxy -> numbers.containsKey(proxy.name()));
         Set<Integer> inUse = new HashSet<>();
-        if (fresh.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey)) {
+        if (unassigned.stream().map(Proxy::name).anyMatch(previous.ids().proxies()::containsKey)) {
             inUse.addAll(previous.image().proxyIds());
             inUse.addAll(installed.image().proxyIds());
         }
-        for (Proxy proxy : fresh) {
+        for (Proxy proxy : unassigned) {
             Integer before = previous.ids().proxies().get(proxy.name());
-            boolean free = before != null && (serviceKeys(proxy, state).isEmpty() || !inUse.contains(before));
-            numbers.put(proxy.name(), before != null && free && claimed.add(before) ? before : next++);
+            boolean isFree = before != null && (serviceKeys(proxy, state).isEmpty() || !inUse.contains(before));
+            numbers.put(proxy.name(), before != null && isFree && claimed.add(before) ? before : next++);
         }
         return numbers;
     }

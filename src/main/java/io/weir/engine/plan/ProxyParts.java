@@ -47,7 +47,7 @@ final class ProxyParts {
     private static final GroupKind NO_TABLES = new GroupKind(Slice.EMPTY, Slice.EMPTY);
 
     private final State state;
-    private final ObservedChanges difference;
+    private final ObservedChanges changes;
     private final TargetNumbers targets;
     private final TableNumbers tables;
     final Changes added = new Changes(new ArrayList<>(), new ArrayList<>());
@@ -66,9 +66,9 @@ final class ProxyParts {
         }
     }
 
-    ProxyParts(State state, ObservedChanges difference, TargetNumbers targets, TableNumbers tables) {
+    ProxyParts(State state, ObservedChanges changes, TargetNumbers targets, TableNumbers tables) {
         this.state = state;
-        this.difference = difference;
+        this.changes = changes;
         this.targets = targets;
         this.tables = tables;
     }
@@ -162,7 +162,7 @@ final class ProxyParts {
                     && before.number() == number
                     && before.listeners().isEmpty() == listeners.isEmpty();
             boolean mayReuse = sameKeys && !hasNewWeightInputs;
-            if (before != null && mayReuse && hasSameRoutes(before) && !difference.touchesSourceRoutes(proxy)) {
+            if (before != null && mayReuse && hasSameRoutes(before) && !changes.affectsSourceRoutes(proxy)) {
                 return before.routes();
             }
             return routes(Proxy::sourceRoutes, ProxyPart::routes, (route, last) -> sourceRoute(route, last, sameKeys));
@@ -190,13 +190,13 @@ final class ProxyParts {
         }
 
         private RoutePart<SniRouteStatus> sniRoute(SniRoute route, @Nullable RoutePart<SniRouteStatus> last) {
-            List<Match> own = listeners.isEmpty() ? List.of() : List.of(new SniKey(number, route.hostname()));
-            if (last != null && last.keys().equals(own) && hasSameWeights(route.group())) {
+            List<Match> matches = listeners.isEmpty() ? List.of() : List.of(new SniKey(number, route.hostname()));
+            if (last != null && last.keys().equals(matches) && hasSameWeights(route.group())) {
                 return last;
             }
             GroupPart old = last == null ? null : last.group();
-            GroupPart group = group(route.group(), route.sessionPersistence(), !own.isEmpty(), old, route::hostname);
-            return new RoutePart<>(group, own, new SniRouteStatus(route, group.status()));
+            GroupPart group = group(route.group(), route.sessionPersistence(), !matches.isEmpty(), old, route::hostname);
+            return new RoutePart<>(group, matches, new SniRouteStatus(route, group.status()));
         }
 
         /** @param sameKeys whether the client prefixes are unchanged, so that the keys in {@code last} can be reused */
@@ -207,36 +207,36 @@ final class ProxyParts {
             }
             Source source = route.source();
             List<Cidr> prefixes = state.observed().prefixes(source);
-            List<Match> own = last != null && sameKeys ? last.keys() : keys(prefixes);
+            List<Match> matches = last != null && sameKeys ? last.keys() : keys(prefixes);
             GroupPart old = last == null ? null : last.group();
-            GroupPart group = group(route.group(), route.sessionPersistence(), !own.isEmpty(), old, source::text);
-            return new RoutePart<>(group, own, new RouteStatus(route, prefixes, group.status()));
+            GroupPart group = group(route.group(), route.sessionPersistence(), !matches.isEmpty(), old, source::text);
+            return new RoutePart<>(group, matches, new RouteStatus(route, prefixes, group.status()));
         }
 
         private boolean hasSameWeights(Group group) {
-            return !hasNewWeightInputs && !difference.touches(proxy.name(), group);
+            return !hasNewWeightInputs && !changes.affects(proxy.name(), group);
         }
 
         private List<Match> keys(List<Cidr> prefixes) {
             if (listeners.isEmpty()) {
                 return List.of();
             }
-            List<Match> own = new ArrayList<>(prefixes.size());
+            List<Match> matches = new ArrayList<>(prefixes.size());
             for (Cidr prefix : prefixes) {
                 RouteKey key = new RouteKey(number, prefix);
                 if (keys.add(key)) {
-                    own.add(key);
+                    matches.add(key);
                 }
             }
-            return List.copyOf(own);
+            return List.copyOf(matches);
         }
 
         /** @param route supplies the route name for error messages, or "" for the proxy's default group */
         private GroupPart group(
-                Group group, boolean isPersistent, boolean served, @Nullable GroupPart last, Supplier<String> route) {
+                Group group, boolean isPersistent, boolean isUsed, @Nullable GroupPart last, Supplier<String> route) {
             boolean persistent = inputs.isByClient(isPersistent);
             if (last != null) {
-                boolean isSame = last.group() == group && last.persistent() == persistent && last.served() == served;
+                boolean isSame = last.group() == group && last.persistent() == persistent && last.isUsed() == isUsed;
                 if (isSame && hasSameWeights(group)) {
                     return last;
                 }
@@ -246,16 +246,16 @@ final class ProxyParts {
             GroupPlan plan = cache.computeIfAbsent(group, _ -> GroupPlan.of(group, proxy, inputs, persistent, state));
             try {
                 List<TargetStatus> status = claim(plan);
-                GroupKind kind = served ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
-                return new GroupPart(group, persistent, served, kind, status);
-            } catch (RefusedException noRoom) {
-                String place = "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
-                throw RefusedException.noRoom(place + ": " + noRoom.getMessage(), noRoom.retryAfterMs());
+                GroupKind kind = isUsed ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
+                return new GroupPart(group, persistent, isUsed, kind, status);
+            } catch (RefusedException full) {
+                String context = "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
+                throw RefusedException.noRoom(context + ": " + full.getMessage(), full.retryAfterMs());
             }
         }
 
-        private Slice table(GroupPlan.TableDemand demand) {
-            return tables.of(SteeredTables.applied(demand, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
+        private Slice table(GroupPlan.TableSpec spec) {
+            return tables.of(SteeredTables.apply(spec, state.steering().getOrDefault(proxy.name(), Steering.NONE)));
         }
 
         /**

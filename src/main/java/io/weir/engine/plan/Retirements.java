@@ -51,17 +51,17 @@ public record Retirements(
 
     /**
      * @param proxies maps each proxy's name to its id
-     * @param wanted the interfaces that Weir must be attached to now
+     * @param desired the interfaces that Weir must be attached to now
      */
     Retirements next(
-            State state, Map<String, Integer> proxies, Map<String, Hook> wanted, Installed installed, long now) {
+            State state, Map<String, Integer> proxies, Map<String, Hook> desired, Installed installed, long now) {
         Set<Integer> existing = new HashSet<>(proxies.values());
         Map<Integer, Set<Integer>> nextListeners = listening(state, proxies);
         Map<Integer, Long> nextSince = new HashMap<>();
         installed.image().hooks().forEach((name, hook) -> {
             int index = hook.interfaceIndex();
-            boolean isUnwanted = !wanted.containsKey(name);
-            boolean mayHaveListened = listeners.containsKey(index) || (isUnwanted && inherited.contains(index));
+            boolean isUnneeded = !desired.containsKey(name);
+            boolean mayHaveListened = listeners.containsKey(index) || (isUnneeded && inherited.contains(index));
             if (!mayHaveListened || !Hooks.exists(state, name, hook)) {
                 return;
             }
@@ -71,12 +71,12 @@ public record Retirements(
                     former.add(proxy);
                 }
             }
-            if (!isUnwanted || state.isDetachedByOperator(name)) {
+            if (!isUnneeded || state.isDetachedByOperator(name)) {
                 return;
             }
-            long retired = since.getOrDefault(index, now);
+            long retiredAt = since.getOrDefault(index, now);
             if (since.containsKey(index) && !installed.checksRetiring()) {
-                nextSince.put(index, retired);
+                nextSince.put(index, retiredAt);
                 return;
             }
             Map<Integer, Duration> oldest = installed.oldestFlows().get();
@@ -85,9 +85,9 @@ public record Retirements(
                         .filter(existing::contains)
                         .forEach(former::add);
             }
-            if (withFlowsOlderThan(now - retired, oldest)
+            if (withFlowsOlderThan(now - retiredAt, oldest)
                     .anyMatch(proxy -> former.contains(proxy) || !existing.contains(proxy))) {
-                nextSince.put(index, retired);
+                nextSince.put(index, retiredAt);
             }
         });
         return new Retirements(nextListeners, nextSince, inherited, startedAt);

@@ -25,7 +25,7 @@ public final class ReuseDelay {
         return Math.max(TARGET_MS, 2 * settings.timeouts().syn().toMillis());
     }
 
-    static boolean isOver(long since, long delayMs, long now) {
+    static boolean hasElapsed(long since, long delayMs, long now) {
         return since != Ids.IN_USE && now - since >= delayMs;
     }
 
@@ -38,7 +38,7 @@ public final class ReuseDelay {
         freed.forEach((key, since) -> {
             if (inMaps.contains(key)) {
                 waiting.put(key, now);
-            } else if (isOver(since, IN_FLIGHT_MS, now)) {
+            } else if (hasElapsed(since, IN_FLIGHT_MS, now)) {
                 release.accept(key);
             } else {
                 waiting.put(key, since);
@@ -51,16 +51,16 @@ public final class ReuseDelay {
      * Returns the indices of the targets that the engine should now check for remaining flows. A target is included
      * once {@link #targetMs} ms have passed since the target or its listener was removed.
      */
-    public static Set<Integer> waiting(Ids ids, Settings settings, long now) {
+    public static Set<Integer> targetsToCheck(Ids ids, Settings settings, long now) {
         long delayMs = targetMs(settings);
         Set<Integer> indices = new HashSet<>();
         for (Ids.TargetId target : ids.targets().ids().values()) {
-            if (isOver(target.idleSince(), delayMs, now)) {
+            if (hasElapsed(target.idleSince(), delayMs, now)) {
                 indices.add(target.index());
             }
         }
         for (Ids.ListenerPort port : ids.listenerPorts().values()) {
-            if (isOver(port.idleSince(), delayMs, now)) {
+            if (hasElapsed(port.idleSince(), delayMs, now)) {
                 indices.addAll(port.targets());
             }
         }

@@ -3,7 +3,7 @@ package io.weir.engine.plan;
 
 import io.weir.engine.facts.State;
 import io.weir.engine.facts.Steering;
-import io.weir.engine.plan.GroupPlan.TableDemand;
+import io.weir.engine.plan.GroupPlan.TableSpec;
 import io.weir.engine.plan.Ids.Member;
 import io.weir.model.Endpoint;
 import io.weir.model.Group;
@@ -35,34 +35,34 @@ public final class SteeredTables {
     public static List<Map<Endpoint, Integer>> weights(Group group, Proxy proxy, State state) {
         GroupPlan plan = GroupPlan.of(group, proxy, WeightInputs.of(proxy, state.settings()), false, state);
         return Stream.of(plan.v4(), plan.v6())
-                .filter(demand -> !demand.isEmpty())
+                .filter(spec -> !spec.isEmpty())
                 .map(SteeredTables::weights)
                 .distinct()
                 .toList();
     }
 
-    private static Map<Endpoint, Integer> weights(TableDemand demand) {
-        return demand.members().stream()
+    private static Map<Endpoint, Integer> weights(TableSpec spec) {
+        return spec.members().stream()
                 .filter(member -> member.weight() > 0)
                 .collect(Collectors.toUnmodifiableMap(Member::endpoint, Member::weight));
     }
 
-    static TableDemand applied(TableDemand demand, Steering steering) {
-        boolean isExempt = steering.byWeights().isEmpty() || demand.order() == TableOrder.BY_HOST;
-        Map<Endpoint, Integer> steered = isExempt ? null : steering.byWeights().get(weights(demand));
+    static TableSpec apply(TableSpec spec, Steering steering) {
+        boolean isExempt = steering.byWeights().isEmpty() || spec.order() == TableOrder.BY_HOST;
+        Map<Endpoint, Integer> steered = isExempt ? null : steering.byWeights().get(weights(spec));
         if (steered == null) {
-            return demand;
+            return spec;
         }
-        int[] weights = demand.members().stream()
+        int[] weights = spec.members().stream()
                 .filter(member -> member.weight() > 0)
                 .mapToInt(member -> steered.getOrDefault(member.endpoint(), 0))
                 .toArray();
-        int size = Collections.max(demand.sizes());
+        int size = Collections.max(spec.sizes());
         PrimitiveIterator.OfInt slots =
                 IntStream.of(Imbalance.slots(weights, size)).iterator();
-        List<Member> members = demand.members().stream()
+        List<Member> members = spec.members().stream()
                 .map(member -> member.weight() > 0 ? new Member(member.endpoint(), slots.nextInt()) : member)
                 .toList();
-        return new TableDemand(members, List.of(size), demand.order());
+        return new TableSpec(members, List.of(size), spec.order());
     }
 }

@@ -4,7 +4,7 @@ import io.weir.engine.RefusedException;
 import io.weir.engine.image.Image.Slice;
 import io.weir.engine.image.Image.Slots;
 import io.weir.engine.image.SharedMap;
-import io.weir.engine.plan.GroupPlan.TableDemand;
+import io.weir.engine.plan.GroupPlan.TableSpec;
 import io.weir.engine.plan.Ids.GroupKind;
 import io.weir.engine.plan.Ids.Member;
 import io.weir.engine.plan.Ids.TableKey;
@@ -60,39 +60,39 @@ final class TableNumbers {
         installed.forEach(search::take);
     }
 
-    Slice of(TableDemand demand) {
-        if (demand.isEmpty()) {
+    Slice of(TableSpec spec) {
+        if (spec.isEmpty()) {
             return Slice.EMPTY;
         }
-        for (int size : demand.sizes()) {
-            if (tables.get(new TableKey(demand.members(), size, demand.order())) instanceof Slice known) {
-                return known;
+        for (int size : spec.sizes()) {
+            if (tables.get(new TableKey(spec.members(), size, spec.order())) instanceof Slice existing) {
+                return existing;
             }
         }
-        Slice slice = findOrAllocate(demand);
-        TableKey key = new TableKey(demand.members(), slice.size(), demand.order());
+        Slice slice = findOrAllocate(spec);
+        TableKey key = new TableKey(spec.members(), slice.size(), spec.order());
         tables.put(key, slice);
         uses.put(slice, Objects.requireNonNull(uses.get(slice)).with(key));
         return slice;
     }
 
-    private Slice findOrAllocate(TableDemand demand) {
-        for (int size : demand.sizes()) {
-            if (recoveredSizes.contains(size) && bySlots.get(filled(demand, size)) instanceof Slice recovered) {
+    private Slice findOrAllocate(TableSpec spec) {
+        for (int size : spec.sizes()) {
+            if (recoveredSizes.contains(size) && bySlots.get(buildSlots(spec, size)) instanceof Slice recovered) {
                 return recovered;
             }
         }
-        for (int size : demand.sizes()) {
+        for (int size : spec.sizes()) {
             OptionalInt offset = search.allows(size) ? search.find(size) : OptionalInt.empty();
             if (offset.isPresent()) {
-                Slots slots = filled(demand, size);
+                Slots slots = buildSlots(spec, size);
                 Slice identical = bySlots.get(slots);
                 return identical == null ? allocate(new Slice(offset.getAsInt(), size), slots) : identical;
             }
         }
         // There is no space for a new table. Try to share an identical existing table, of any allowed size.
-        for (int size : demand.sizes()) {
-            if (bySlots.get(filled(demand, size)) instanceof Slice identical) {
+        for (int size : spec.sizes()) {
+            if (bySlots.get(buildSlots(spec, size)) instanceof Slice identical) {
                 return identical;
             }
         }
@@ -110,25 +110,25 @@ final class TableNumbers {
         return slice;
     }
 
-    private Slots filled(TableDemand demand, int size) {
-        List<Member> members = demand.members();
+    private Slots buildSlots(TableSpec spec, int size) {
+        List<Member> members = spec.members();
         List<Endpoint> endpoints = new ArrayList<>(members.size());
         int[] weights = Member.weights(members);
         int[] targets = new int[weights.length];
-        List<Integer> staying = new ArrayList<>();
+        List<Integer> draining = new ArrayList<>();
         for (int i = 0; i < targets.length; i++) {
             endpoints.add(members.get(i).endpoint());
             targets[i] = indices.id(endpoints.get(i)).index();
             if (weights[i] == 0) {
-                staying.add(targets[i]);
+                draining.add(targets[i]);
             }
         }
-        int[] positions = switch (demand.order()) {
+        int[] positions = switch (spec.order()) {
             case BY_ENDPOINT -> Maglev.slots(Maglev.names(endpoints), weights, size);
             case BY_HOST -> Maglev.slots(Maglev.hosts(endpoints), weights, size);
             case ROUND_ROBIN -> RoundRobinTable.slots(weights, size);
         };
-        return new Slots(toTargetIndices(positions, targets), staying);
+        return new Slots(toTargetIndices(positions, targets), draining);
     }
 
     private static int[] toTargetIndices(int[] positions, int[] targets) {
@@ -138,17 +138,17 @@ final class TableNumbers {
         return positions;
     }
 
-    void use(GroupKind kind, int change) {
+    void addUses(GroupKind kind, int delta) {
         for (Slice slice : List.of(kind.v4(), kind.v6())) {
             if (uses.get(slice) instanceof TableUse use) {
-                uses.put(slice, use.plus(change));
+                uses.put(slice, use.plus(delta));
                 touched.add(slice);
             }
         }
     }
 
     /** Frees the unused tables. Their space can be reused after {@link ReuseDelay#IN_FLIGHT_MS}. */
-    Ids.Tables settled() {
+    Ids.Tables build() {
         for (Slice slice : touched) {
             TableUse use = uses.get(slice);
             if (use != null && use.uses() == 0) {
@@ -158,6 +158,6 @@ final class TableNumbers {
                 freed.put(slice, now);
             }
         }
-        return new Ids.Tables(tables.done(), bySlots.done(), uses.done(), freed, space);
+        return new Ids.Tables(tables.build(), bySlots.build(), uses.build(), freed, space);
     }
 }

@@ -49,7 +49,7 @@ final class TargetNumbers {
         if (before == null || before.portBits() != bits || before.idleSince() != Ids.IN_USE) {
             targets.put(endpoint, new TargetId(index, bits, Ids.IN_USE));
         }
-        count(endpoint.port(), before == null ? 0 : before.portBits(), bits);
+        updatePortUse(endpoint.port(), before == null ? 0 : before.portBits(), bits);
         return index;
     }
 
@@ -84,7 +84,7 @@ final class TargetNumbers {
         return index;
     }
 
-    private void count(int port, int before, int after) {
+    private void updatePortUse(int port, int before, int after) {
         if (before != after) {
             PortUse use = ports.get(port);
             ports.put(port, (use == null ? PortUse.NONE : use).plus(before, -1).plus(after, 1));
@@ -104,23 +104,23 @@ final class TargetNumbers {
         return id;
     }
 
-    Set<Integer> settle(Set<Integer> idle, long delayMs, long now) {
-        Set<Integer> gone = new HashSet<>();
+    Set<Integer> freeIdle(Set<Integer> idle, long delayMs, long now) {
+        Set<Integer> freed = new HashSet<>();
         for (int index : idle) {
             Endpoint endpoint = endpoints.get(index);
-            if (endpoint != null && ReuseDelay.isOver(id(endpoint).idleSince(), delayMs, now)) {
-                count(endpoint.port(), id(endpoint).portBits(), 0);
+            if (endpoint != null && ReuseDelay.hasElapsed(id(endpoint).idleSince(), delayMs, now)) {
+                updatePortUse(endpoint.port(), id(endpoint).portBits(), 0);
                 targets.remove(endpoint);
                 endpoints.remove(index);
                 pool.taken.clear(index);
                 changed.add(index);
-                gone.add(index);
+                freed.add(index);
             }
         }
-        return gone;
+        return freed;
     }
 
-    Ids.Targets done() {
-        return new Ids.Targets(targets.done(), endpoints.done(), ports.done(), pool);
+    Ids.Targets build() {
+        return new Ids.Targets(targets.build(), endpoints.build(), ports.build(), pool);
     }
 }

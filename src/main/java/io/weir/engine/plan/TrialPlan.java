@@ -29,40 +29,40 @@ public final class TrialPlan {
     private TrialPlan() {}
 
     /** Returns an error if the configuration does not fit into the BPF maps. Targets given by name are not counted. */
-    public static Optional<String> shortage(Desired desired) {
-        return shortage(desired, Map.of());
+    public static Optional<String> capacityError(Desired desired) {
+        return capacityError(desired, Map.of());
     }
 
     /** Checks that the BPF maps have room if each host name resolves to one address. Skipped if there is no name. */
-    public static Optional<String> shortageWithNames(Desired desired) {
+    public static Optional<String> errorWithNames(Desired desired) {
         Map<String, List<IpAddress>> names = new HashMap<>();
         desired.proxies().stream()
                 .flatMap(Proxy::hosts)
                 .forEach(host -> names.putIfAbsent(host, List.of(placeholder(names.size()))));
-        return names.isEmpty() ? Optional.empty() : shortage(desired, names);
+        return names.isEmpty() ? Optional.empty() : capacityError(desired, names);
     }
 
     private static IpAddress placeholder(int number) {
         return new IpAddress(IpAddress.Family.V4, 0, FIRST_PLACEHOLDER + number);
     }
 
-    private static Optional<String> shortage(Desired desired, Map<String, List<IpAddress>> names) {
-        Observed observed = Observed.NOTHING.withLinks(links(desired)).withNames(names);
-        State state = State.UNKNOWN.with(observed).with(desired);
+    private static Optional<String> capacityError(Desired desired, Map<String, List<IpAddress>> names) {
+        Observed observed = Observed.EMPTY.withLinks(links(desired)).withNames(names);
+        State state = State.INITIAL.with(observed).with(desired);
         Image empty = Image.empty(new Image.Parameters(desired.settings().timeouts(), false, false, 0));
         try {
-            Installed nothing = new Installed(empty, Set.of(), Set.of(), Map::of, false);
-            ImagePlanner.derive(state, ImagePlan.recovered(empty, 0, 0), nothing, 0);
+            Installed installed = new Installed(empty, Set.of(), Set.of(), Map::of, false);
+            ImagePlanner.derive(state, ImagePlan.recovered(empty, 0, 0), installed, 0);
             return Optional.empty();
-        } catch (RefusedException noRoom) {
-            return Optional.of(String.valueOf(noRoom.getMessage()));
+        } catch (RefusedException full) {
+            return Optional.of(String.valueOf(full.getMessage()));
         }
     }
 
     private static Map<String, Event.Link> links(Desired desired) {
         Map<String, Event.Link> links = new HashMap<>(Map.of("*", new Event.Link(1, Set.of(Cidr.of(placeholder(0))))));
         for (Proxy proxy : desired.proxies()) {
-            Stream<String> zones = Observed.NOTHING.endpoints(proxy).flatMap(target -> target.zone().stream());
+            Stream<String> zones = Observed.EMPTY.endpoints(proxy).flatMap(target -> target.zone().stream());
             Stream.concat(proxy.withLoopback(proxy.listen().interfaces()).stream(), zones)
                     .forEach(name -> links.putIfAbsent(name, new Event.Link(links.size() + 1)));
         }

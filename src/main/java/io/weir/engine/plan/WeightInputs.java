@@ -16,7 +16,7 @@ record WeightInputs(
         Backups backups,
         Algorithm algorithm,
         boolean isWeighted,
-        boolean storesClients) {
+        boolean hasStickyTable) {
 
     static WeightInputs of(Proxy proxy, Settings settings) {
         Algorithm algorithm = proxy.algorithm(settings);
@@ -36,7 +36,7 @@ record WeightInputs(
      * new client may open several connections before it has a table entry, and they should all reach one target.
      */
     boolean isByClient(boolean isPersistent) {
-        return isPersistent || storesClients && algorithm.hashes();
+        return isPersistent || hasStickyTable && algorithm.hashes();
     }
 
     TableOrder order(boolean isByClient) {

@@ -12,9 +12,9 @@ import java.util.Optional;
  * @param server the address and port that the client's latest connection went to. Empty if an operator has cleared the
  *     entry. A cleared entry stays in the table so that it can be replicated
  * @param age the time since the client's latest connection, or since the entry was cleared
- * @param left the time until the entry expires
+ * @param ttl the time until the entry expires
  */
-public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration left) {
+public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age, Duration ttl) {
 
     /** @param group the id of a group of proxies that share their session persistence entries */
     public record Key(int group, Cidr client) {}
@@ -27,7 +27,7 @@ public record PersistenceEntry(Key key, Optional<Endpoint> server, Duration age,
         PersistenceEntry newer = other.age.compareTo(age) < 0 ? other : this;
         boolean extend =
                 newer.server.isEmpty() || server.map(Endpoint::address).equals(other.server.map(Endpoint::address));
-        Duration longest = left.compareTo(other.left) < 0 ? other.left : left;
+        Duration longest = ttl.compareTo(other.ttl) < 0 ? other.ttl : ttl;
         return extend ? new PersistenceEntry(key, newer.server, newer.age, longest) : newer;
     }
 }

@@ -20,7 +20,7 @@ import java.util.function.Predicate;
  */
 public final class PersistenceExchange {
     /** The maximum number of frames per peer and round. The limit leaves room for flow replication on the same link. */
-    private static final int FRAMES_IN_ROUND = 16;
+    private static final int FRAMES_PER_ROUND = 16;
 
     /** Consecutive updates overlap by this much, so that coarse timestamps cannot cause a missed change. */
     private static final long OVERLAP_MS = 20;
@@ -30,7 +30,7 @@ public final class PersistenceExchange {
 
     private static final class Peer {
         private final Predicate<byte[]> link;
-        private final Deque<byte[]> waiting = new ArrayDeque<>();
+        private final Deque<byte[]> queue = new ArrayDeque<>();
 
         /** When the last update for this peer was prepared; empty before the first update. */
         private OptionalLong sentAt = OptionalLong.empty();
@@ -59,29 +59,29 @@ public final class PersistenceExchange {
     }
 
     /** Removes expired entries and sends changed entries to the peers. Only one thread may call this. */
-    public void round(LongSupplier clockMillis) {
-        long began = clockMillis.getAsLong();
+    public void runRound(LongSupplier clockMillis) {
+        long startMs = clockMillis.getAsLong();
         Map<Peer, List<PersistenceEntry>> changes = new HashMap<>();
         peers.values().stream()
-                .filter(peer -> peer.waiting.isEmpty())
+                .filter(peer -> peer.queue.isEmpty())
                 .forEach(peer -> changes.put(peer, new ArrayList<>()));
-        table.sweep((entry, unchanged) -> changes.forEach((peer, entries) -> {
+        table.sweep((entry, sinceChange) -> changes.forEach((peer, entries) -> {
             if (peer.sentAt.isEmpty()
-                    || unchanged.toMillis() <= clockMillis.getAsLong() - peer.sentAt.getAsLong() + OVERLAP_MS) {
+                    || sinceChange.toMillis() <= clockMillis.getAsLong() - peer.sentAt.getAsLong() + OVERLAP_MS) {
                 entries.add(entry);
             }
         }));
         changes.forEach((peer, entries) -> {
-            peer.waiting.addAll(PersistenceFrames.write(entries));
-            peer.sentAt = OptionalLong.of(began);
+            peer.queue.addAll(PersistenceFrames.write(entries));
+            peer.sentAt = OptionalLong.of(startMs);
         });
         flush();
     }
 
     public void flush() {
         for (Peer peer : peers.values()) {
-            Deque<byte[]> frames = peer.waiting;
-            for (int i = 0; i < FRAMES_IN_ROUND && !frames.isEmpty() && peer.link.test(frames.element()); i++) {
+            Deque<byte[]> frames = peer.queue;
+            for (int i = 0; i < FRAMES_PER_ROUND && !frames.isEmpty() && peer.link.test(frames.element()); i++) {
                 frames.remove();
             }
         }

@@ -27,7 +27,7 @@ import java.util.stream.Gatherers;
  */
 public final class PersistenceFrames {
     private static final byte VERSION = (byte) 0x81;
-    private static final int ENTRIES = 1024;
+    private static final int MAX_ENTRIES = 1024;
     private static final int MAX_ENTRY_BYTES = 49;
 
     private PersistenceFrames() {}
@@ -39,7 +39,7 @@ public final class PersistenceFrames {
 
     static List<byte[]> write(List<PersistenceEntry> entries) {
         return entries.stream()
-                .gather(Gatherers.windowFixed(ENTRIES))
+                .gather(Gatherers.windowFixed(MAX_ENTRIES))
                 .map(PersistenceFrames::frame)
                 .toList();
     }
@@ -49,12 +49,12 @@ public final class PersistenceFrames {
                 ByteBuffer.allocate(1 + entries.size() * MAX_ENTRY_BYTES).put(VERSION);
         for (PersistenceEntry entry : entries) {
             byte[] client = entry.key().client().address().bytes();
-            byte[] server = entry.server().map(known -> known.address().bytes()).orElse(new byte[0]);
+            byte[] server = entry.server().map(target -> target.address().bytes()).orElse(new byte[0]);
             out.putInt(entry.key().group()).put((byte) client.length).put(client);
             out.put((byte) entry.key().client().prefixLength());
             out.put((byte) server.length).put(server);
-            entry.server().ifPresent(known -> out.putShort((short) known.port()));
-            out.putInt((int) entry.age().toMillis()).putInt((int) entry.left().toMillis());
+            entry.server().ifPresent(target -> out.putShort((short) target.port()));
+            out.putInt((int) entry.age().toMillis()).putInt((int) entry.ttl().toMillis());
         }
         return Arrays.copyOf(out.array(), out.position());
     }

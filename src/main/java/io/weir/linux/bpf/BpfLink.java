@@ -28,11 +28,11 @@ public final class BpfLink extends BpfHandle {
     private static final int LOOPBACK_INDEX = 1;
 
     /** Attaches a program before all existing programs. */
-    private static final int FIRST = 8;
+    private static final int BPF_F_BEFORE = 8;
 
     // The layout of struct bpf_link_create_opts.
-    private static final int OPTIONS_BYTES = 64;
-    private static final int FLAGS = 8;
+    private static final int LINK_OPTS_BYTES = 64;
+    private static final int FLAGS_OFFSET = 8;
 
     private static final NativeFunction CREATE =
             NativeFunction.libbpfInt("bpf_link_create", JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
@@ -61,7 +61,7 @@ public final class BpfLink extends BpfHandle {
      * runs. Kernels without TCX fail with EINVAL; use {@link TcFilter} there.
      */
     public static BpfLink tcx(BpfProgram program, int interfaceIndex, TcDirection direction) {
-        return create("TC " + direction.text(), program, interfaceIndex, tcxType(direction), FIRST);
+        return create("TC " + direction.text(), program, interfaceIndex, tcxType(direction), BPF_F_BEFORE);
     }
 
     /** Whether the kernel has TCX. Returns false if this thread lacks CAP_NET_ADMIN, which the query needs. */
@@ -109,8 +109,8 @@ public final class BpfLink extends BpfHandle {
 
     private static BpfLink create(String hook, BpfProgram program, int interfaceIndex, int type, int flags) {
         String operation = "attaching " + hook + " to interface " + interfaceIndex;
-        MemorySegment options = Libbpf.options(OPTIONS_BYTES);
-        options.set(JAVA_INT, FLAGS, flags);
+        MemorySegment options = Libbpf.options(LINK_OPTS_BYTES);
+        options.set(JAVA_INT, FLAGS_OFFSET, flags);
         return new BpfLink(CREATE.check(operation, program.descriptor(), interfaceIndex, type, options));
     }
 
@@ -139,7 +139,7 @@ public final class BpfLink extends BpfHandle {
     private static String programName(int program) {
         try (BpfProgram opened = BpfProgram.ofId(program)) {
             return opened.info().name();
-        } catch (KernelException gone) {
+        } catch (KernelException unloaded) {
             return "gone"; // the program has just been unloaded
         }
     }

@@ -34,10 +34,10 @@ public final class BpfMap extends BpfHandle {
 
     public static final long NO_EXIST = 1;
 
-    private static final MethodHandle LOOKUP = NativeFunction.hot("bpf_map_lookup_elem");
-    private static final MethodHandle UPDATE = NativeFunction.hot("bpf_map_update_elem");
-    private static final MethodHandle DELETE = NativeFunction.hot("bpf_map_delete_elem");
-    private static final MethodHandle NEXT = NativeFunction.hot("bpf_map_get_next_key");
+    private static final MethodHandle LOOKUP = NativeFunction.fastHandle("bpf_map_lookup_elem");
+    private static final MethodHandle UPDATE = NativeFunction.fastHandle("bpf_map_update_elem");
+    private static final MethodHandle DELETE = NativeFunction.fastHandle("bpf_map_delete_elem");
+    private static final MethodHandle NEXT = NativeFunction.fastHandle("bpf_map_get_next_key");
     private static final NativeFunction UPDATE_BATCH =
             NativeFunction.libbpfInt("bpf_map_update_batch", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, ADDRESS);
     private static final NativeFunction CREATE =
@@ -59,7 +59,7 @@ public final class BpfMap extends BpfHandle {
         super(descriptor);
         this.info = KernelInfo.map(descriptor);
         // A per-CPU map has one value for each possible CPU, each padded to a multiple of 8 bytes.
-        this.valueSize = info.perCpu() ? cpuStride() * Cpus.possible() : info.valueSize();
+        this.valueSize = info.isPerCpu() ? cpuStride() * Cpus.possible() : info.valueSize();
     }
 
     public static BpfMap open(Path pin) {
@@ -101,15 +101,15 @@ public final class BpfMap extends BpfHandle {
 
     /** Copies the value for a key into {@code value}. Returns false and copies nothing if the key does not exist. */
     public boolean lookup(MemorySegment key, MemorySegment value) {
-        requireValue(value);
+        checkValueSize(value);
         try {
-            return found("reading", (int) LOOKUP.invokeExact(descriptor(), key, value, 0L));
+            return wasFound("reading", (int) LOOKUP.invokeExact(descriptor(), key, value, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }
     }
 
-    public MemorySegment element(Arena arena) {
+    public MemorySegment firstValue(Arena arena) {
         MemorySegment value = arena.allocate(valueSize, 8);
         lookup(arena.allocateFrom(JAVA_INT, 0), value);
         return value;
@@ -117,7 +117,7 @@ public final class BpfMap extends BpfHandle {
 
     /** @param flags {@link #ANY} to create or replace the entry, or {@link #NO_EXIST} to only create it */
     public void update(MemorySegment key, MemorySegment value, long flags) {
-        requireValue(value);
+        checkValueSize(value);
         int result;
         try {
             result = (int) UPDATE.invokeExact(descriptor(), key, value, flags);
@@ -125,7 +125,7 @@ public final class BpfMap extends BpfHandle {
             throw rethrow(t);
         }
         if (result < 0) {
-            throw failed("writing", result);
+            throw error("writing", result);
         }
     }
 
@@ -183,10 +183,10 @@ public final class BpfMap extends BpfHandle {
      * Replaces the keys of a map that serves as a set. New keys are added before old keys are deleted, so that
      * concurrent lookups never see a gap.
      */
-    public <K> void replaceKeys(Collection<K> wanted, Function<K, MemorySegment> encode) {
+    public <K> void replaceKeys(Collection<K> items, Function<K, MemorySegment> encode) {
         Set<ByteBuffer> stale = new HashSet<>();
         forEach((key, _) -> stale.add(ByteBuffer.wrap(key.toArray(JAVA_BYTE))));
-        for (K item : wanted) {
+        for (K item : items) {
             MemorySegment key = encode.apply(item);
             put(key, word(1));
             stale.remove(ByteBuffer.wrap(key.toArray(JAVA_BYTE)));
@@ -207,7 +207,7 @@ public final class BpfMap extends BpfHandle {
 
     public boolean delete(MemorySegment key) {
         try {
-            return found("deleting from", (int) DELETE.invokeExact(descriptor(), key, MemorySegment.NULL, 0L));
+            return wasFound("deleting from", (int) DELETE.invokeExact(descriptor(), key, MemorySegment.NULL, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }
@@ -216,7 +216,7 @@ public final class BpfMap extends BpfHandle {
     /** Copies the key after {@code key} into {@code next}; returns false at the end. A NULL key gets the first key. */
     public boolean nextKey(MemorySegment key, MemorySegment next) {
         try {
-            return found("walking", (int) NEXT.invokeExact(descriptor(), key, next, 0L));
+            return wasFound("walking", (int) NEXT.invokeExact(descriptor(), key, next, 0L));
         } catch (Throwable t) {
             throw rethrow(t);
         }
@@ -232,9 +232,9 @@ public final class BpfMap extends BpfHandle {
                 consumer.accept(key, value);
                 return true;
             });
-        } catch (KernelException failed) {
-            if (failed.errno() != Errno.EOPNOTSUPP) {
-                throw failed;
+        } catch (KernelException failure) {
+            if (failure.errno() != Errno.EOPNOTSUPP) {
+                throw failure;
             }
             walkOneByOne(consumer);
         }
@@ -245,12 +245,12 @@ public final class BpfMap extends BpfHandle {
             MemorySegment key = arena.allocate(keySize(), 8);
             MemorySegment next = arena.allocate(keySize(), 8);
             MemorySegment value = arena.allocate(valueSize, 8);
-            boolean more = nextKey(MemorySegment.NULL, next);
-            while (more) {
+            boolean hasMore = nextKey(MemorySegment.NULL, next);
+            while (hasMore) {
                 key.copyFrom(next);
                 // Read the next key before the visitor runs, because the visitor may delete the current key. Given a
                 // deleted key, nextKey() would go back to the first key of the map.
-                more = nextKey(key, next);
+                hasMore = nextKey(key, next);
                 if (lookup(key, value)) {
                     visitor.accept(key, value);
                 }
@@ -272,7 +272,7 @@ public final class BpfMap extends BpfHandle {
                 update(MapSlices.slice(keys, i, keySize()), MapSlices.slice(values, i, valueSize));
             }
         } else if (result < 0) {
-            throw failed("writing " + count + " entries of", result);
+            throw error("writing " + count + " entries of", result);
         }
     }
 
@@ -291,18 +291,18 @@ public final class BpfMap extends BpfHandle {
         return "map " + name() + " (" + info.id() + ")";
     }
 
-    KernelException failed(String operation, int errno) {
+    KernelException error(String operation, int errno) {
         return new KernelException(operation + " map " + name(), errno);
     }
 
-    private boolean found(String operation, int result) {
+    private boolean wasFound(String operation, int result) {
         if (result < 0 && result != -Errno.ENOENT) {
-            throw failed(operation, result);
+            throw error(operation, result);
         }
         return result == 0;
     }
 
-    private void requireValue(MemorySegment value) {
+    private void checkValueSize(MemorySegment value) {
         if (value.byteSize() < valueSize) {
             throw new IllegalArgumentException(
                     "a value of " + this + " has " + valueSize + " bytes, not " + value.byteSize());
@@ -310,7 +310,7 @@ public final class BpfMap extends BpfHandle {
     }
 
     private static RuntimeException rethrow(Throwable t) {
-        return t instanceof RuntimeException known ? known : NativeFunction.failed("a map operation", t);
+        return t instanceof RuntimeException runtime ? runtime : NativeFunction.failed("a map operation", t);
     }
 
     private static int roundUp(int bytes) {

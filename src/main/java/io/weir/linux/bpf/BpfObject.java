@@ -74,9 +74,9 @@ public final class BpfObject implements AutoCloseable {
         Arena arena = Arena.ofConfined();
         try {
             return new BpfObject(arena, name, elf, kernelTypes);
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException failure) {
             arena.close();
-            throw failed;
+            throw failure;
         }
     }
 
@@ -85,14 +85,14 @@ public final class BpfObject implements AutoCloseable {
      * xdp.frags}, libbpf always sets the multi-buffer flag, which kernels before 5.18 refuse.
      */
     public static byte[] withoutFragments(byte[] elf) {
-        byte[] plain = elf.clone();
+        byte[] patched = elf.clone();
         byte[] name = "xdp.frags\0".getBytes(StandardCharsets.US_ASCII);
-        for (int i = 0; i + name.length <= plain.length; i++) {
-            if (Arrays.equals(plain, i, i + name.length, name, 0, name.length)) {
-                plain[i + "xdp".length()] = 0;
+        for (int i = 0; i + name.length <= patched.length; i++) {
+            if (Arrays.equals(patched, i, i + name.length, name, 0, name.length)) {
+                patched[i + "xdp".length()] = 0;
             }
         }
-        return plain;
+        return patched;
     }
 
     public ObjectMap map(String mapName) {
@@ -163,8 +163,8 @@ public final class BpfObject implements AutoCloseable {
                 NativeFunction.libbpfInt("bpf_program__set_autoload", ADDRESS, JAVA_BOOLEAN);
         private static final NativeFunction DESCRIPTOR = NativeFunction.libbpfInt("bpf_program__fd", ADDRESS);
 
-        public void autoload(boolean wanted) {
-            SET_AUTOLOAD.check("setting autoload of program " + name, program, wanted);
+        public void autoload(boolean enabled) {
+            SET_AUTOLOAD.check("setting autoload of program " + name, program, enabled);
         }
 
         /** Returns the loaded program with a new descriptor, which the caller must close. */

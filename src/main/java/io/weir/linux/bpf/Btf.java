@@ -27,13 +27,13 @@ public final class Btf {
     private final List<BtfType> types;
 
     /** Maps a name to its struct or enum. In C, a struct and an enum cannot have the same name. */
-    private final Map<String, BtfType> named = new HashMap<>();
+    private final Map<String, BtfType> byName = new HashMap<>();
 
     private Btf(List<BtfType> types) {
         this.types = types;
         for (BtfType type : types) {
             if (type.kind() == BtfType.STRUCT || type.isEnum()) {
-                named.putIfAbsent(type.name(), type);
+                byName.putIfAbsent(type.name(), type);
             }
         }
     }
@@ -80,7 +80,7 @@ public final class Btf {
     }
 
     public Optional<Struct> struct(String name) {
-        return Optional.ofNullable(named.get(name))
+        return Optional.ofNullable(byName.get(name))
                 .filter(type -> type.kind() == BtfType.STRUCT)
                 .map(this::describe);
     }
@@ -92,7 +92,7 @@ public final class Btf {
     }
 
     public Optional<Map<String, Long>> enumeration(String name) {
-        return Optional.ofNullable(named.get(name)).filter(BtfType::isEnum).map(type -> {
+        return Optional.ofNullable(byName.get(name)).filter(BtfType::isEnum).map(type -> {
             Map<String, Long> values = new LinkedHashMap<>();
             type.members().forEach(member -> values.put(member.name(), member.value()));
             return values;
@@ -113,18 +113,18 @@ public final class Btf {
         return new MapDeclaration(
                 variable.name(),
                 number(definition, "type"),
-                pointedTo(definition, "key").flatMap(this::structName),
-                pointedTo(definition, "key").map(this::size).orElse(0),
-                pointedTo(definition, "value").flatMap(this::structName),
-                pointedTo(definition, "value").map(this::size).orElse(0));
+                pointee(definition, "key").flatMap(this::structName),
+                pointee(definition, "key").map(this::size).orElse(0),
+                pointee(definition, "value").flatMap(this::structName),
+                pointee(definition, "value").map(this::size).orElse(0));
     }
 
     /** Reads N from a {@code __uint(name, N)} member, which BTF encodes as a pointer to an array of size N. */
     private int number(BtfType definition, String member) {
-        return pointedTo(definition, member).map(BtfType::count).orElse(0);
+        return pointee(definition, member).map(BtfType::count).orElse(0);
     }
 
-    private Optional<BtfType> pointedTo(BtfType definition, String memberName) {
+    private Optional<BtfType> pointee(BtfType definition, String memberName) {
         return definition.members().stream()
                 .filter(member -> member.name().equals(memberName))
                 .findFirst()

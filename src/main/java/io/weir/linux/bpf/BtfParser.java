@@ -14,7 +14,7 @@ final class BtfParser {
     private static final int MAGIC = 0xeb9f;
 
     private final ByteBuffer bytes;
-    private int strings;
+    private int stringsOffset;
 
     private BtfParser(ByteBuffer bytes) {
         this.bytes = bytes.order(ByteOrder.LITTLE_ENDIAN);
@@ -61,7 +61,7 @@ final class BtfParser {
         int header = bytes.getInt(4);
         int from = header + bytes.getInt(8);
         int to = from + bytes.getInt(12);
-        strings = header + bytes.getInt(16);
+        stringsOffset = header + bytes.getInt(16);
         List<BtfType> types = new ArrayList<>();
         types.add(new BtfType(BtfType.VOID, "void", 0, 0, List.of()));
         bytes.position(from);
@@ -112,16 +112,16 @@ final class BtfParser {
     }
 
     private String name(int offset) {
-        return text(bytes, strings + offset);
+        return text(bytes, stringsOffset + offset);
     }
 
-    private static String text(ByteBuffer from, int offset) {
+    private static String text(ByteBuffer buffer, int offset) {
         int end = offset;
-        while (from.get(end) != 0) {
+        while (buffer.get(end) != 0) {
             end++;
         }
         byte[] text = new byte[end - offset];
-        from.get(offset, text);
+        buffer.get(offset, text);
         return new String(text, StandardCharsets.US_ASCII);
     }
 }

@@ -16,7 +16,7 @@ import java.util.Optional;
  */
 public final class KernelProbes {
 
-    private static final int TC_PROGRAM = 3;
+    private static final int PROG_TYPE_SCHED_CLS = 3;
 
     /** The kernel's BPF_CMPXCHG operation, which goes into the immediate field of an atomic instruction. */
     static final int COMPARE_AND_EXCHANGE = 0xf1;
@@ -26,7 +26,7 @@ public final class KernelProbes {
     private static final int FRAME_POINTER = 10;
 
     /** The offset of jited_prog_len in struct bpf_prog_info. */
-    private static final int JITED_BYTES = 16;
+    private static final int JITED_LEN_OFFSET = 16;
 
     private static final NativeFunction LOAD =
             NativeFunction.libbpfInt("bpf_prog_load", JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_LONG, ADDRESS);
@@ -67,7 +67,7 @@ public final class KernelProbes {
 
     /** @param helper the helper's number in enum bpf_func_id */
     public boolean hasHelper(int helper) {
-        return HELPER.call(TC_PROGRAM, helper, MemorySegment.NULL) != 0;
+        return HELPER.call(PROG_TYPE_SCHED_CLS, helper, MemorySegment.NULL) != 0;
     }
 
     private static boolean isCompiled(long... instructions) {
@@ -77,14 +77,14 @@ public final class KernelProbes {
         }
         try (BpfProgram _ = new BpfProgram(descriptor)) {
             MemorySegment info = NativeFunction.struct(KernelInfo.PROGRAM_BYTES);
-            return KernelInfo.get("reading a program's size", descriptor, info).get(JAVA_INT, JITED_BYTES) > 0;
+            return KernelInfo.get("reading a program's size", descriptor, info).get(JAVA_INT, JITED_LEN_OFFSET) > 0;
         }
     }
 
     /** Returns the loaded program's descriptor, or -errno. */
     private static int load(long... instructions) {
         MemorySegment code = MemorySegment.ofArray(instructions);
-        return LOAD.call(TC_PROGRAM, MemorySegment.NULL, "GPL", code, (long) instructions.length, MemorySegment.NULL);
+        return LOAD.call(PROG_TYPE_SCHED_CLS, MemorySegment.NULL, "GPL", code, (long) instructions.length, MemorySegment.NULL);
     }
 
     /** Encodes a struct bpf_insn for a little-endian host. The source register is r0. */

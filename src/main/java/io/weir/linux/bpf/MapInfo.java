@@ -33,11 +33,11 @@ public record MapInfo(
     public static final int NO_PREALLOC = 1;
     public static final int MMAPABLE = 1 << 10;
 
-    public boolean perCpu() {
+    public boolean isPerCpu() {
         return type == PERCPU_HASH || type == PERCPU_ARRAY || type == LRU_PERCPU_HASH;
     }
 
-    public boolean array() {
+    public boolean isArray() {
         return type == ARRAY || type == PERCPU_ARRAY;
     }
 }

@@ -23,7 +23,7 @@ public final class MapSlices implements AutoCloseable {
     private final BpfMap map;
     private final int maxEntries;
     private final MemorySegment cursor;
-    private MemorySegment from = MemorySegment.NULL;
+    private MemorySegment inCursor = MemorySegment.NULL;
     private final MemorySegment count = arena.allocate(JAVA_INT);
     private int capacity;
     private MemorySegment keys;
@@ -56,7 +56,7 @@ public final class MapSlices implements AutoCloseable {
      *     batches
      */
     public void next(BiPredicate<MemorySegment, MemorySegment> visitor) {
-        if (from.equals(cursor) && capacity < maxEntries) {
+        if (inCursor.equals(cursor) && capacity < maxEntries) {
             allocate(maxEntries);
         }
         int result = read();
@@ -67,9 +67,9 @@ public final class MapSlices implements AutoCloseable {
         }
         finished = result == -Errno.ENOENT;
         if (result < 0 && !finished) {
-            throw map.failed("reading entries of", isUnsupported(result) ? -Errno.EOPNOTSUPP : result);
+            throw map.error("reading entries of", isUnsupported(result) ? -Errno.EOPNOTSUPP : result);
         }
-        from = cursor;
+        inCursor = cursor;
         int entries = count.get(JAVA_INT, 0);
         for (int i = 0; i < entries; i++) {
             if (!visitor.test(slice(keys, i, map.keySize()), slice(values, i, map.valueSize()))) {
@@ -81,7 +81,7 @@ public final class MapSlices implements AutoCloseable {
 
     private int read() {
         count.set(JAVA_INT, 0, capacity);
-        return LOOKUP.call(map.descriptor(), from, cursor, keys, values, count, MemorySegment.NULL);
+        return LOOKUP.call(map.descriptor(), inCursor, cursor, keys, values, count, MemorySegment.NULL);
     }
 
     private void allocate(int entries) {
@@ -94,8 +94,8 @@ public final class MapSlices implements AutoCloseable {
         return result == -ENOTSUPP || result == -Errno.EOPNOTSUPP || result == -Errno.EINVAL;
     }
 
-    static MemorySegment slice(MemorySegment all, int index, int bytes) {
-        return all.asSlice((long) index * bytes, bytes);
+    static MemorySegment slice(MemorySegment array, int index, int bytes) {
+        return array.asSlice((long) index * bytes, bytes);
     }
 
     @Override

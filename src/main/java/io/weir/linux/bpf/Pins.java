@@ -20,11 +20,11 @@ public final class Pins {
 
     /** Whether a path exists and is in a BPF file system. */
     public static boolean isBpfFileSystem(Path path) {
-        return (Libc.fileSystem(path.toString()) & 0xffffffffL) == BPF_FS_MAGIC;
+        return (Libc.fileSystemType(path.toString()) & 0xffffffffL) == BPF_FS_MAGIC;
     }
 
     /** Whether a path is in a BPF file system, or would be after its directories are created. */
-    public static boolean wouldLieInBpfFileSystem(Path path) {
+    public static boolean wouldBeInBpfFileSystem(Path path) {
         return isBpfFileSystem(OwnFiles.nearestExisting(path.toAbsolutePath().normalize()));
     }
 

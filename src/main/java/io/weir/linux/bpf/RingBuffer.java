@@ -43,7 +43,7 @@ public final class RingBuffer implements AutoCloseable {
      * Passes up to {@code limit} available records to the callback, and returns their number. A record's memory is
      * valid only during the call.
      */
-    public int consume(Consumer<MemorySegment> record, int limit) {
+    public int consume(Consumer<MemorySegment> callback, int limit) {
         long position = (long) POSITION.getAcquire(consumer, 0L);
         int count = 0;
         while (count < limit && position < (long) POSITION.getAcquire(producer, 0L)) {
@@ -57,7 +57,7 @@ public final class RingBuffer implements AutoCloseable {
             try {
                 if ((header & DISCARDED) == 0) {
                     count++;
-                    record.accept(data.asSlice(start + HEADER_BYTES, length).asReadOnly());
+                    callback.accept(data.asSlice(start + HEADER_BYTES, length).asReadOnly());
                 }
             } finally {
                 POSITION.setRelease(consumer, 0L, position); // advance even if the callback threw

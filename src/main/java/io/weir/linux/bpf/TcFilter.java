@@ -46,7 +46,7 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
      * The size of the kernel's struct tcmsg, in bytes. The upper 16 bits of its last field, tcm_info, are the filter's
      * priority.
      */
-    private static final int TC_MESSAGE = 20;
+    private static final int TCMSG_BYTES = 20;
 
     private static final short RTM_GETTFILTER = 46;
     private static final int PARENT_INGRESS = 0xfffffff2;
@@ -64,11 +64,11 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
         return CREATE.checkExcept(Set.of(Errno.EEXIST), operation, hook(interfaceIndex, BOTH)) == 0;
     }
 
-    public static boolean hasNone(int interfaceIndex, TcDirection direction) {
+    public static boolean hasNoFilters(int interfaceIndex, TcDirection direction) {
         return priorities(interfaceIndex, direction).findAny().isEmpty();
     }
 
-    public List<String> ahead() {
+    public List<String> earlierFilters() {
         return priorities(interfaceIndex, direction)
                 .filter(other -> other < priority)
                 .distinct()
@@ -79,10 +79,10 @@ public record TcFilter(int interfaceIndex, TcDirection direction, int priority, 
 
     private static IntStream priorities(int interfaceIndex, TcDirection direction) {
         int parent = direction == TcDirection.INGRESS ? PARENT_INGRESS : PARENT_EGRESS;
-        byte[] body = new NetlinkBody().numbers(0, interfaceIndex, 0, parent, 0).bytes();
+        byte[] body = new NetlinkBody().putInts(0, interfaceIndex, 0, parent, 0).bytes();
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            return socket.list("filters", RTM_GETTFILTER, body).stream()
-                    .mapToInt(message -> message.body().getInt(TC_MESSAGE - 4) >>> 16);
+            return socket.dump("filters", RTM_GETTFILTER, body).stream()
+                    .mapToInt(message -> message.body().getInt(TCMSG_BYTES - 4) >>> 16);
         }
     }
 

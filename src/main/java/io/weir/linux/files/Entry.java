@@ -18,17 +18,17 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
     private static final int FILE = 0100000;
 
     private static final int STICKY = 01000;
-    private static final int GROUP_WRITES = 0020;
+    private static final int GROUP_WRITE = 0020;
     private static final int OTHERS_READ = 0004;
     private static final int OTHERS_WRITE = 0002;
-    private static final int OTHERS_ENTER = 0001;
+    private static final int OTHERS_EXECUTE = 0001;
 
     static Optional<Entry> of(Path path) throws IOException {
         try {
-            Map<String, Object> found =
+            Map<String, Object> stat =
                     Files.readAttributes(path, "unix:mode,uid,gid,nlink", LinkOption.NOFOLLOW_LINKS);
             return Optional.of(new Entry(
-                    path, number(found, "mode"), number(found, "uid"), number(found, "gid"), number(found, "nlink")));
+                    path, number(stat, "mode"), number(stat, "uid"), number(stat, "gid"), number(stat, "nlink")));
         } catch (NoSuchFileException missing) {
             return Optional.empty();
         }
@@ -55,20 +55,20 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
         return (mode & STICKY) != 0;
     }
 
-    boolean othersRead() {
+    boolean othersCanRead() {
         return (mode & OTHERS_READ) != 0;
     }
 
-    boolean othersWrite() {
+    boolean othersCanWrite() {
         return (mode & OTHERS_WRITE) != 0;
     }
 
-    boolean othersEnter() {
-        return (mode & OTHERS_ENTER) != 0;
+    boolean othersCanEnter() {
+        return (mode & OTHERS_EXECUTE) != 0;
     }
 
     boolean isWritableByUntrusted(Trust trust) {
-        return othersWrite() || (mode & GROUP_WRITES) != 0 && !trust.hasGroup(group);
+        return othersCanWrite() || (mode & GROUP_WRITE) != 0 && !trust.hasGroup(group);
     }
 
     String owner() {

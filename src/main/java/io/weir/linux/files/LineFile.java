@@ -65,9 +65,9 @@ public final class LineFile {
         try {
             write(lines);
             isFailing = false;
-        } catch (IOException failed) {
+        } catch (IOException failure) {
             if (!isFailing) {
-                LOG.warn("cannot write {}, so {}: {}", path, consequence, failed.toString());
+                LOG.warn("cannot write {}, so {}: {}", path, consequence, failure.toString());
             }
             isFailing = true;
         }
@@ -83,8 +83,8 @@ public final class LineFile {
             if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)) {
                 OwnFiles.remove(path);
             }
-        } catch (IOException failed) {
-            LOG.warn("cannot remove {}: {}", path, failed.toString());
+        } catch (IOException failure) {
+            LOG.warn("cannot remove {}: {}", path, failure.toString());
         }
     }
 }

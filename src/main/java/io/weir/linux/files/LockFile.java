@@ -34,7 +34,7 @@ public final class LockFile {
         this.legacy = legacy;
     }
 
-    public record Held(FileLock lock, FileLock legacyLock) implements AutoCloseable {
+    public record HeldLock(FileLock lock, FileLock legacyLock) implements AutoCloseable {
 
         @Override
         public void close() throws IOException {
@@ -48,7 +48,7 @@ public final class LockFile {
      *
      * @throws OverlappingFileLockException if this process already holds the lock
      */
-    public Optional<Held> tryLock(long position) throws IOException {
+    public Optional<HeldLock> tryLock(long position) throws IOException {
         FileChannel legacyFile = channel(legacy); // open before locking, so that a failed open leaks no lock
         FileLock lock = channel(file).tryLock(position, 1, false);
         if (lock == null) {
@@ -59,12 +59,12 @@ public final class LockFile {
             lock.release();
             return Optional.empty();
         }
-        return Optional.of(new Held(lock, shared));
+        return Optional.of(new HeldLock(lock, shared));
     }
 
-    public Held lock() throws IOException {
+    public HeldLock lock() throws IOException {
         FileChannel legacyFile = channel(legacy); // open before locking, so that a failed open leaks no lock
-        return new Held(channel(file).lock(0, 1, false), legacyFile.lock(0, 1, true));
+        return new HeldLock(channel(file).lock(0, 1, false), legacyFile.lock(0, 1, true));
     }
 
     private synchronized FileChannel channel(Path path) throws IOException {
@@ -73,7 +73,7 @@ public final class LockFile {
         }
         Optional<Entry> before = Entry.of(SafePath.resolve(path));
         if (before.isPresent()) {
-            SafePath.requireOwner(before.get(), Trust.OF_THIS_PROCESS); // an untrusted owner could lock the file
+            SafePath.requireOwner(before.get(), Trust.CURRENT); // an untrusted owner could lock the file
         }
         OwnFiles.Opened created = OwnFiles.open(path, OwnFiles.FOR_OWNER);
         if (before.filter(entry -> (entry.mode() & 077) != 0).isPresent()) {
@@ -112,11 +112,11 @@ public final class LockFile {
      */
     private static Optional<Long> holder(Stream<String> locks, String inode, long position) {
         return locks.map(line -> line.trim().split(" +"))
-                .filter(words -> words.length == 8
-                        && words[3].equals("WRITE")
-                        && words[5].endsWith(inode)
-                        && words[6].equals(String.valueOf(position)))
-                .map(words -> Long.valueOf(words[4]))
+                .filter(fields -> fields.length == 8
+                        && fields[3].equals("WRITE")
+                        && fields[5].endsWith(inode)
+                        && fields[6].equals(String.valueOf(position)))
+                .map(fields -> Long.valueOf(fields[4]))
                 .filter(Trust::isTrustedProcess)
                 .findFirst();
     }

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class OwnFiles {
 
     /** The directory of runtime files, which a reboot clears. */
-    public static final Path RUN = Path.of("/run/weir");
+    public static final Path RUN_DIR = Path.of("/run/weir");
 
     public static final String FOR_ALL = "rw-r--r--";
 
@@ -47,7 +47,7 @@ public final class OwnFiles {
 
     /** Creates the file and its directories if necessary. An existing file keeps its permissions. */
     public static Opened open(Path path, String permissions) throws IOException {
-        Path file = placeFor(path);
+        Path file = prepare(path);
         if (Files.exists(file, NOFOLLOW_LINKS)) {
             return new Opened(
                     FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, NOFOLLOW_LINKS), file);
@@ -63,7 +63,7 @@ public final class OwnFiles {
     }
 
     /** Creates the parent directories, and returns the path with symlinks resolved. */
-    public static Path placeFor(Path path) throws IOException {
+    public static Path prepare(Path path) throws IOException {
         Path directory = SafePath.resolve(path).getParent();
         if (directory != null) {
             directory(directory);
@@ -82,7 +82,7 @@ public final class OwnFiles {
         try {
             // Set the permissions explicitly, so that a lax umask cannot make the directory writable by others.
             Files.createDirectory(directory, PosixFilePermissions.asFileAttribute(DIRECTORY));
-            openToReaders(directory, DIRECTORY);
+            overrideUmask(directory, DIRECTORY);
             assignToServiceUser(directory);
         } catch (FileAlreadyExistsException createdConcurrently) {
             // Another process created the directory first. SafePath.resolve checks its owner below.
@@ -94,8 +94,8 @@ public final class OwnFiles {
      * Sets a new file's or directory's permissions regardless of the umask, so that other users can read it. Applies
      * only under /run/weir.
      */
-    private static void openToReaders(Path created, Set<PosixFilePermission> permissions) throws IOException {
-        if (created.startsWith(RUN)) {
+    private static void overrideUmask(Path created, Set<PosixFilePermission> permissions) throws IOException {
+        if (created.startsWith(RUN_DIR)) {
             Files.setPosixFilePermissions(created, permissions);
         }
     }
@@ -106,7 +106,7 @@ public final class OwnFiles {
      * @param file an existing file, as returned by {@link #open}
      * @param moveTo the new name of the old file; if empty, the old file is deleted
      */
-    public static void renew(Path file, Optional<Path> moveTo, String permissions) throws IOException {
+    public static void rotate(Path file, Optional<Path> moveTo, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
         allowed.retainAll(Files.getPosixFilePermissions(file, NOFOLLOW_LINKS));
         Object group = Files.getAttribute(file, "unix:gid", NOFOLLOW_LINKS);
@@ -138,12 +138,12 @@ public final class OwnFiles {
     /**
      * Atomically replaces a file by writing a temporary file and renaming it.
      *
-     * @param unfinished the temporary file. It must be on the same file system, in a directory that no other process
+     * @param temporary the temporary file. It must be on the same file system, in a directory that no other process
      *     scans
      */
-    public static void replaceBy(Path unfinished, Path path, List<String> lines, String permissions)
+    public static void replaceVia(Path temporary, Path path, List<String> lines, String permissions)
             throws IOException {
-        write(createParent(unfinished), createParent(path), text(lines), permissions);
+        write(createParent(temporary), createParent(path), text(lines), permissions);
     }
 
     /**
@@ -155,28 +155,28 @@ public final class OwnFiles {
         if (!Files.isDirectory(foreign, NOFOLLOW_LINKS)) {
             throw new FileSystemException(directory.toString(), null, "it is not a directory");
         }
-        Path unfinished = foreign.resolveSibling("." + name + ".new");
+        Path temporary = foreign.resolveSibling("." + name + ".new");
         Path file = foreign.resolve(name);
-        fill(unfinished, text, PosixFilePermissions.fromString(FOR_ALL));
+        writeNew(temporary, text, PosixFilePermissions.fromString(FOR_ALL));
         try {
-            Files.setPosixFilePermissions(unfinished, PosixFilePermissions.fromString(FOR_ALL));
+            Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(FOR_ALL));
             if (Files.exists(file, NOFOLLOW_LINKS)) {
                 Files.createLink(foreign.resolve(oldName), file);
             }
-            Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } finally {
-            Files.deleteIfExists(unfinished);
+            Files.deleteIfExists(temporary);
         }
     }
 
-    private static void write(Path unfinished, Path file, String text, String permissions) throws IOException {
+    private static void write(Path temporary, Path file, String text, String permissions) throws IOException {
         Set<PosixFilePermission> allowed = PosixFilePermissions.fromString(permissions);
-        if (!file.startsWith(RUN) && Entry.of(file).filter(Entry::isFile).isPresent()) {
+        if (!file.startsWith(RUN_DIR) && Entry.of(file).filter(Entry::isFile).isPresent()) {
             allowed.retainAll(Files.getPosixFilePermissions(file, NOFOLLOW_LINKS));
         }
-        fill(unfinished, text, allowed);
-        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        if (!file.startsWith(RUN)) {
+        writeNew(temporary, text, allowed);
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        if (!file.startsWith(RUN_DIR)) {
             syncParent(file);
         }
     }
@@ -188,24 +188,24 @@ public final class OwnFiles {
         }
     }
 
-    private static void fill(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
+    private static void writeNew(Path file, String text, Set<PosixFilePermission> permissions) throws IOException {
         Files.deleteIfExists(file); // a killed process may have left the file behind
         try (FileChannel channel = createNew(file, permissions)) {
             Channels.newOutputStream(channel).write(text.getBytes(StandardCharsets.UTF_8));
-            if (!file.startsWith(RUN)) { // /run is cleared at boot, so its files need no fsync
+            if (!file.startsWith(RUN_DIR)) { // /run is cleared at boot, so its files need no fsync
                 channel.force(true);
             }
         }
-        openToReaders(file, permissions);
+        overrideUmask(file, permissions);
         assignToServiceUser(file);
     }
 
     /** Atomically creates a file with the given text. If the file already exists, it is left unchanged. */
     public static void create(Path path, String text, String permissions) throws IOException {
-        Path file = placeFor(path);
+        Path file = prepare(path);
         Path temporary = file.resolveSibling(
                 file.getFileName() + "." + ProcessHandle.current().pid());
-        fill(temporary, text, PosixFilePermissions.fromString(permissions));
+        writeNew(temporary, text, PosixFilePermissions.fromString(permissions));
         try {
             Files.createLink(file, temporary);
         } catch (FileAlreadyExistsException createdConcurrently) {
@@ -235,8 +235,8 @@ public final class OwnFiles {
         if (!entry.isFile()) {
             throw new FileSystemException(path.toString(), null, "it is not a regular file");
         }
-        SafePath.requireOwner(entry, Trust.OF_THIS_PROCESS);
-        if (entry.isWritableByUntrusted(Trust.OF_THIS_PROCESS)) {
+        SafePath.requireOwner(entry, Trust.CURRENT);
+        if (entry.isWritableByUntrusted(Trust.CURRENT)) {
             throw new UntrustedFileException(
                     "other users may write to " + file + ", so weir does not trust it: remove it,"
                             + " or restrict its permissions (chmod go-w " + file + ")");
@@ -251,52 +251,52 @@ public final class OwnFiles {
     }
 
     /** Throws {@link UntrustedFileException} if an untrusted user owns or could replace a component of the path. */
-    public static void require(Path path) throws IOException {
+    public static void requireSafe(Path path) throws IOException {
         SafePath.resolve(path);
     }
 
     /** Creates a directory if needed, and sets its permissions. Leaves sticky and other users' directories alone. */
     public static void directory(Path path, String permissions) throws IOException {
         Path directory = directory(path);
-        Set<PosixFilePermission> wanted = PosixFilePermissions.fromString(permissions);
+        Set<PosixFilePermission> mode = PosixFilePermissions.fromString(permissions);
         Optional<Entry> own = Entry.of(directory).filter(entry -> isOwn(entry) && !entry.isSticky());
-        if (own.isPresent() && !Files.getPosixFilePermissions(directory).equals(wanted)) {
-            Files.setPosixFilePermissions(directory, wanted);
+        if (own.isPresent() && !Files.getPosixFilePermissions(directory).equals(mode)) {
+            Files.setPosixFilePermissions(directory, mode);
         }
     }
 
     /** Stops untrusted users from writing to a directory. Does nothing unless the current user owns the directory. */
-    public static void close(Path path) throws IOException {
+    public static void restrict(Path path) throws IOException {
         revokeWriteAccess(Entry.of(resolveParent(path)).filter(entry -> entry.isDirectory() && !entry.isSticky()));
     }
 
     /** Recursively revokes write access for untrusted users. Only entries that this user owns are changed. */
-    public static void closeAll(Path directory) throws IOException {
-        close(directory);
+    public static void restrictAll(Path directory) throws IOException {
+        restrict(directory);
         if (Entry.of(resolveParent(directory)).filter(OwnFiles::isOwn).isEmpty()) {
             return;
         }
         // Untrusted users can no longer write to the directory, so they cannot swap its entries during this loop.
         try (Stream<Path> entries = Files.list(directory)) {
-            for (Path each : entries.toList()) {
-                if (Files.isDirectory(each, NOFOLLOW_LINKS)) {
-                    closeAll(each);
+            for (Path child : entries.toList()) {
+                if (Files.isDirectory(child, NOFOLLOW_LINKS)) {
+                    restrictAll(child);
                 } else {
-                    revokeWriteAccess(Entry.of(each).filter(entry -> entry.isFile() && entry.hardLinks() == 1));
+                    revokeWriteAccess(Entry.of(child).filter(entry -> entry.isFile() && entry.hardLinks() == 1));
                 }
             }
         }
     }
 
     private static boolean isOwn(Entry entry) {
-        return entry.user() == Trust.OF_THIS_PROCESS.self();
+        return entry.user() == Trust.CURRENT.uid();
     }
 
     private static void revokeWriteAccess(Optional<Entry> entry) throws IOException {
-        Optional<Entry> open =
-                entry.filter(OwnFiles::isOwn).filter(found -> found.isWritableByUntrusted(Trust.OF_THIS_PROCESS));
-        if (open.isPresent()) {
-            Files.setAttribute(open.get().path(), "unix:mode", open.get().mode() & 0755, NOFOLLOW_LINKS);
+        Optional<Entry> writable =
+                entry.filter(OwnFiles::isOwn).filter(owned -> owned.isWritableByUntrusted(Trust.CURRENT));
+        if (writable.isPresent()) {
+            Files.setAttribute(writable.get().path(), "unix:mode", writable.get().mode() & 0755, NOFOLLOW_LINKS);
         }
     }
 
@@ -330,7 +330,7 @@ public final class OwnFiles {
      */
     private static void assignToServiceUser(Path created) throws IOException {
         Path directory = created.getParent();
-        if (Trust.OF_THIS_PROCESS.self() != 0 || directory == null) {
+        if (Trust.CURRENT.uid() != 0 || directory == null) {
             return;
         }
         int owner = Entry.of(directory).map(Entry::user).orElse(0);

@@ -36,7 +36,7 @@ public final class SafePath {
      * @throws UntrustedFileException if an untrusted user owns or could replace a directory or symlink on the path
      */
     static Path resolve(Path path) throws IOException {
-        return resolve(path, Trust.OF_THIS_PROCESS);
+        return resolve(path, Trust.CURRENT);
     }
 
     static Path resolve(Path path, Trust trust) throws IOException {
@@ -62,7 +62,7 @@ public final class SafePath {
     }
 
     private void enter(Entry entry) throws IOException {
-        require(entry);
+        requireSafe(entry);
         if (!entry.isLink()) {
             current = entry.path();
             isShared = entry.isDirectory() && entry.isWritableByUntrusted(trust);
@@ -82,14 +82,14 @@ public final class SafePath {
 
     /** Throws if the entry's owner is untrusted, because the owner can change the file or symlink. */
     static void requireOwner(Entry entry, Trust trust) throws IOException {
-        if (!trust.has(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
+        if (!trust.hasUser(entry.user()) && (entry.isLink() || !Trust.isServiceUser(entry.user()))) {
             throw new UntrustedFileException(entry.path() + " belongs to the user " + entry.owner()
                     + ", who could use it to redirect weir to other files: remove it or give it to root (chown -h root "
                     + entry.path() + "), or choose another path");
         }
     }
 
-    private void require(Entry entry) throws IOException {
+    private void requireSafe(Entry entry) throws IOException {
         // Skip the owner check for a regular file, because it cannot redirect the path, and logrotate may change its
         // owner. Never skip the check when untrusted users can write to the directory (isShared).
         if (!entry.isFile() || isShared) {

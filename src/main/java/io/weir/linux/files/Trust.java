@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * The users who are trusted to control the paths that Weir reads and writes. They are root, the user that runs Weir,
  * and the user who invoked sudo (whose home directory may hold the configuration and logs).
  */
-public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
+public record Trust(int uid, Set<Integer> users, Set<Integer> groups) {
 
     /** Group ids below this value are system groups. Weir trusts them, because they own directories like /var/log. */
     private static final int FIRST_LOGIN_GROUP = 1000;
@@ -21,7 +21,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     /** The group "users" is not trusted, because on some distributions it contains all login users. */
     private static final int USERS_GROUP = 100;
 
-    static final Trust OF_THIS_PROCESS = ofThisProcess();
+    static final Trust CURRENT = ofThisProcess();
 
     /** @param status lines of /proc/PID/status (proc(5)) */
     static Trust of(List<String> status, Map<String, String> environment) {
@@ -29,8 +29,8 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
         Set<Integer> users = new HashSet<>(List.of(0, user));
         Set<Integer> groups = new HashSet<>(List.of(0, id(status, "Gid:")));
         if (user == 0) {
-            number(environment, "SUDO_UID").forEach(users::add);
-            number(environment, "SUDO_GID").forEach(groups::add);
+            parseId(environment, "SUDO_UID").forEach(users::add);
+            parseId(environment, "SUDO_GID").forEach(groups::add);
         }
         return new Trust(user, Set.copyOf(users), Set.copyOf(groups));
     }
@@ -44,7 +44,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
                 .orElseThrow();
     }
 
-    private static Stream<Integer> number(Map<String, String> environment, String name) {
+    private static Stream<Integer> parseId(Map<String, String> environment, String name) {
         return Stream.of(environment.getOrDefault(name, ""))
                 .filter(text -> text.matches("[0-9]{1,9}"))
                 .map(Integer::valueOf);
@@ -60,7 +60,7 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
 
     /** Whether the Weir service runs as this user. Checks the owner of /run/weir, which only root can set. */
     static boolean isServiceUser(int user) throws IOException {
-        return Entry.of(OwnFiles.RUN)
+        return Entry.of(OwnFiles.RUN_DIR)
                 .filter(entry -> entry.isDirectory() && entry.user() == user)
                 .isPresent();
     }
@@ -69,13 +69,13 @@ public record Trust(int self, Set<Integer> users, Set<Integer> groups) {
     public static boolean isTrustedProcess(long pid) {
         try {
             int user = id(Files.readAllLines(Path.of("/proc", Long.toString(pid), "status")), "Uid:");
-            return OF_THIS_PROCESS.has(user) || isServiceUser(user);
+            return CURRENT.hasUser(user) || isServiceUser(user);
         } catch (IOException ended) {
             return false;
         }
     }
 
-    boolean has(int user) {
+    boolean hasUser(int user) {
         return users.contains(user);
     }
 

@@ -25,13 +25,13 @@ public record BlackholeRoutes(int metric) {
     private static final int PROTOCOL = 87;
 
     public List<RoutingTable.Route> all() {
-        List<RoutingTable.Route> found = new ArrayList<>();
+        List<RoutingTable.Route> routes = new ArrayList<>();
         RoutingTable.forEach(route -> {
             if (route.protocol() == PROTOCOL && route.priority() == metric) {
-                found.add(route);
+                routes.add(route);
             }
         });
-        return found;
+        return routes;
     }
 
     /** Adds a blackhole route. An existing route is not replaced, so the kernel sends no needless change event. */
@@ -46,7 +46,7 @@ public record BlackholeRoutes(int metric) {
 
     private NetlinkBody route(int table, byte[] address, int prefixLength) {
         return new NetlinkBody()
-                .numbers(Libc.family(address) | prefixLength << 8, table | PROTOCOL << 8 | RTN_BLACKHOLE << 24, 0)
+                .putInts(Libc.family(address) | prefixLength << 8, table | PROTOCOL << 8 | RTN_BLACKHOLE << 24, 0)
                 .put(RoutingTable.RTA_DST, address)
                 .put(RoutingTable.RTA_PRIORITY, metric);
     }
@@ -54,9 +54,9 @@ public record BlackholeRoutes(int metric) {
     private static void change(String operation, int type, int flags, NetlinkBody route, int ignoredErrno) {
         try (NetlinkSocket socket = NetlinkSocket.route()) {
             socket.change(operation, type, flags, route);
-        } catch (KernelException refused) {
-            if (refused.errno() != ignoredErrno) {
-                throw refused;
+        } catch (KernelException failure) {
+            if (failure.errno() != ignoredErrno) {
+                throw failure;
             }
         }
     }

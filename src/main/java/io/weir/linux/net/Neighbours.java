@@ -43,7 +43,7 @@ public final class Neighbours implements AutoCloseable {
     private static final int NUD_PERMANENT = 0x80;
 
     /** The unit in which the kernel reports the age of an entry. It is 100 on all supported architectures. */
-    private static final int TICKS_A_SECOND = 100;
+    private static final int USER_HZ = 100;
 
     private final NetlinkSocket socket = NetlinkSocket.route();
 
@@ -54,9 +54,9 @@ public final class Neighbours implements AutoCloseable {
      * @param mac the MAC address; empty while it is unknown
      * @param protocol the entry's creator (RTPROT_*); 0 if unknown
      * @param isManaged whether the kernel keeps the entry resolved by itself
-     * @param isFixed whether the kernel never resolves the entry, because it is permanent or the link has no ARP
+     * @param isStatic whether the kernel never resolves the entry, because it is permanent or the link has no ARP
      * @param isLearned whether a program maintains the entry (NTF_EXT_LEARNED)
-     * @param confirmed seconds since the MAC address was confirmed; empty unless the entry is reachable
+     * @param ageSeconds seconds since the MAC address was confirmed; empty unless the entry is reachable
      */
     public record Entry(
             int interfaceIndex,
@@ -64,13 +64,13 @@ public final class Neighbours implements AutoCloseable {
             byte[] mac,
             int protocol,
             boolean isManaged,
-            boolean isFixed,
+            boolean isStatic,
             boolean isLearned,
             boolean isUnresolved,
-            OptionalInt confirmed) {}
+            OptionalInt ageSeconds) {}
 
     public List<Entry> all() {
-        return socket.list("neighbours", RTM_GETNEIGH, new byte[NDMSG_BYTES]).stream()
+        return socket.dump("neighbours", RTM_GETNEIGH, new byte[NDMSG_BYTES]).stream()
                 .map(Neighbours::entry)
                 .filter(entry -> entry.address().length > 0)
                 .toList();
@@ -89,17 +89,17 @@ public final class Neighbours implements AutoCloseable {
                 attributes.bytes(NDA_DST),
                 attributes.bytes(NDA_LLADDR),
                 protocol.length == 0 ? 0 : protocol[0] & 0xff,
-                (attributes.number(NDA_FLAGS_EXT) & NTF_EXT_MANAGED) != 0,
+                (attributes.getInt(NDA_FLAGS_EXT) & NTF_EXT_MANAGED) != 0,
                 (state & (NUD_PERMANENT | NUD_NOARP)) != 0,
                 (message.body().get(10) & NTF_EXT_LEARNED) != 0,
                 (state & (NUD_INCOMPLETE | NUD_FAILED)) != 0,
                 (state & NUD_REACHABLE) != 0 && attributes.has(NDA_CACHEINFO)
-                        ? OptionalInt.of(attributes.number(NDA_CACHEINFO) / TICKS_A_SECOND)
+                        ? OptionalInt.of(attributes.getInt(NDA_CACHEINFO) / USER_HZ)
                         : OptionalInt.empty());
     }
 
     /** Starts ARP or NDP resolution. Also clears the neighbour entry's permanent, managed and learned flags. */
-    public void use(int interfaceIndex, byte[] address) {
+    public void resolve(int interfaceIndex, byte[] address) {
         socket.change("probing a neighbour", RTM_NEWNEIGH, NLM_F_CREATE, entry(interfaceIndex, address, 0, NTF_USE, 0));
     }
 
@@ -148,7 +148,7 @@ public final class Neighbours implements AutoCloseable {
 
     private static NetlinkBody entry(int interfaceIndex, byte[] address, int state, int flags, int protocol) {
         return new NetlinkBody()
-                .numbers(Libc.family(address), interfaceIndex, state | flags << 16)
+                .putInts(Libc.family(address), interfaceIndex, state | flags << 16)
                 .put(NDA_DST, address)
                 .put(NDA_PROTOCOL, new byte[] {(byte) protocol});
     }

@@ -29,16 +29,16 @@ public final class NetfilterChains {
     /** The chains that see forwarded packets; none if the kernel has no nftables. Throws without CAP_NET_ADMIN. */
     public static List<Chain> ofForwardedPackets() {
         try (NetlinkSocket socket = new NetlinkSocket(NetlinkSocket.NETLINK_NETFILTER)) {
-            return socket.list("chains", NFT_MSG_GETCHAIN, new byte[NFGENMSG_BYTES]).stream()
+            return socket.dump("chains", NFT_MSG_GETCHAIN, new byte[NFGENMSG_BYTES]).stream()
                     .filter(NetfilterChains::seesForwardedPackets)
                     .map(message -> message.attributes(NFGENMSG_BYTES))
-                    .map(chain -> new Chain(chain.number(NFTA_CHAIN_POLICY) == 0, chain.number(NFTA_CHAIN_USE) != 0))
+                    .map(chain -> new Chain(chain.getInt(NFTA_CHAIN_POLICY) == 0, chain.getInt(NFTA_CHAIN_USE) != 0))
                     .toList();
-        } catch (KernelException refused) {
-            if (List.of(Errno.EINVAL, Errno.EOPNOTSUPP, Errno.EPROTONOSUPPORT).contains(refused.errno())) {
+        } catch (KernelException failure) {
+            if (List.of(Errno.EINVAL, Errno.EOPNOTSUPP, Errno.EPROTONOSUPPORT).contains(failure.errno())) {
                 return List.of();
             }
-            throw refused;
+            throw failure;
         }
     }
 
@@ -46,7 +46,7 @@ public final class NetfilterChains {
         NetlinkMessage.Attributes chain = message.attributes(NFGENMSG_BYTES);
         int family = message.body().get(0);
         // Unlike other netlink attributes, netfilter's integers are in network byte order.
-        int hook = Integer.reverseBytes(chain.nested(NFTA_CHAIN_HOOK).number(NFTA_HOOK_HOOKNUM));
+        int hook = Integer.reverseBytes(chain.nested(NFTA_CHAIN_HOOK).getInt(NFTA_HOOK_HOOKNUM));
         return chain.has(NFTA_CHAIN_HOOK)
                 && family != NFPROTO_ARP
                 && (family == NFPROTO_NETDEV || (hook != NF_INET_LOCAL_IN && hook != NF_INET_LOCAL_OUT));

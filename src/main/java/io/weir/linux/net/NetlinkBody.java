@@ -8,13 +8,13 @@ import java.util.Arrays;
 /** Builds the body of a netlink message: a fixed struct that depends on the message type, followed by attributes. */
 public final class NetlinkBody {
 
-    private static final int ROOM = 1024;
-    private static final int HEADER = 4;
+    private static final int CAPACITY = 1024;
+    private static final int HEADER_BYTES = 4;
 
-    private final ByteBuffer buffer = ByteBuffer.allocate(ROOM).order(ByteOrder.nativeOrder());
+    private final ByteBuffer buffer = ByteBuffer.allocate(CAPACITY).order(ByteOrder.nativeOrder());
 
     /** Appends a struct as 4-byte words. The caller packs smaller fields into words in little-endian order. */
-    public NetlinkBody numbers(int... values) {
+    public NetlinkBody putInts(int... values) {
         for (int value : values) {
             buffer.putInt(value);
         }
@@ -22,7 +22,7 @@ public final class NetlinkBody {
     }
 
     NetlinkBody put(int type, int value) {
-        return put(type, new NetlinkBody().numbers(value));
+        return put(type, new NetlinkBody().putInts(value));
     }
 
     NetlinkBody put(int type, String value) {
@@ -34,7 +34,7 @@ public final class NetlinkBody {
     }
 
     NetlinkBody put(int type, byte[] value) {
-        buffer.putShort((short) (HEADER + value.length)).putShort((short) type).put(value);
+        buffer.putShort((short) (HEADER_BYTES + value.length)).putShort((short) type).put(value);
         buffer.position(NetlinkMessage.aligned(buffer.position()));
         return this;
     }

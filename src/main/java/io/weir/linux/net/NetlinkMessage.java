@@ -13,9 +13,9 @@ import java.util.Optional;
 /** A netlink message without its header (linux/netlink.h). The body is a fixed struct followed by attributes. */
 public record NetlinkMessage(int type, ByteBuffer body) {
 
-    private static final int HEADER = 16;
-    private static final int ATTRIBUTE = 4;
-    private static final int ALIGNED = 4;
+    private static final int NLMSG_HDRLEN = 16;
+    private static final int NLA_HDRLEN = 4;
+    private static final int ALIGNMENT = 4;
     private static final int NLMSG_ERROR = 2;
     private static final int NLMSG_DONE = 3;
     private static final short NLM_F_REQUEST = 1;
@@ -29,25 +29,25 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     /** The mask for an attribute's type. The two upper bits are flags for nesting and byte order. */
     private static final int TYPE_MASK = 0x3fff;
 
-    static List<NetlinkMessage> all(byte[] datagram) {
+    static List<NetlinkMessage> parse(byte[] datagram) {
         List<NetlinkMessage> messages = new ArrayList<>();
         ByteBuffer buffer = ByteBuffer.wrap(datagram).order(ByteOrder.nativeOrder());
-        int at = 0;
-        while (at + HEADER <= datagram.length) {
-            int length = buffer.getInt(at);
-            if (length < HEADER || at + length > datagram.length) {
+        int pos = 0;
+        while (pos + NLMSG_HDRLEN <= datagram.length) {
+            int length = buffer.getInt(pos);
+            if (length < NLMSG_HDRLEN || pos + length > datagram.length) {
                 break;
             }
-            messages.add(new NetlinkMessage(buffer.getShort(at + 4), slice(buffer, at + HEADER, length - HEADER)));
-            at += aligned(length);
+            messages.add(new NetlinkMessage(buffer.getShort(pos + 4), slice(buffer, pos + NLMSG_HDRLEN, length - NLMSG_HDRLEN)));
+            pos += aligned(length);
         }
         return messages;
     }
 
     static byte[] request(int type, int flags, byte[] body) {
-        return ByteBuffer.allocate(HEADER + body.length)
+        return ByteBuffer.allocate(NLMSG_HDRLEN + body.length)
                 .order(ByteOrder.nativeOrder())
-                .putInt(HEADER + body.length)
+                .putInt(NLMSG_HDRLEN + body.length)
                 .putShort((short) type)
                 .putShort((short) (NLM_F_REQUEST | flags))
                 .putLong(0)
@@ -74,7 +74,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
     }
 
     static int aligned(int length) {
-        return (length + ALIGNED - 1) / ALIGNED * ALIGNED;
+        return (length + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
     }
 
     /** Maps netlink attribute types to values. An absent attribute reads as 0 or empty; the last duplicate wins. */
@@ -84,14 +84,14 @@ public record NetlinkMessage(int type, ByteBuffer body) {
 
         static Attributes of(ByteBuffer buffer, int offset) {
             Map<Integer, ByteBuffer> values = new HashMap<>();
-            int at = offset;
-            while (at + ATTRIBUTE <= buffer.limit()) {
-                int length = buffer.getShort(at) & 0xffff;
-                if (length < ATTRIBUTE || at + length > buffer.limit()) {
+            int pos = offset;
+            while (pos + NLA_HDRLEN <= buffer.limit()) {
+                int length = buffer.getShort(pos) & 0xffff;
+                if (length < NLA_HDRLEN || pos + length > buffer.limit()) {
                     break;
                 }
-                values.put(buffer.getShort(at + 2) & TYPE_MASK, slice(buffer, at + ATTRIBUTE, length - ATTRIBUTE));
-                at += aligned(length);
+                values.put(buffer.getShort(pos + 2) & TYPE_MASK, slice(buffer, pos + NLA_HDRLEN, length - NLA_HDRLEN));
+                pos += aligned(length);
             }
             return new Attributes(values);
         }
@@ -100,7 +100,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return values.getOrDefault(type, ABSENT);
         }
 
-        int number(int type) {
+        int getInt(int type) {
             ByteBuffer value = value(type);
             if (value.limit() < 2) {
                 return 0;
@@ -108,7 +108,7 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             return value.limit() < 4 ? value.getShort(0) & 0xffff : value.getInt(0);
         }
 
-        long longNumber(int type) {
+        long getLong(int type) {
             ByteBuffer value = value(type);
             return value.limit() < 8 ? 0 : value.getLong(0);
         }

@@ -25,7 +25,7 @@ public final class NetlinkSocket implements AutoCloseable {
     static final int NETLINK_ROUTE = 0;
     static final int NETLINK_NETFILTER = 12;
     static final int NETLINK_GENERIC = 16;
-    private static final int ANSWER_BYTES = 65_536;
+    private static final int REPLY_BYTES = 65_536;
 
     /** The buffer size for a reply with one object (NLMSG_GOODSIZE). A larger buffer would take longer to zero. */
     private static final int OBJECT_BYTES = 8_192;
@@ -47,38 +47,38 @@ public final class NetlinkSocket implements AutoCloseable {
         return new NetlinkSocket(NETLINK_ROUTE);
     }
 
-    /** Requests one object, and returns the reply. {@code what} names the object in errors, as in "a route". */
-    List<NetlinkMessage> get(String what, int type, NetlinkBody body) {
-        return request(what, NetlinkMessage.request(type, 0, body.bytes()), OBJECT_BYTES);
+    /** Requests one object, and returns the reply. {@code label} names the object in errors, as in "a route". */
+    List<NetlinkMessage> get(String label, int type, NetlinkBody body) {
+        return request(label, NetlinkMessage.request(type, 0, body.bytes()), OBJECT_BYTES);
     }
 
     /** Returns the messages in the first datagram of the reply. */
-    private List<NetlinkMessage> request(String what, byte[] request, int answerBytes) {
-        Libc.send("querying " + what, socket, request, 0, new byte[0]);
+    private List<NetlinkMessage> request(String label, byte[] request, int replyBytes) {
+        Libc.send("querying " + label, socket, request, 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
-            return receive(what, arena.allocate(answerBytes, 8));
+            return receive(label, arena.allocate(replyBytes, 8));
         }
     }
 
     /**
      * Sends a dump request, and returns the reply.
      *
-     * @param what a description for error messages, such as "interfaces"
+     * @param label a description for error messages, such as "interfaces"
      */
-    public List<NetlinkMessage> list(String what, int type, byte[] body) {
-        List<NetlinkMessage> all = new ArrayList<>();
-        forEach(what, type, body, all::add);
-        return all;
+    public List<NetlinkMessage> dump(String label, int type, byte[] body) {
+        List<NetlinkMessage> messages = new ArrayList<>();
+        forEach(label, type, body, messages::add);
+        return messages;
     }
 
     /** Sends a dump request, and streams the messages to {@code reader}, so that a large reply is not buffered. */
-    void forEach(String what, int type, byte[] body, Consumer<NetlinkMessage> reader) {
-        String operation = "querying " + what;
+    void forEach(String label, int type, byte[] body, Consumer<NetlinkMessage> reader) {
+        String operation = "querying " + label;
         Libc.send(operation, socket, NetlinkMessage.request(type, NetlinkMessage.NLM_F_DUMP, body), 0, new byte[0]);
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment buffer = arena.allocate(ANSWER_BYTES, 8);
+            MemorySegment buffer = arena.allocate(REPLY_BYTES, 8);
             while (true) {
-                for (NetlinkMessage message : receive(what, buffer)) {
+                for (NetlinkMessage message : receive(label, buffer)) {
                     message.throwIfError(operation);
                     if (message.isEnd()) {
                         return;
@@ -89,15 +89,15 @@ public final class NetlinkSocket implements AutoCloseable {
         }
     }
 
-    /** Creates or changes a kernel object. {@code what} names the operation in errors, as in "adding a route". */
-    void change(String what, int type, int flags, NetlinkBody body) {
-        request(what, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()), ANSWER_BYTES)
-                .forEach(message -> message.throwIfError(what));
+    /** Creates or changes a kernel object. {@code label} names the operation in errors, as in "adding a route". */
+    void change(String label, int type, int flags, NetlinkBody body) {
+        request(label, NetlinkMessage.request(type, NetlinkMessage.NLM_F_ACK | flags, body.bytes()), REPLY_BYTES)
+                .forEach(message -> message.throwIfError(label));
     }
 
-    private List<NetlinkMessage> receive(String what, MemorySegment buffer) {
-        long bytes = (long) RECEIVE.checkErrno("reading " + what, socket.number(), buffer, buffer.byteSize(), 0);
-        return NetlinkMessage.all(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
+    private List<NetlinkMessage> receive(String label, MemorySegment buffer) {
+        long bytes = (long) RECEIVE.checkErrno("reading " + label, socket.number(), buffer, buffer.byteSize(), 0);
+        return NetlinkMessage.parse(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
     }
 
     @Override

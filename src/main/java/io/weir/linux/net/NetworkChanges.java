@@ -45,11 +45,11 @@ public final class NetworkChanges implements AutoCloseable {
         try (Arena arena = Arena.ofConfined()) {
             Libc.SETSOCKOPT.callErrno(
                     socket.number(), Libc.SOL_SOCKET, SO_RCVBUF, arena.allocateFrom(JAVA_INT, RECEIVE_BYTES), 4);
-            NetlinkBody address = new NetlinkBody().numbers(NetlinkSocket.AF_NETLINK, 0, groups); // struct sockaddr_nl
+            NetlinkBody address = new NetlinkBody().putInts(NetlinkSocket.AF_NETLINK, 0, groups); // struct sockaddr_nl
             Libc.bind("listening for network changes", socket, address.bytes());
-        } catch (RuntimeException refused) {
+        } catch (RuntimeException failure) {
             socket.close();
-            throw refused;
+            throw failure;
         }
         this.poll = new InterruptiblePoll(socket);
     }
@@ -69,7 +69,7 @@ public final class NetworkChanges implements AutoCloseable {
 
     @Override
     public void close() {
-        poll.end();
+        poll.cancel();
     }
 
     /** Closes the socket. The waiting thread must call this method after its last call to {@link #await}. */
@@ -88,7 +88,7 @@ public final class NetworkChanges implements AutoCloseable {
                 return changed;
             } else {
                 List<NetlinkMessage> events =
-                        NetlinkMessage.all(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
+                        NetlinkMessage.parse(buffer.asSlice(0, bytes).toArray(ValueLayout.JAVA_BYTE));
                 changed |= events.isEmpty(); // a truncated datagram yields no events, so assume a change
                 for (NetlinkMessage event : events) {
                     changed |= isRelevant(event);

@@ -70,12 +70,12 @@ public final class NetworkInterfaces {
     }
 
     /** Whether the NIC strips VLAN tags from received frames, so that XDP programs do not see them. */
-    public static boolean takesTagsOff(String name) {
+    public static boolean stripsVlanTags(String name) {
         return (offloads(name) & ETH_FLAG_RXVLAN) != 0;
     }
 
     /** Whether the NIC has large receive offload (LRO) enabled, which merges received segments irreversibly. */
-    public static boolean mergesSegments(String name) {
+    public static boolean hasLro(String name) {
         return (offloads(name) & ETH_FLAG_LRO) != 0;
     }
 

@@ -58,9 +58,9 @@ public record NetworkLink(
     private static final int RTEXT_FILTER_SKIP_STATS = 8;
 
     public static List<NetworkLink> all() {
-        NetlinkBody body = new NetlinkBody().numbers(0, 0, 0, 0).put(IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
+        NetlinkBody body = new NetlinkBody().putInts(0, 0, 0, 0).put(IFLA_EXT_MASK, RTEXT_FILTER_SKIP_STATS);
         try (NetlinkSocket socket = NetlinkSocket.route()) {
-            return socket.list("interfaces", RTM_GETLINK, body.bytes()).stream()
+            return socket.dump("interfaces", RTM_GETLINK, body.bytes()).stream()
                     .map(NetworkLink::of)
                     .toList();
         }
@@ -75,16 +75,16 @@ public record NetworkLink(
         boolean isMember = info.text(IFLA_INFO_SLAVE_KIND).orElse("").equals("bond");
         byte[] state = info.nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BOND_SLAVE_STATE);
         int index = message.body().getInt(4);
-        int lower = isPair || attributes.has(IFLA_LINK_NETNSID) ? 0 : attributes.number(IFLA_LINK);
+        int lower = isPair || attributes.has(IFLA_LINK_NETNSID) ? 0 : attributes.getInt(IFLA_LINK);
         return new NetworkLink(
                 index,
                 attributes.text(IFLA_IFNAME).orElse(""),
                 message.body().getShort(2) & 0xffff,
                 kind,
                 mac(attributes.bytes(IFLA_ADDRESS)),
-                attributes.number(IFLA_MTU),
+                attributes.getInt(IFLA_MTU),
                 lower == index ? 0 : lower,
-                attributes.number(IFLA_MASTER),
+                attributes.getInt(IFLA_MASTER),
                 (message.body().getInt(8) & (IFF_UP | IFF_RUNNING)) == (IFF_UP | IFF_RUNNING),
                 isMember && state.length > 0 && state[0] != 0,
                 attributes.text(IFLA_PARENT_DEV_BUS_NAME));
@@ -99,22 +99,22 @@ public record NetworkLink(
     }
 
     /** Whether this interface is directly above {@code other}, like a VLAN on its parent or a bond on a member. */
-    public boolean standsOn(NetworkLink other) {
+    public boolean isStackedOn(NetworkLink other) {
         return lower == other.index || other.master == index;
     }
 
     /** Returns the interfaces that are stacked on this one, directly or indirectly, ordered from the bottom up. */
-    public Set<NetworkLink> above(Collection<NetworkLink> all) {
-        Set<NetworkLink> above = new LinkedHashSet<>();
-        addAbove(all, above);
-        return above;
+    public Set<NetworkLink> upperLinks(Collection<NetworkLink> all) {
+        Set<NetworkLink> uppers = new LinkedHashSet<>();
+        addUppers(all, uppers);
+        return uppers;
     }
 
-    private void addAbove(Collection<NetworkLink> all, Set<NetworkLink> above) {
+    private void addUppers(Collection<NetworkLink> all, Set<NetworkLink> uppers) {
         all.stream()
-                .filter(upper -> upper.standsOn(this))
-                .filter(above::add)
-                .forEach(upper -> upper.addAbove(all, above));
+                .filter(upper -> upper.isStackedOn(this))
+                .filter(uppers::add)
+                .forEach(upper -> upper.addUppers(all, uppers));
     }
 
     public boolean isKind(String name) {

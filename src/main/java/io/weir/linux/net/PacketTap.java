@@ -45,18 +45,18 @@ public final class PacketTap implements AutoCloseable {
     private final Descriptor socket = Libc.socket("opening a packet socket", AF_PACKET, Libc.SOCK_DGRAM_CLOEXEC, 0);
 
     /** A captured packet. {@code head} holds its first bytes, starting at the IP header. */
-    public record Arrival(int interfaceIndex, ByteBuffer head) {}
+    public record Capture(int interfaceIndex, ByteBuffer head) {}
 
     /** Captures the packets that contain {@code word} at {@code offset} bytes from the start of the IP header. */
     public PacketTap(int offset, int word) {
         try (Arena arena = Arena.ofConfined()) {
             attachFilter(arena, offset, word);
-            ByteBuffer everywhere = ByteBuffer.allocate(SOCKADDR_LL_BYTES).order(ByteOrder.nativeOrder());
-            everywhere.putShort(AF_PACKET).put(3, ETH_P_ALL);
-            Libc.bind("binding a packet socket", socket, everywhere.array());
-        } catch (RuntimeException failed) {
+            ByteBuffer anyInterface = ByteBuffer.allocate(SOCKADDR_LL_BYTES).order(ByteOrder.nativeOrder());
+            anyInterface.putShort(AF_PACKET).put(3, ETH_P_ALL);
+            Libc.bind("binding a packet socket", socket, anyInterface.array());
+        } catch (RuntimeException failure) {
             socket.close();
-            throw failed;
+            throw failure;
         }
     }
 
@@ -82,17 +82,17 @@ public final class PacketTap implements AutoCloseable {
         return opcode | skippedIfFalse << 24 | operand << 32;
     }
 
-    public void broadcast(int interfaceIndex, int ethertype, byte[] content) {
+    public void broadcast(int interfaceIndex, int ethertype, byte[] payload) {
         ByteBuffer to = ByteBuffer.allocate(SOCKADDR_LL_BYTES)
                 .putShort(2, (short) ethertype)
                 .put(11, (byte) 6)
                 .putLong(12, -1L << 16);
         to.order(ByteOrder.nativeOrder()).putShort(0, AF_PACKET).putInt(4, interfaceIndex);
-        Libc.send("sending a frame", socket, content, 0, to.array());
+        Libc.send("sending a frame", socket, payload, 0, to.array());
     }
 
     /** Returns the next packet; empty after the timeout, or if a signal interrupts the wait. */
-    public Optional<Arrival> next(Duration timeout) {
+    public Optional<Capture> next(Duration timeout) {
         MemorySegment pollFd = NativeFunction.ints(socket.number(), Libc.POLLIN); // struct pollfd
         if (Libc.POLL.callErrno(pollFd, 1L, Math.clamp(timeout.toMillis(), 0, Integer.MAX_VALUE)) <= 0) {
             return Optional.empty();
@@ -103,7 +103,7 @@ public final class PacketTap implements AutoCloseable {
         long bytes = (long)
                 RECEIVE.checkErrno("reading a packet", socket.number(), head, head.byteSize(), 0, from, fromSize);
         byte[] captured = head.asSlice(0, bytes).toArray(JAVA_BYTE);
-        return Optional.of(new Arrival(from.get(JAVA_INT, 4), ByteBuffer.wrap(captured)));
+        return Optional.of(new Capture(from.get(JAVA_INT, 4), ByteBuffer.wrap(captured)));
     }
 
     @Override

@@ -16,10 +16,10 @@ import java.util.Optional;
  * A veth pair with a rate limit. Packets sent on one end wait in a token bucket queue (TBF), and arrive at the other
  * end. The pair exists until it is removed.
  *
- * @param first the index of the sending interface, which has the queue
- * @param second the index of the receiving interface
+ * @param txIfindex the index of the sending interface, which has the queue
+ * @param rxIfindex the index of the receiving interface
  */
-public record RateLimitedVeth(int first, int second) {
+public record RateLimitedVeth(int txIfindex, int rxIfindex) {
 
     private static final int RTM_NEWLINK = 16;
     private static final int RTM_DELLINK = 17;
@@ -42,14 +42,14 @@ public record RateLimitedVeth(int first, int second) {
      * The TBF qdisc limits bytes per second, but Weir needs to limit packets per second. So TBF charges this large
      * overhead (in bytes) for each packet, which makes the packet's real size almost irrelevant.
      */
-    private static final int OVERHEAD = 60_000;
+    private static final int OVERHEAD_BYTES = 60_000;
 
-    private static final int USUAL_PACKET = 1_500;
+    private static final int TYPICAL_PACKET_BYTES = 1_500;
 
-    public static Optional<RateLimitedVeth> find(String first, String second) {
-        int one = NetworkInterfaces.index(first).orElse(0);
-        int other = NetworkInterfaces.index(second).orElse(0);
-        return one == 0 || other == 0 ? Optional.empty() : Optional.of(new RateLimitedVeth(one, other));
+    public static Optional<RateLimitedVeth> find(String txName, String rxName) {
+        int tx = NetworkInterfaces.index(txName).orElse(0);
+        int rx = NetworkInterfaces.index(rxName).orElse(0);
+        return tx == 0 || rx == 0 ? Optional.empty() : Optional.of(new RateLimitedVeth(tx, rx));
     }
 
     /**
@@ -59,31 +59,31 @@ public record RateLimitedVeth(int first, int second) {
      * @param queueLimit the queue's size in bytes
      * @throws KernelException if the kernel refuses, for example because it lacks veth or TBF
      */
-    public static RateLimitedVeth open(String first, String second, int perSecond, int queueLimit) {
-        if (find(first, second).isEmpty()) {
-            create(first, second);
+    public static RateLimitedVeth open(String txName, String rxName, int perSecond, int queueLimit) {
+        if (find(txName, rxName).isEmpty()) {
+            create(txName, rxName);
         }
         try {
-            RateLimitedVeth pair = find(first, second)
-                    .orElseThrow(() -> new KernelException("finding the interfaces " + first + " and " + second, 0));
-            limitRate(pair.first, perSecond, queueLimit);
-            bringUp(pair.second);
-            bringUp(pair.first);
+            RateLimitedVeth pair = find(txName, rxName)
+                    .orElseThrow(() -> new KernelException("finding the interfaces " + txName + " and " + rxName, 0));
+            limitRate(pair.txIfindex, perSecond, queueLimit);
+            bringUp(pair.rxIfindex);
+            bringUp(pair.txIfindex);
             return pair;
-        } catch (RuntimeException failed) {
-            remove(first);
-            throw failed;
+        } catch (RuntimeException failure) {
+            remove(txName);
+            throw failure;
         }
     }
 
     /** Creates a veth pair, but does not bring it up or add the rate limit. */
-    public static void create(String first, String second) {
-        NetlinkBody peer = link(0).put(IFLA_IFNAME, second).put(IFLA_MTU, MAX_MTU);
+    public static void create(String txName, String rxName) {
+        NetlinkBody peer = link(0).put(IFLA_IFNAME, rxName).put(IFLA_MTU, MAX_MTU);
         NetlinkBody info = new NetlinkBody()
                 .put(IFLA_INFO_KIND, "veth")
                 .put(IFLA_INFO_DATA, new NetlinkBody().put(VETH_INFO_PEER, peer));
-        NetlinkBody link = link(0).put(IFLA_IFNAME, first).put(IFLA_MTU, MAX_MTU);
-        change("creating the interfaces " + first + " and " + second, RTM_NEWLINK, link.put(IFLA_LINKINFO, info));
+        NetlinkBody link = link(0).put(IFLA_IFNAME, txName).put(IFLA_MTU, MAX_MTU);
+        change("creating the interfaces " + txName + " and " + rxName, RTM_NEWLINK, link.put(IFLA_LINKINFO, info));
     }
 
     public static void remove(String name) {
@@ -104,18 +104,18 @@ public record RateLimitedVeth(int first, int second) {
                 throw withoutIpv6;
             }
         }
-        change("bringing up interface " + index, RTM_NEWLINK, new NetlinkBody().numbers(0, index, IFF_UP, IFF_UP));
+        change("bringing up interface " + index, RTM_NEWLINK, new NetlinkBody().putInts(0, index, IFF_UP, IFF_UP));
     }
 
     private static void limitRate(int index, int perSecond, int queueLimit) {
-        int rate = Math.multiplyExact(USUAL_PACKET + OVERHEAD, perSecond);
+        int rate = Math.multiplyExact(TYPICAL_PACKET_BYTES + OVERHEAD_BYTES, perSecond);
         // Build a struct tc_tbf_qopt. Its fields are rate (3 words), peakrate (3 words), limit, buffer and mtu.
         NetlinkBody queue = new NetlinkBody()
-                .numbers(LINKLAYER_ETHERNET << 8 | OVERHEAD << 16, 0, rate)
-                .numbers(0, 0, 0)
-                .numbers(queueLimit, 0, 0);
+                .putInts(LINKLAYER_ETHERNET << 8 | OVERHEAD_BYTES << 16, 0, rate)
+                .putInts(0, 0, 0)
+                .putInts(queueLimit, 0, 0);
         NetlinkBody qdisc = new NetlinkBody()
-                .numbers(0, index, 0, TC_H_ROOT, 0)
+                .putInts(0, index, 0, TC_H_ROOT, 0)
                 .put(TCA_KIND, "tbf")
                 .put(TCA_OPTIONS, new NetlinkBody().put(TCA_TBF_PARMS, queue).put(TCA_TBF_BURST, 2 * MAX_MTU));
         int flags = NetlinkMessage.NLM_F_CREATE | NetlinkMessage.NLM_F_REPLACE;
@@ -124,7 +124,7 @@ public record RateLimitedVeth(int first, int second) {
 
     /** Starts a message with a struct ifinfomsg. If the index is 0, the caller must add the interface's name. */
     private static NetlinkBody link(int index) {
-        return new NetlinkBody().numbers(0, index, 0, 0);
+        return new NetlinkBody().putInts(0, index, 0, 0);
     }
 
     private static void change(String operation, int type, NetlinkBody body) {

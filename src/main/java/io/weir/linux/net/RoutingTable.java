@@ -42,7 +42,7 @@ public final class RoutingTable implements AutoCloseable {
     public OptionalInt interfaceTo(byte[] address) {
         return routes(address, 0, RTN_UNICAST)
                 .filter(route -> route.has(RTA_OIF))
-                .mapToInt(route -> route.number(RTA_OIF))
+                .mapToInt(route -> route.getInt(RTA_OIF))
                 .findFirst();
     }
 
@@ -56,7 +56,7 @@ public final class RoutingTable implements AutoCloseable {
     }
 
     /** Returns the source address that this host uses to reach one of its own addresses; empty for other addresses. */
-    public Optional<byte[]> sourceToOwn(byte[] address) {
+    public Optional<byte[]> sourceToLocal(byte[] address) {
         return source(address, 0, RTN_LOCAL);
     }
 
@@ -67,14 +67,14 @@ public final class RoutingTable implements AutoCloseable {
                 .findFirst();
     }
 
-    public boolean isOwn(byte[] address) {
+    public boolean isLocal(byte[] address) {
         return routes(address, 0, RTN_LOCAL).findAny().isPresent();
     }
 
     private Stream<NetlinkMessage.Attributes> routes(byte[] address, int interfaceIndex, byte type) {
         int prefixLength = 8 * address.length;
         NetlinkBody body = new NetlinkBody()
-                .numbers(Libc.family(address) | prefixLength << 8, 0, 0)
+                .putInts(Libc.family(address) | prefixLength << 8, 0, 0)
                 .put(RTA_DST, address);
         NetlinkBody request = interfaceIndex == 0 ? body : body.put(RTA_OIF, interfaceIndex);
         return socket.get("a route", RTM_GETROUTE, request).stream()
@@ -122,10 +122,10 @@ public final class RoutingTable implements AutoCloseable {
         ByteBuffer header = message.body();
         int type = header.get(TYPE_OFFSET);
         return new Route(
-                attributes.has(RTA_TABLE) ? attributes.number(RTA_TABLE) : header.get(4) & 0xff,
+                attributes.has(RTA_TABLE) ? attributes.getInt(RTA_TABLE) : header.get(4) & 0xff,
                 Arrays.copyOf(attributes.bytes(RTA_DST), header.get(0) == Libc.AF_INET6 ? 16 : 4),
                 header.get(1) & 0xff,
-                attributes.number(RTA_PRIORITY),
+                attributes.getInt(RTA_PRIORITY),
                 type == RTN_LOCAL,
                 type == RTN_UNICAST ? hops(attributes) : List.of(),
                 header.get(5) & 0xff);
@@ -134,20 +134,20 @@ public final class RoutingTable implements AutoCloseable {
     private static List<Hop> hops(NetlinkMessage.Attributes attributes) {
         if (!attributes.has(RTA_MULTIPATH)) {
             return attributes.has(RTA_OIF)
-                    ? List.of(new Hop(attributes.number(RTA_OIF), gateway(attributes)))
+                    ? List.of(new Hop(attributes.getInt(RTA_OIF), gateway(attributes)))
                     : List.of();
         }
         List<Hop> hops = new ArrayList<>();
         ByteBuffer paths = attributes.value(RTA_MULTIPATH);
-        int at = 0;
-        while (at + RTNEXTHOP_BYTES <= paths.limit()) {
-            int length = paths.getShort(at) & 0xffff;
-            if (length < RTNEXTHOP_BYTES || at + length > paths.limit()) {
+        int offset = 0;
+        while (offset + RTNEXTHOP_BYTES <= paths.limit()) {
+            int length = paths.getShort(offset) & 0xffff;
+            if (length < RTNEXTHOP_BYTES || offset + length > paths.limit()) {
                 break;
             }
-            ByteBuffer path = paths.slice(at, length).order(paths.order());
+            ByteBuffer path = paths.slice(offset, length).order(paths.order());
             hops.add(new Hop(path.getInt(4), gateway(NetlinkMessage.Attributes.of(path, RTNEXTHOP_BYTES))));
-            at += NetlinkMessage.aligned(length);
+            offset += NetlinkMessage.aligned(length);
         }
         return hops;
     }

@@ -16,7 +16,7 @@ public record XdpFeatures(long bits) {
     private static final int NDO_XMIT_SG = 64;
 
     public static final XdpFeatures NONE = new XdpFeatures(0);
-    public static final XdpFeatures TAKES_FRAMES = new XdpFeatures(NDO_XMIT);
+    public static final XdpFeatures ACCEPTS_REDIRECT = new XdpFeatures(NDO_XMIT);
 
     private static final int GENL_ID_CTRL = 16;
     private static final int CTRL_CMD_GETFAMILY = 3;
@@ -30,11 +30,11 @@ public record XdpFeatures(long bits) {
     private static final int GENLMSGHDR_BYTES = 4;
 
     /** Whether the interface currently accepts frames from XDP_REDIRECT. */
-    public boolean takesFrames() {
+    public boolean acceptsRedirect() {
         return (bits & NDO_XMIT) != 0;
     }
 
-    public boolean takesScattered() {
+    public boolean acceptsMultiBuffer() {
         return (bits & NDO_XMIT_SG) != 0;
     }
 
@@ -48,18 +48,18 @@ public record XdpFeatures(long bits) {
             Map<Integer, XdpFeatures> features = new HashMap<>();
             socket.forEach("XDP features", family, new byte[] {NETDEV_CMD_DEV_GET, 1, 0, 0}, message -> {
                 NetlinkMessage.Attributes device = message.attributes(GENLMSGHDR_BYTES);
-                long bits = device.longNumber(NETDEV_A_DEV_XDP_FEATURES);
-                features.put(device.number(NETDEV_A_DEV_IFINDEX), new XdpFeatures(bits));
+                long bits = device.getLong(NETDEV_A_DEV_XDP_FEATURES);
+                features.put(device.getInt(NETDEV_A_DEV_IFINDEX), new XdpFeatures(bits));
             });
             return Optional.of(features);
         }
     }
 
     private static int family(NetlinkSocket socket) {
-        NetlinkBody request = new NetlinkBody().numbers(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
+        NetlinkBody request = new NetlinkBody().putInts(CTRL_CMD_GETFAMILY).put(CTRL_ATTR_FAMILY_NAME, FAMILY);
         return socket.get("a netlink family", GENL_ID_CTRL, request).stream()
                 .filter(message -> message.type() == GENL_ID_CTRL)
-                .mapToInt(message -> message.attributes(GENLMSGHDR_BYTES).number(CTRL_ATTR_FAMILY_ID))
+                .mapToInt(message -> message.attributes(GENLMSGHDR_BYTES).getInt(CTRL_ATTR_FAMILY_ID))
                 .findFirst()
                 .orElse(0);
     }

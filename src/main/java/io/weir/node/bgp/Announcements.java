@@ -20,22 +20,22 @@ import java.util.Set;
 public final class Announcements {
 
     private final BlackholeRoutes routes;
-    private final Set<Route> present = new LinkedHashSet<>();
+    private final Set<Route> installed = new LinkedHashSet<>();
 
     private record Route(int table, Cidr prefix) {}
 
     /** Reads the blackhole routes that earlier Weir processes with the same BPF pin path have left in the kernel. */
     public Announcements(Path pinPath) {
         // This node recognizes its own routes by their metric: a positive number hashed from the pin path.
-        this.routes = new BlackholeRoutes((int) (PinLock.position(pinPath) >>> 1 | 1));
+        this.routes = new BlackholeRoutes((int) (PinLock.pathHash(pinPath) >>> 1 | 1));
         for (var route : routes.all()) {
             Cidr prefix = new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength());
-            present.add(new Route(route.table(), prefix));
+            installed.add(new Route(route.table(), prefix));
         }
     }
 
     public List<Cidr> prefixes() {
-        return present.stream()
+        return installed.stream()
                 .map(Route::prefix)
                 .distinct()
                 .sorted(Comparator.comparing(Cidr::address).thenComparing(Cidr::prefixLength))
@@ -47,16 +47,16 @@ public final class Announcements {
      * that another program has removed are added again.
      */
     void set(int table, List<Cidr> prefixes) {
-        Set<Cidr> wanted = new HashSet<>(prefixes);
+        Set<Cidr> desired = new HashSet<>(prefixes);
         for (Cidr prefix : prefixes) {
             routes.add(table, prefix.address().bytes(), prefix.prefixLength());
-            present.add(new Route(table, prefix));
+            installed.add(new Route(table, prefix));
         }
-        for (Route route : List.copyOf(present).reversed()) {
+        for (Route route : List.copyOf(installed).reversed()) {
             Cidr prefix = route.prefix();
-            if (route.table() != table || !wanted.contains(prefix)) {
+            if (route.table() != table || !desired.contains(prefix)) {
                 routes.remove(route.table(), prefix.address().bytes(), prefix.prefixLength());
-                present.remove(route);
+                installed.remove(route);
             }
         }
     }

@@ -36,16 +36,16 @@ public final class Announcer {
 
     private final Path pinPath;
     private final Supplier<Snapshot> snapshots;
-    private final Supplier<Optional<String>> unready;
+    private final Supplier<Optional<String>> notReadyReason;
 
     private Optional<Announcements> routes = Optional.empty();
     private volatile BgpStatus status = BgpStatus.NONE;
 
-    /** @param unready supplies the reason why the node must not hold a VIP now, or empty if the node is ready */
-    public Announcer(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Optional<String>> unready) {
+    /** @param notReadyReason supplies the reason why the node must not hold a VIP now, or empty if the node is ready */
+    public Announcer(Path pinPath, Supplier<Snapshot> snapshots, Supplier<Optional<String>> notReadyReason) {
         this.pinPath = pinPath;
         this.snapshots = snapshots;
-        this.unready = unready;
+        this.notReadyReason = notReadyReason;
     }
 
     /** Returns the BGP status as of the last poll. Does not block. */
@@ -57,8 +57,8 @@ public final class Announcer {
         try {
             routes = routes.or(() -> Optional.of(new Announcements(pinPath)));
             update(routes.orElseThrow());
-        } catch (RuntimeException failed) {
-            String problem = "cannot pass the VIPs to BIRD, trying again: " + failed.getMessage();
+        } catch (RuntimeException e) {
+            String problem = "cannot pass the VIPs to BIRD, trying again: " + e.getMessage();
             status =
                     new BgpStatus(status.vips(), status.sessions(), Optional.of(problem)).withSources(status.sources());
         }
@@ -67,7 +67,7 @@ public final class Announcer {
     private void update(Announcements announcements) {
         Snapshot snapshot = snapshots.get();
         Bgp settings = snapshot.settings().map(Settings::bgp).orElse(Bgp.DEFAULT);
-        Optional<String> withheld = unready.get();
+        Optional<String> withheld = notReadyReason.get();
         List<Vip> vips = settings.enabled() ? vips(snapshot, withheld) : List.of();
         List<Source> sources = snapshot.desired().filter(_ -> settings.enabled()).stream()
                 .flatMap(desired -> SourcePrefixes.of(desired).stream())
@@ -80,16 +80,16 @@ public final class Announcer {
         announcements.set(settings.routeTable(), prefixes);
         sources.stream()
                 .filter(source -> !status.sources().contains(source))
-                .forEach(source -> LOG.info("the source prefix {} is {}", source.prefix(), state(source.withheld())));
+                .forEach(source -> LOG.info("the source prefix {} is {}", source.prefix(), stateText(source.withheld())));
         if (!vips.equals(status.vips())) {
             vips.stream()
                     .filter(vip -> !status.vips().contains(vip))
-                    .forEach(vip -> LOG.info("the VIP {} is {}", vip.address(), state(vip.withheld())));
+                    .forEach(vip -> LOG.info("the VIP {} is {}", vip.address(), stateText(vip.withheld())));
         }
         status = settings.enabled() ? Bird.status(settings, vips, sources) : BgpStatus.NONE;
     }
 
-    private static String state(Optional<String> withheld) {
+    private static String stateText(Optional<String> withheld) {
         return withheld.map(reason -> "not announced: " + reason).orElse("announced");
     }
 
@@ -97,11 +97,11 @@ public final class Announcer {
      * Decides which VIPs to announce. A BGP route covers all ports, so one proxy without a healthy target can cause the
      * whole VIP to be withdrawn.
      */
-    private static List<Vip> vips(Snapshot snapshot, Optional<String> unready) {
+    private static List<Vip> vips(Snapshot snapshot, Optional<String> notReadyReason) {
         Map<IpAddress, Optional<String>> withheld = new TreeMap<>();
         for (ProxyStatus proxy : snapshot.proxies()) {
             for (IpAddress vip : proxy.proxy().listen().addresses()) {
-                withheld.put(vip, withheld.getOrDefault(vip, unready).or(() -> unhealthy(proxy)));
+                withheld.put(vip, withheld.getOrDefault(vip, notReadyReason).or(() -> unhealthyReason(proxy)));
             }
         }
         return withheld.entrySet().stream()
@@ -109,7 +109,7 @@ public final class Announcer {
                 .toList();
     }
 
-    private static Optional<String> unhealthy(ProxyStatus proxy) {
+    private static Optional<String> unhealthyReason(ProxyStatus proxy) {
         boolean mayAnnounce = proxy.proxy().option(ProxyOption.ANNOUNCE) == Announce.ALWAYS
                 || proxy.allTargets()
                         .anyMatch(target -> target.weight() > 0 && !(target.reason() instanceof AllFailed));

@@ -55,8 +55,8 @@ public final class Bird {
             List<Cidr> prefixes = sources.stream().map(BgpStatus.Source::prefix).toList();
             return new BgpStatus(vips, sessions(settings.controlSocket(), prefixes), Optional.empty())
                     .withSources(sources);
-        } catch (IOException failed) {
-            return new BgpStatus(vips, List.of(), Optional.ofNullable(failed.getMessage())).withSources(sources);
+        } catch (IOException e) {
+            return new BgpStatus(vips, List.of(), Optional.ofNullable(e.getMessage())).withSources(sources);
         }
     }
 
@@ -105,10 +105,10 @@ public final class Bird {
     }
 
     private static <T> T query(Path socket, Query<T> query) throws IOException {
-        CompletableFuture<Void> done =
+        CompletableFuture<Void> timeout =
                 new CompletableFuture<Void>().completeOnTimeout(null, TIMEOUT_SECONDS, TimeUnit.SECONDS);
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
-            done.thenRun(() -> abort(channel));
+            timeout.thenRun(() -> abort(channel));
             channel.connect(UnixDomainSocketAddress.of(socket));
             BufferedReader lines = new BufferedReader(Channels.newReader(channel, StandardCharsets.UTF_8));
             readResponse(lines);
@@ -116,28 +116,28 @@ public final class Bird {
                 channel.write(StandardCharsets.UTF_8.encode(command + "\n"));
                 return readResponse(lines);
             });
-        } catch (IOException failed) {
-            throw new IOException(advice(socket, failed), failed);
+        } catch (IOException e) {
+            throw new IOException(errorMessage(socket, e), e);
         } finally {
-            done.cancel(false);
+            timeout.cancel(false);
         }
     }
 
     private static void abort(SocketChannel channel) {
         try {
             channel.close();
-        } catch (IOException closedAnyway) {
+        } catch (IOException ignored) {
             // Ignore the error: the thread that runs the query reports the timeout.
         }
     }
 
-    private static String advice(Path socket, IOException failed) {
+    private static String errorMessage(Path socket, IOException e) {
         if (Files.exists(socket) && !Files.isWritable(socket)) {
             return "this user may not query BIRD at " + socket
                     + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
         }
         String cause =
-                failed instanceof ClosedChannelException ? "silent for " + TIMEOUT_SECONDS + " s" : failed.getMessage();
+                e instanceof ClosedChannelException ? "silent for " + TIMEOUT_SECONDS + " s" : e.getMessage();
         return "BIRD does not answer at " + socket + " (" + cause
                 + "), and without it no VIP is announced: systemctl restart bird";
     }

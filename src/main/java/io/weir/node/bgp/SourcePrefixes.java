@@ -25,13 +25,13 @@ public final class SourcePrefixes {
         if (settings.sourceNetworks().isEmpty()) {
             return List.of();
         }
-        Stream<Cidr> own = desired.proxies().stream()
+        Stream<Cidr> hostRoutes = desired.proxies().stream()
                 .filter(Proxy::translatesSource)
                 .flatMap(proxy -> proxy.sourceAddresses(settings).stream())
                 .filter(settings::isInSourceNetwork)
                 .distinct()
                 .sorted()
                 .map(Cidr::of);
-        return Stream.concat(own, settings.sourceNetworks().stream()).toList();
+        return Stream.concat(hostRoutes, settings.sourceNetworks().stream()).toList();
     }
 }

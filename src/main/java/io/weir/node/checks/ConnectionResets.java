@@ -42,7 +42,7 @@ public final class ConnectionResets {
     private final Engine engine;
     private final TrackedFlows flows;
     private final DataPathCounts counts;
-    private Snapshot seen = Snapshot.NONE;
+    private Snapshot snapshot = Snapshot.NONE;
 
     private Map<Place, Long> countsAtLastScan = Map.of();
 
@@ -56,46 +56,46 @@ public final class ConnectionResets {
     }
 
     public void awaitAndReset() throws InterruptedException {
-        seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
         State state = engine.state();
-        Set<Integer> resetting = new HashSet<>();
+        Set<Integer> resetProxies = new HashSet<>();
         Set<Integer> dsrProxies = new HashSet<>();
         Set<Place> serving = new HashSet<>();
         Set<Place> healthy = new HashSet<>();
         Map<Place, Long> failed = new HashMap<>();
-        for (ProxyStatus status : seen.proxies()) {
+        for (ProxyStatus status : snapshot.proxies()) {
             Proxy proxy = status.proxy();
             if (proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET) {
                 continue;
             }
-            resetting.add(status.number());
+            resetProxies.add(status.number());
             if (proxy.option(ProxyOption.MODE) == Mode.DSR) {
                 dsrProxies.add(status.number());
             }
             status.allTargets().filter(target -> target.endpoint().isPresent()).forEach(target -> {
-                Place place = new Place(status.number(), target.index());
+                Place key = new Place(status.number(), target.index());
                 Endpoint endpoint = target.endpoint().orElseThrow();
                 if (state.adjustment(new ProxyTarget(proxy.name(), endpoint)).hasFailed()) {
-                    failed.put(place, 0L);
+                    failed.put(key, 0L);
                 } else {
-                    healthy.add(place);
+                    healthy.add(key);
                 }
                 if (!(target.reason() instanceof Weights.Reason.Excluded)) {
-                    serving.add(place);
+                    serving.add(key);
                 }
             });
         }
         failed.keySet().removeAll(healthy);
-        if (!resetting.isEmpty()) {
-            countActive(place -> resetting.contains(place.proxy()) && !healthy.contains(place), failed);
+        if (!resetProxies.isEmpty()) {
+            countActive(key -> resetProxies.contains(key.proxy()) && !healthy.contains(key), failed);
         }
         // Reset a target's connections when it fails. It may get more later, for example from a peer. Reset those too,
         // but not while Weir deliberately uses the failed target because no healthy one is left.
         Set<Place> due = new HashSet<>();
-        failed.forEach((place, count) -> {
-            Long before = countsAtLastScan.get(place);
-            if (before == null || (!serving.contains(place) && (count > before || lastResorts.contains(place)))) {
-                due.add(place);
+        failed.forEach((key, count) -> {
+            Long previous = countsAtLastScan.get(key);
+            if (previous == null || (!serving.contains(key) && (count > previous || lastResorts.contains(key)))) {
+                due.add(key);
             }
         });
         if (!due.isEmpty()) {
@@ -106,10 +106,10 @@ public final class ConnectionResets {
         lastResorts = failed.keySet().stream().filter(serving::contains).collect(Collectors.toSet());
     }
 
-    private void countActive(Predicate<Place> wanted, Map<Place, Long> into) {
-        counts.connections().forEach((place, connections) -> {
-            if (wanted.test(place)) {
-                into.put(place, connections.active());
+    private void countActive(Predicate<Place> filter, Map<Place, Long> result) {
+        counts.connections().forEach((key, connections) -> {
+            if (filter.test(key)) {
+                result.put(key, connections.active());
             }
         });
     }
@@ -118,21 +118,21 @@ public final class ConnectionResets {
      * Resets the established TCP connections to these targets. With direct server return, also resets half-closed
      * connections, because the server may still be sending.
      */
-    private void reset(Set<Place> places, Set<Integer> dsrProxies) {
-        List<Flow> ended = new ArrayList<>();
+    private void reset(Set<Place> keys, Set<Integer> dsrProxies) {
+        List<Flow> toReset = new ArrayList<>();
         flows.walk(tracked -> {
             Flow flow = tracked.flow();
             if (flow.protocol() == Protocol.TCP
                     && (flow.state() == Flow.State.ESTABLISHED
-                            || dsrProxies.contains(tracked.proxy()) && !tracked.silent())
-                    && places.contains(new Place(tracked.proxy(), tracked.target()))) {
-                ended.add(flow);
+                            || dsrProxies.contains(tracked.proxy()) && !tracked.isHidden())
+                    && keys.contains(new Place(tracked.proxy(), tracked.target()))) {
+                toReset.add(flow);
             }
             return true;
         });
-        flows.end(ended);
-        if (!ended.isEmpty()) {
-            LOG.info("reset {} of failed or removed targets", Plural.of(ended.size(), "connection"));
+        flows.end(toReset);
+        if (!toReset.isEmpty()) {
+            LOG.info("reset {} of failed or removed targets", Plural.of(toReset.size(), "connection"));
         }
     }
 }

@@ -3,7 +3,7 @@ package io.weir.node.checks;
 
 import io.weir.admin.metrics.CheckLatencies;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.loop.Engine;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
@@ -19,7 +19,7 @@ final class EngineReporter implements HealthProber.Sink {
 
     private final Engine engine;
     final CheckLatencies latencies = new CheckLatencies();
-    private final Map<ProxyTarget, Checked> lastFailures = new ConcurrentHashMap<>();
+    private final Map<ProxyTarget, Result> lastFailures = new ConcurrentHashMap<>();
     private final Set<ProxyTarget> reportedUnhealthy = ConcurrentHashMap.newKeySet();
 
     EngineReporter(Engine engine) {
@@ -27,26 +27,26 @@ final class EngineReporter implements HealthProber.Sink {
     }
 
     @Override
-    public void result(ProxyTarget target, CheckResult result) {
+    public void onResult(ProxyTarget target, CheckResult result) {
         switch (result) {
             case CheckResult.Passed passed -> {
                 latencies.add(target, passed.latency());
                 lastFailures.remove(target);
             }
-            case CheckResult.Failed failed -> failed(target, failed);
-            case CheckResult.NotMade notMade -> {
+            case CheckResult.Failed failed -> onFailure(target, failed);
+            case CheckResult.NotMade skipped -> {
                 // The check could not run. Report UNKNOWN, because startup waits until each target has a result.
                 if (engine.state().checks().awaitsFirstCheck(target)) {
-                    report(target, new Checked(Status.UNKNOWN, notMade.message()));
+                    report(target, new Result(Status.UNKNOWN, skipped.message()));
                 }
             }
         }
     }
 
-    private void failed(ProxyTarget target, CheckResult.Failed failed) {
+    private void onFailure(ProxyTarget target, CheckResult.Failed failed) {
         latencies.add(target, failed.latency());
-        Checked failure =
-                new Checked(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
+        Result failure =
+                new Result(Status.UNHEALTHY, failed.message(), failed.error().isLocalFault());
         lastFailures.put(target, failure);
         if (!failure.isLocalFault()) {
             engine.report(new Event.ChecksFailed(Map.of(target, 1L)));
@@ -61,27 +61,27 @@ final class EngineReporter implements HealthProber.Sink {
     }
 
     @Override
-    public void changed(ProxyTarget target, HealthTrack track) {
+    public void onChange(ProxyTarget target, HealthTrack track) {
         reportedUnhealthy.remove(target);
         if (track.status() == Status.HEALTHY) {
-            report(target, new Checked(Status.HEALTHY, ""));
+            report(target, new Result(Status.HEALTHY, ""));
         } else if (track.status() == Status.UNHEALTHY) {
             reportedUnhealthy.add(target);
             // If this process has seen no failed check yet, use the error text that was restored from the state file.
-            Checked restored =
-                    new Checked(Status.UNHEALTHY, engine.state().checks().error(target));
+            Result restored =
+                    new Result(Status.UNHEALTHY, engine.state().checks().error(target));
             report(target, lastFailures.getOrDefault(target, restored));
         }
     }
 
     /** Keeps only the given targets, so that entries for removed targets do not pile up. */
-    void keep(Set<ProxyTarget> known) {
-        latencies.keep(known);
-        lastFailures.keySet().retainAll(known);
-        reportedUnhealthy.retainAll(known);
+    void retainTargets(Set<ProxyTarget> targets) {
+        latencies.retainOnly(targets);
+        lastFailures.keySet().retainAll(targets);
+        reportedUnhealthy.retainAll(targets);
     }
 
-    private void report(ProxyTarget target, Checked result) {
+    private void report(ProxyTarget target, Result result) {
         engine.report(new Event.HealthChanged(Map.of(target, Optional.of(result))));
     }
 }

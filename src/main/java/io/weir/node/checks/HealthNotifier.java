@@ -36,27 +36,27 @@ public final class HealthNotifier {
 
     private final Engine engine;
     private final ProcessReaper reaper;
-    private Snapshot seen = Snapshot.NONE;
+    private Snapshot snapshot = Snapshot.NONE;
 
-    private final Set<ProxyTarget> down = new HashSet<>();
+    private final Set<ProxyTarget> reportedDown = new HashSet<>();
 
     /**
      * Apply the first configuration before calling this constructor, which reads the targets' initial health.
      *
-     * @param started the process's start time on the engine's clock. Earlier failures trigger no notification
+     * @param startMs the process's start time on the engine's clock. Earlier failures trigger no notification
      */
-    public HealthNotifier(Engine engine, long started, ProcessReaper reaper) {
+    public HealthNotifier(Engine engine, long startMs, ProcessReaper reaper) {
         this.engine = engine;
         this.reaper = reaper;
-        Conditions known = engine.state().conditions();
-        known.forced().forEach((target, isHealthy) -> {
+        Conditions conditions = engine.state().conditions();
+        conditions.forced().forEach((target, isHealthy) -> {
             if (!isHealthy) {
-                down.add(target);
+                reportedDown.add(target);
             }
         });
-        known.health().forEach((target, health) -> {
-            if (health.status() == HealthTrack.Status.UNHEALTHY && health.since() < started) {
-                down.add(target);
+        conditions.health().forEach((target, health) -> {
+            if (health.status() == HealthTrack.Status.UNHEALTHY && health.since() < startMs) {
+                reportedDown.add(target);
             }
         });
     }
@@ -66,13 +66,13 @@ public final class HealthNotifier {
      * always gets the latest one.
      */
     public void notifyChanges() throws InterruptedException {
-        seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+        snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
         State state = engine.state();
-        for (Snapshot.ProxyStatus status : seen.proxies()) {
+        for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
-                if (down.size() > CLEANUP_SIZE && TargetSource.isUsedBy(status.proxy())) {
-                    Set<ProxyTarget> present = status.proxyTargets().collect(Collectors.toSet());
-                    down.removeIf(target -> target.proxy().equals(status.proxy().name()) && !present.contains(target));
+                if (reportedDown.size() > CLEANUP_SIZE && TargetSource.isUsedBy(status.proxy())) {
+                    Set<ProxyTarget> current = status.proxyTargets().collect(Collectors.toSet());
+                    reportedDown.removeIf(target -> target.proxy().equals(status.proxy().name()) && !current.contains(target));
                 }
                 for (ProxyTarget target : status.proxyTargets().toList()) {
                     notifyIfChanged(status.proxy(), target, state);
@@ -84,24 +84,24 @@ public final class HealthNotifier {
     private void notifyIfChanged(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
         Adjustment adjustment = state.adjustment(target);
         boolean isDown = adjustment.hasFailed();
-        if (adjustment.doubt() != UnhealthyOrigin.NONE || !(isDown ? down.add(target) : down.remove(target))) {
+        if (adjustment.origin() != UnhealthyOrigin.NONE || !(isDown ? reportedDown.add(target) : reportedDown.remove(target))) {
             return;
         }
         String name = proxy.option(ProxyOption.NOTIFY).orElseThrow();
         Map<String, String> environment = Program.environment(proxy.name(), target.endpoint());
         environment.put("WEIR_STATUS", isDown ? "unhealthy" : "healthy");
         environment.put("WEIR_ERROR", isDown ? state.checks().error(target) : "");
-        List<String> words = state.desired().orElseThrow().settings().commands().get(name);
-        if (words == null) {
+        List<String> command = state.desired().orElseThrow().settings().commands().get(name);
+        if (command == null) {
             return;
         }
         try {
-            Program.Outcome outcome = Program.run(words, environment, TIMEOUT, reaper);
+            Program.Outcome outcome = Program.run(command, environment, TIMEOUT, reaper);
             if (!outcome.isSuccess()) {
                 LOG.warn("command {} for target {}: {}", name, target, outcome.text());
             }
-        } catch (IOException unstarted) {
-            LOG.warn("command {} for target {} cannot be started: {}", name, target, unstarted.getMessage());
+        } catch (IOException e) {
+            LOG.warn("command {} for target {} cannot be started: {}", name, target, e.getMessage());
         }
     }
 }

@@ -48,14 +48,14 @@ final class NameLookups implements AutoCloseable {
     private final Discovery discovery;
     final NameWatch watch;
     final Feed<NameStatus> results = new Feed<>();
-    private Object localVersion;
+    private Object hostsFileVersion;
 
     NameLookups(Engine engine, NameResolver resolver, Optional<Path> dnsCache, Discovery discovery) {
         this.discovery = discovery;
         this.engine = engine;
         this.resolver = resolver;
         this.watch = new NameWatch(this::report, resolver, dnsCache);
-        this.localVersion = resolver.localVersion();
+        this.hostsFileVersion = resolver.hostsFileVersion();
     }
 
     /**
@@ -65,8 +65,8 @@ final class NameLookups implements AutoCloseable {
      * @throws RefusedException if neither DNS nor the cache file has an address for a required name
      */
     void start(Desired desired, Set<String> optionalHosts) {
-        watch.start().setRoom(AddressRoom.of(desired, Heap.LIMIT));
-        watch.keep(desired.proxies().stream()
+        watch.start().setHeapBudget(AddressRoom.of(desired, Heap.LIMIT));
+        watch.cacheExternal(desired.proxies().stream()
                 .flatMap(proxy -> proxy.sourceRoutes().stream())
                 .flatMap(route -> route.source() instanceof Source.Host host ? Stream.of(host.name()) : Stream.of())
                 .distinct()
@@ -109,7 +109,7 @@ final class NameLookups implements AutoCloseable {
         Desired desired = snapshot.desired().orElseThrow();
         Map<String, Duration> hosts = refreshIntervals(desired);
         discovery.configure(desired);
-        watch.setRoom(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
+        watch.setHeapBudget(hosts.isEmpty() ? AddressRoom.UNLIMITED : AddressRoom.of(desired, Heap.LIMIT));
         watch.setNames(hosts);
         Map<String, List<IpAddress>> sources = new HashMap<>();
         snapshot.proxies().stream().flatMap(status -> status.routes().stream()).forEach(route -> {
@@ -118,7 +118,7 @@ final class NameLookups implements AutoCloseable {
                 sources.put(host.name(), prefixes.stream().map(Cidr::address).toList());
             }
         });
-        watch.keep(sources);
+        watch.cacheExternal(sources);
     }
 
     private static Map<String, Duration> refreshIntervals(Desired desired) {
@@ -141,27 +141,27 @@ final class NameLookups implements AutoCloseable {
     }
 
     void resolveIfHostsFileChanged() {
-        Object present = resolver.localVersion();
-        if (!present.equals(localVersion)) {
-            localVersion = present;
+        Object current = resolver.hostsFileVersion();
+        if (!current.equals(hostsFileVersion)) {
+            hostsFileVersion = current;
             watch.statuses().keySet().forEach(watch::resolveNow);
         }
     }
 
-    Set<ProxyTarget> remembered(List<ProxyStatus> proxies) {
+    Set<ProxyTarget> recentTargets(List<ProxyStatus> proxies) {
         if (watch.statuses().isEmpty()) {
             return Set.of();
         }
-        Set<ProxyTarget> remembered = new HashSet<>();
+        Set<ProxyTarget> recent = new HashSet<>();
         for (ProxyStatus status : proxies) {
             Proxy proxy = status.proxy();
             proxy.names()
                     .forEach(named -> watch.status(named.host()).stream()
                             .flatMap(name -> Stream.concat(name.addresses().stream(), name.former().stream()))
                             .map(address -> new Endpoint(address, Optional.empty(), named.port()))
-                            .forEach(endpoint -> remembered.add(new ProxyTarget(proxy.name(), endpoint))));
+                            .forEach(endpoint -> recent.add(new ProxyTarget(proxy.name(), endpoint))));
         }
-        return remembered;
+        return recent;
     }
 
     /**
@@ -177,13 +177,13 @@ final class NameLookups implements AutoCloseable {
         if (!known.isEmpty()) {
             return known;
         }
-        List<IpAddress> found = resolver.resolve(host).join().addresses();
-        List<IpAddress> last = watch.kept(host);
-        if (found.isEmpty() && !last.isEmpty()) {
-            LOG.warn("{}: the lookup found no address; its last addresses are used: {}", host, last);
-            return last;
+        List<IpAddress> resolved = resolver.resolve(host).join().addresses();
+        List<IpAddress> cached = watch.cachedExternal(host);
+        if (resolved.isEmpty() && !cached.isEmpty()) {
+            LOG.warn("{}: the lookup found no address; its last addresses are used: {}", host, cached);
+            return cached;
         }
-        return found;
+        return resolved;
     }
 
     Set<String> unresolved(Set<String> hosts) {
@@ -191,7 +191,7 @@ final class NameLookups implements AutoCloseable {
         for (String host : hosts) {
             if (TargetSource.parse(host).isEmpty()
                     && watch.status(host).map(NameStatus::isUnresolved).orElse(true)
-                    && watch.kept(host).isEmpty()) {
+                    && watch.cachedExternal(host).isEmpty()) {
                 lookups.put(host, resolver.resolve(host));
             }
         }

@@ -52,16 +52,16 @@ final class TargetChecks implements AutoCloseable {
     private volatile Map<ProxyTarget, Probe> configured = Map.of();
 
     /** Targets whose address is no longer in the DNS answer for their host name. Guarded by {@code this}. */
-    private Set<ProxyTarget> former = Set.of();
+    private Set<ProxyTarget> formerTargets = Set.of();
 
     /** Guarded by {@code this}. */
-    private Snapshot seen = Snapshot.NONE;
+    private Snapshot lastSnapshot = Snapshot.NONE;
 
     /** The checks that this node runs. Guarded by {@code this}. */
-    private Map<ProxyTarget, Probe> local = Map.of();
+    private Map<ProxyTarget, Probe> localProbes = Map.of();
 
     /** The failures that peers have reported and that this node has started to verify. Guarded by {@code this}. */
-    private Map<ProxyTarget, SharedFact.Health> reported = Map.of();
+    private Map<ProxyTarget, SharedFact.Health> peerReports = Map.of();
 
     /** Receives the configured checks after each change. Guarded by {@code this}. */
     private Consumer<Map<ProxyTarget, HealthCheck>> listener = _ -> {};
@@ -76,17 +76,17 @@ final class TargetChecks implements AutoCloseable {
     }
 
     /**
-     * @param remembered targets that were recently in DNS. They keep their health status in case they return
-     * @param shared targets whose health checks are run by peers instead of this node
+     * @param recent targets that were recently in DNS. They keep their health status in case they return
+     * @param peerChecked targets whose health checks are run by peers instead of this node
      */
-    synchronized void update(Snapshot snapshot, Set<ProxyTarget> remembered, Set<ProxyTarget> shared) {
+    synchronized void update(Snapshot snapshot, Set<ProxyTarget> recent, Set<ProxyTarget> peerChecked) {
         Settings settings = snapshot.settings().orElseThrow();
         // Rebuild the health checks only if they may have changed. Most updates change only a target's health.
         Map<ProxyTarget, Probe> probes = hasSameChecks(snapshot, settings)
                 ? configured
                 : probes(snapshot.proxies(), settings, engine.state().observed());
         probes = probes.equals(configured) ? configured : probes; // reuse the old map to speed up later equals()
-        Set<ProxyTarget> absent = new HashSet<>(remembered);
+        Set<ProxyTarget> absent = new HashSet<>(recent);
         if (!absent.isEmpty() && !settings.control().health().enabled()) {
             Set<String> checked =
                     probes.keySet().stream().map(ProxyTarget::proxy).collect(Collectors.toSet());
@@ -95,27 +95,27 @@ final class TargetChecks implements AutoCloseable {
         absent.removeIf(probes::containsKey);
         CheckResults results = engine.state().checks();
         // Peers check the "shared" targets on this node's behalf. Check those here only if their health is in doubt.
-        Map<ProxyTarget, Probe> remaining = shared.isEmpty() ? probes : new LinkedHashMap<>(probes);
-        shared.stream().filter(results::isUndisputed).forEach(remaining::remove);
-        if (!remaining.equals(local) || !absent.equals(former)) {
-            local = remaining;
+        Map<ProxyTarget, Probe> remaining = peerChecked.isEmpty() ? probes : new LinkedHashMap<>(probes);
+        peerChecked.stream().filter(results::isUndisputed).forEach(remaining::remove);
+        if (!remaining.equals(localProbes) || !absent.equals(formerTargets)) {
+            localProbes = remaining;
             prober.setTargets(remaining, absent, results::status);
         }
-        if (!probes.equals(configured) || !absent.equals(former)) {
+        if (!probes.equals(configured) || !absent.equals(formerTargets)) {
             updateConfigured(probes, absent, snapshot.proxies());
         }
-        seen = snapshot;
+        lastSnapshot = snapshot;
         // Resend the results that the engine no longer has, e.g. after a target was removed and added again.
-        prober.reportAgain(local.keySet().stream()
+        prober.reportAgain(localProbes.keySet().stream()
                 .filter(target -> results.status(target) == HealthTrack.Status.UNKNOWN)
                 .collect(Collectors.toSet()));
         verifyNewPeerReports(results);
     }
 
     private boolean hasSameChecks(Snapshot snapshot, Settings settings) {
-        List<ProxyStatus> before = seen.proxies();
+        List<ProxyStatus> before = lastSnapshot.proxies();
         List<ProxyStatus> after = snapshot.proxies();
-        return snapshot.settings().equals(seen.settings())
+        return snapshot.settings().equals(lastSnapshot.settings())
                 && before.size() == after.size()
                 && IntStream.range(0, after.size()).allMatch(i -> hasSameChecks(before.get(i), after.get(i), settings));
     }
@@ -135,12 +135,12 @@ final class TargetChecks implements AutoCloseable {
 
     /** Whether only weights, target options or route conditions changed. These do not affect health checks. */
     static boolean isReweighted(Proxy before, Proxy after) {
-        List<Target> earlier = before.targets().toList();
-        List<Target> later = after.targets().toList();
-        boolean isSame = earlier.size() == later.size();
-        for (int i = 0; isSame && i < later.size(); i++) {
-            isSame = earlier.get(i).destination().equals(later.get(i).destination())
-                    && earlier.get(i).healthCheck().equals(later.get(i).healthCheck());
+        List<Target> oldTargets = before.targets().toList();
+        List<Target> newTargets = after.targets().toList();
+        boolean isSame = oldTargets.size() == newTargets.size();
+        for (int i = 0; isSame && i < newTargets.size(); i++) {
+            isSame = oldTargets.get(i).destination().equals(newTargets.get(i).destination())
+                    && oldTargets.get(i).healthCheck().equals(newTargets.get(i).healthCheck());
         }
         return isSame
                 && before.withDefaultGroup(after.defaultGroup())
@@ -185,15 +185,15 @@ final class TargetChecks implements AutoCloseable {
             }
         });
         Set<ProxyTarget> dropped = new HashSet<>(configured.keySet());
-        dropped.addAll(former);
+        dropped.addAll(formerTargets);
         dropped.removeAll(probes.keySet());
         dropped.removeAll(absent);
         configured = probes;
-        former = Set.copyOf(absent);
+        formerTargets = Set.copyOf(absent);
         if (!dropped.isEmpty()) {
             Set<ProxyTarget> known = new HashSet<>(probes.keySet());
             known.addAll(absent);
-            reporter.keep(known);
+            reporter.retainTargets(known);
             engine.report(new Event.HealthChanged(
                     dropped.stream().collect(Collectors.toMap(target -> target, _ -> Optional.empty()))));
         }
@@ -202,10 +202,10 @@ final class TargetChecks implements AutoCloseable {
 
     private void verifyNewPeerReports(CheckResults results) {
         Map<ProxyTarget, SharedFact.Health> failures = results.awaitingCheck();
-        Set<ProxyTarget> fresh = new HashSet<>(failures.keySet());
-        fresh.removeIf(target -> Objects.equals(failures.get(target), reported.get(target)));
-        reported = failures;
-        prober.checkAnew(fresh);
+        Set<ProxyTarget> newReports = new HashSet<>(failures.keySet());
+        newReports.removeIf(target -> Objects.equals(failures.get(target), peerReports.get(target)));
+        peerReports = failures;
+        prober.resetAndCheck(newReports);
     }
 
     private static Map<ProxyTarget, HealthCheck> enabledChecks(Map<ProxyTarget, Probe> probes) {
@@ -215,9 +215,9 @@ final class TargetChecks implements AutoCloseable {
                         Map.Entry::getKey, entry -> entry.getValue().check()));
     }
 
-    synchronized void listen(Consumer<Map<ProxyTarget, HealthCheck>> changed) {
-        listener = changed;
-        changed.accept(enabledChecks(configured));
+    synchronized void setListener(Consumer<Map<ProxyTarget, HealthCheck>> onChange) {
+        listener = onChange;
+        onChange.accept(enabledChecks(configured));
     }
 
     /** Checks a target now. The result updates the target's health only if this node normally checks the target. */
@@ -254,12 +254,12 @@ final class TargetChecks implements AutoCloseable {
         }
 
         Optional<String> warning(ProxyTarget target, Probe probe) {
-            Endpoint place = probe.place();
-            return proxies.getOrDefault(place.address(), List.of()).stream()
-                    .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(place.port())))
-                    .filter(_ -> probe.check().needsPort() && place.zone().isEmpty())
+            Endpoint endpoint = probe.place();
+            return proxies.getOrDefault(endpoint.address(), List.of()).stream()
+                    .filter(proxy -> proxy.listen().ports().stream().anyMatch(ports -> ports.contains(endpoint.port())))
+                    .filter(_ -> probe.check().needsPort() && endpoint.zone().isEmpty())
                     .findFirst()
-                    .map(proxy -> target + ": its checks go to " + place + ", where proxy " + proxy.name()
+                    .map(proxy -> target + ": its checks go to " + endpoint + ", where proxy " + proxy.name()
                             + " of this node listens: they bypass the data path and reach this host itself or nothing;"
                             + " set another target, another :port of its :health-check, or :type :none");
         }

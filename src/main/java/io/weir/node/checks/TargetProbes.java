@@ -46,10 +46,10 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     private final TargetChecks checks;
     private final NameLookups names;
     private final Scheduler scheduler = new Scheduler();
-    private Snapshot seen = Snapshot.NONE;
-    private CheckResults seenResults;
+    private Snapshot lastSnapshot = Snapshot.NONE;
+    private CheckResults lastResults;
 
-    private volatile CheckResults updatedFor;
+    private volatile CheckResults appliedResults;
     private volatile boolean hasFirstResults;
 
     private volatile Map<ProxyTarget, Set<NodeId>> checkedByPeers = Map.of();
@@ -58,7 +58,7 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
      * The targets discovered at startup. The node is not ready until it has checked their health. It does not wait for
      * targets discovered later, or it might never become ready.
      */
-    private volatile Optional<Set<ProxyTarget>> firstDiscovered = Optional.empty();
+    private volatile Optional<Set<ProxyTarget>> initialTargets = Optional.empty();
 
     public TargetProbes(
             Engine engine,
@@ -67,8 +67,8 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
             Discovery discovery,
             DsrCheckRouter dsrRouter) {
         this.engine = engine;
-        this.updatedFor = engine.state().checks();
-        this.seenResults = updatedFor;
+        this.appliedResults = engine.state().checks();
+        this.lastResults = appliedResults;
         this.checks = new TargetChecks(engine, dsrRouter);
         this.names = new NameLookups(engine, resolver, dnsCache, discovery);
     }
@@ -76,19 +76,19 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
     public TargetProbes start(Desired desired, Set<String> optionalHosts) {
         names.start(desired, optionalHosts);
         checks.prober.start();
-        scheduler.loop("probing", this::followConfiguration);
+        scheduler.loop("probing", this::awaitAndUpdate);
         return this;
     }
 
-    private void followConfiguration() throws InterruptedException {
-        Snapshot next = engine.awaitAfter(seen.generation(), MAX_WAIT);
-        CheckResults before = seenResults;
-        seenResults = engine.state().checks();
-        if (!next.hasProxiesOf(seen.proxies()) || !next.settings().equals(seen.settings()) || seenResults != before) {
+    private void awaitAndUpdate() throws InterruptedException {
+        Snapshot next = engine.awaitAfter(lastSnapshot.generation(), MAX_WAIT);
+        CheckResults before = lastResults;
+        lastResults = engine.state().checks();
+        if (!next.hasProxiesOf(lastSnapshot.proxies()) || !next.settings().equals(lastSnapshot.settings()) || lastResults != before) {
             update();
         }
         names.resolveIfHostsFileChanged();
-        seen = next;
+        lastSnapshot = next;
     }
 
     /** Synchronized, so that an old snapshot cannot override a new one. */
@@ -100,27 +100,27 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         }
         try {
             names.update(snapshot);
-            checks.update(snapshot, names.remembered(snapshot.proxies()), checkedByPeers.keySet());
-            updatedFor = results;
-        } catch (RuntimeException failed) {
-            LOG.error("cannot update the health checks and name lookups; the previous ones continue", failed);
+            checks.update(snapshot, names.recentTargets(snapshot.proxies()), checkedByPeers.keySet());
+            appliedResults = results;
+        } catch (RuntimeException e) {
+            LOG.error("cannot update the health checks and name lookups; the previous ones continue", e);
         }
     }
 
-    public Optional<String> firstChecks() {
+    public Optional<String> startupBlocker() {
         if (hasFirstResults) {
             return Optional.empty();
         }
         CheckResults results = engine.state().checks();
         List<ProxyStatus> proxies = engine.snapshot().proxies();
-        Set<ProxyTarget> first = firstDiscovered.orElseGet(() -> proxies.stream()
+        Set<ProxyTarget> initial = initialTargets.orElseGet(() -> proxies.stream()
                 .filter(status -> TargetSource.isUsedBy(status.proxy()))
                 .flatMap(ProxyStatus::proxyTargets)
                 .collect(Collectors.toSet()));
-        firstDiscovered = Optional.of(first);
+        initialTargets = Optional.of(initial);
         hasFirstResults = proxies.stream()
                 .flatMap(status -> TargetSource.isUsedBy(status.proxy())
-                        ? status.proxyTargets().filter(first::contains)
+                        ? status.proxyTargets().filter(initial::contains)
                         : status.proxyTargets())
                 .noneMatch(results::awaitsFirstCheck);
         return hasFirstResults ? Optional.empty() : Optional.of("the first health checks have no results yet");
@@ -131,15 +131,15 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         Interrupts.await(() -> {
             long deadline = engine.now() + Duration.ofMinutes(1).toMillis();
             Snapshot latest = engine.snapshot();
-            while (firstChecks().isPresent() && !engine.isClosed() && engine.now() < deadline) {
+            while (startupBlocker().isPresent() && !engine.isClosed() && engine.now() < deadline) {
                 latest = engine.awaitAfter(latest.generation(), MAX_WAIT);
             }
         });
     }
 
     /** Reports the health checks now and after each change, so that the cluster can divide them among its nodes. */
-    public void shareChecks(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
-        checks.listen(listener);
+    public void onChecksChange(Consumer<Map<ProxyTarget, HealthCheck>> listener) {
+        checks.setListener(listener);
     }
 
     /**
@@ -147,20 +147,20 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
      * call omits a target, this node resumes its checks immediately.
      */
     @Override
-    public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
+    public void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {
         checkedByPeers = Map.copyOf(targets);
         // Update on another thread, because the caller holds a lock that update() may wait for.
         Thread.ofVirtual().name("weir-check-shares").start(this::update);
     }
 
     @Override
-    public void checkAnew(Set<ProxyTarget> targets) {
-        checks.prober.checkAnew(targets);
+    public void recheck(Set<ProxyTarget> targets) {
+        checks.prober.resetAndCheck(targets);
     }
 
     @Override
     public Map<ProxyTarget, HealthProber.Standing> standings() {
-        if (engine.state().checks() != updatedFor) {
+        if (engine.state().checks() != appliedResults) {
             update(); // update first, so that the result includes targets that were just added
         }
         return checks.prober.standings();

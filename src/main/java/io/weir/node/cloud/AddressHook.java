@@ -33,8 +33,8 @@ public final class AddressHook {
     private final MasterAddresses owned;
     private final RoutedAddresses routed;
     private final Consumer<Set<IpAddress>> onMoved;
-    private Optional<Job> current = Optional.empty();
-    private HookSchedule schedule = new HookSchedule(now());
+    private Optional<Job> currentJob = Optional.empty();
+    private HookSchedule schedule = new HookSchedule(nowMs());
     private volatile Optional<String> failure = Optional.empty();
 
     /** The hook command from {@code :commands}, and the IP addresses that the command must move to this host. */
@@ -65,19 +65,19 @@ public final class AddressHook {
     }
 
     public void callIfDue() throws InterruptedException {
-        Optional<Job> wanted = wanted();
-        if (!wanted.equals(current)) {
-            current = wanted;
-            schedule = new HookSchedule(now());
+        Optional<Job> desiredJob = desiredJob();
+        if (!desiredJob.equals(currentJob)) {
+            currentJob = desiredJob;
+            schedule = new HookSchedule(nowMs());
             failure = Optional.empty();
             routed.write(List.of());
         }
-        Optional<Call> call = schedule.due(now());
-        if (wanted.isEmpty() || call.isEmpty()) {
+        Optional<Call> call = schedule.dueCall(nowMs());
+        if (desiredJob.isEmpty() || call.isEmpty()) {
             Thread.sleep(POLL_INTERVAL);
             return;
         }
-        Job job = wanted.get();
+        Job job = desiredJob.get();
         String addresses = String.join(" ", job.addressTexts());
         if (call.get() == Call.TAKE) {
             LOG.info("address hook {}: take {}", job.name(), addresses);
@@ -95,7 +95,7 @@ public final class AddressHook {
                         + "; check the hook's credentials and permissions, and that the provider's API is reachable");
     }
 
-    private Optional<Job> wanted() {
+    private Optional<Job> desiredJob() {
         return configuration.get().flatMap(this::job).filter(job -> !job.addresses.isEmpty());
     }
 
@@ -110,29 +110,29 @@ public final class AddressHook {
      * addresses, the program is killed, so that it cannot fight the new master. Leftover children are always killed.
      */
     private boolean run(Job job, Call call) throws InterruptedException {
-        List<String> words = new ArrayList<>(job.command());
-        words.add(call.word());
-        words.addAll(job.addressTexts());
+        List<String> argv = new ArrayList<>(job.command());
+        argv.add(call.argument());
+        argv.addAll(job.addressTexts());
         try (ProcessReaper reaper = new ProcessReaper()) {
-            Program.Outcome outcome = Program.run(words, Map.of(), TIMEOUT, reaper, () -> !isWanted(job));
+            Program.Outcome outcome = Program.run(argv, Map.of(), TIMEOUT, reaper, () -> !isStillNeeded(job));
             if (outcome.exitCode().isPresent()) {
-                schedule.ended(Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess()), now());
-            } else if (isWanted(job)) {
-                schedule.unanswered(outcome.text(), now());
+                schedule.recordExit(Optional.of(outcome.text()).filter(_ -> !outcome.isSuccess()), nowMs());
+            } else if (isStillNeeded(job)) {
+                schedule.recordNoResult(outcome.text(), nowMs());
             }
             return outcome.isSuccess();
-        } catch (IOException unstarted) {
-            schedule.unanswered(String.valueOf(unstarted.getMessage()), now());
+        } catch (IOException e) {
+            schedule.recordNoResult(String.valueOf(e.getMessage()), nowMs());
             return false;
         }
     }
 
-    private boolean isWanted(Job job) {
-        return wanted().filter(now -> now.command.equals(job.command) && now.addresses.containsAll(job.addresses))
+    private boolean isStillNeeded(Job job) {
+        return desiredJob().filter(latest -> latest.command.equals(job.command) && latest.addresses.containsAll(job.addresses))
                 .isPresent();
     }
 
-    private static long now() {
+    private static long nowMs() {
         return System.nanoTime() / 1_000_000;
     }
 }

@@ -33,17 +33,17 @@ final class HookSchedule {
         STATUS,
         TAKE;
 
-        String word() {
+        String argument() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    private Call next = Call.STATUS;
+    private Call nextCall = Call.STATUS;
     private long dueAt;
     private long pauseMs = FIRST_PAUSE_MS;
 
     /** The number of attempts to move the addresses to this host. Reset once a status call confirms the move. */
-    private int takes;
+    private int takeAttempts;
 
     private boolean hasTakeFailed;
     private Optional<String> failure = Optional.empty();
@@ -52,8 +52,8 @@ final class HookSchedule {
         this.dueAt = now;
     }
 
-    Optional<Call> due(long now) {
-        return Optional.of(next).filter(_ -> now >= dueAt);
+    Optional<Call> dueCall(long now) {
+        return Optional.of(nextCall).filter(_ -> now >= dueAt);
     }
 
     /**
@@ -65,38 +65,38 @@ final class HookSchedule {
     }
 
     boolean verifiesTake() {
-        return next == Call.STATUS && takes > 0;
+        return nextCall == Call.STATUS && takeAttempts > 0;
     }
 
     /** Records the result of a hook call, and schedules the next call. {@code error} is empty for exit code 0. */
-    void ended(Optional<String> error, long now) {
-        if (next == Call.TAKE) {
-            takes++;
-            boolean verifiesSoon = takes == 1 || (hasTakeFailed && error.isEmpty());
+    void recordExit(Optional<String> error, long now) {
+        if (nextCall == Call.TAKE) {
+            takeAttempts++;
+            boolean verifiesSoon = takeAttempts == 1 || (hasTakeFailed && error.isEmpty());
             hasTakeFailed = error.isPresent();
             error.ifPresent(reason -> failure = Optional.of("'take' fails (" + reason + ")"));
-            next = Call.STATUS;
+            nextCall = Call.STATUS;
             long pause = nextPause();
             dueAt = now + (verifiesSoon ? FIRST_PAUSE_MS : pause);
         } else if (error.isPresent()) {
-            if (takes > 0 && !hasTakeFailed) {
+            if (takeAttempts > 0 && !hasTakeFailed) {
                 failure = Optional.of("'status' fails after a successful 'take' (" + error.get() + ")");
             }
-            next = Call.TAKE;
+            nextCall = Call.TAKE;
             dueAt = now;
         } else {
-            takes = 0;
+            takeAttempts = 0;
             failure = Optional.empty();
             dueAt = now + nextPause();
         }
     }
 
     /** Records that the hook script timed out or did not start. We then cannot tell which host has the VIPs. */
-    void unanswered(String reason, long now) {
-        if (next == Call.STATUS) {
+    void recordNoResult(String reason, long now) {
+        if (nextCall == Call.STATUS) {
             failure = Optional.of("'status' fails (" + reason + ")");
         }
-        ended(Optional.of(reason), now);
+        recordExit(Optional.of(reason), now);
     }
 
     private long nextPause() {

@@ -30,28 +30,28 @@ public final class MasterAddresses {
     private final Supplier<Map<String, VipRole>> roles;
     private final BooleanSupplier hasVrrpSocket;
     private final Supplier<HostAddresses> host;
-    private final Supplier<Set<String>> nodes;
-    private final long started;
+    private final Supplier<Set<String>> nodeAddresses;
+    private final long startMs;
 
     /** Whether a VRRP daemon was ever seen on this host. If so, this node is assumed to have a peer. */
     private boolean hasSeenVrrp;
 
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
-     * @param nodes supplies the fixed addresses of the cluster's nodes, which never move
-     * @param started the time at which the node started, in milliseconds since 1970
+     * @param nodeAddresses supplies the fixed addresses of the cluster's nodes, which never move
+     * @param startMs the time at which the node started, in milliseconds since 1970
      */
     public MasterAddresses(
             Supplier<Map<String, VipRole>> roles,
             BooleanSupplier hasVrrpSocket,
             Supplier<HostAddresses> host,
-            Supplier<Set<String>> nodes,
-            long started) {
-        this.started = started;
+            Supplier<Set<String>> nodeAddresses,
+            long startMs) {
+        this.startMs = startMs;
         this.roles = roles;
         this.hasVrrpSocket = hasVrrpSocket;
         this.host = host;
-        this.nodes = nodes;
+        this.nodeAddresses = nodeAddresses;
     }
 
     List<IpAddress> of(Desired desired) {
@@ -66,17 +66,17 @@ public final class MasterAddresses {
         if (control.vrrpNotifyFifo().isEmpty()) {
             return select(desired, !hasSeenVrrp && !control.cluster().enabled());
         }
-        Collection<VipRole> all = roles.get().values();
+        Collection<VipRole> allRoles = roles.get().values();
         // A role from before Weir's start may be stale, because keepalived may have been killed while Weir was down. So
         // trust such a role only if keepalived is running now.
-        long masters = all.stream()
-                .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= started))
+        long masters = allRoles.stream()
+                .filter(role -> role instanceof VipRole.Master && (isVrrpRunning || role.since() >= startMs))
                 .count();
-        return masters == 0 ? List.of() : select(desired, masters == all.size());
+        return masters == 0 ? List.of() : select(desired, masters == allRoles.size());
     }
 
     private List<IpAddress> select(Desired desired, boolean ownsAll) {
-        Stream<IpAddress> floating = VipFile.floating(desired, nodes.get());
+        Stream<IpAddress> floating = VipFile.floatingIps(desired, nodeAddresses.get());
         return (ownsAll ? floating : floating.filter(host.get()::has)).toList();
     }
 }

@@ -10,7 +10,7 @@ import io.weir.model.HeapNeed.AddressRoom;
 import io.weir.model.Outage;
 import io.weir.model.Proxy;
 import io.weir.model.TargetSource;
-import io.weir.node.discovery.WatchedSource.Reading;
+import io.weir.node.discovery.WatchedSource.ReadResult;
 import io.weir.probe.NameResolver;
 import io.weir.probe.NameStatus;
 import io.weir.probe.NameWatch;
@@ -44,22 +44,22 @@ import java.util.stream.Collectors;
 public final class Discovery implements AutoCloseable {
 
     /** The polling interval. Noticing a changed file can take two intervals; see {@link PolledFile}. */
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     /** How long a poll waits for the sources to be read. A later poll collects the results of slower reads. */
     private static final Duration POLL_WAIT = Duration.ofMillis(50);
 
     /** The timeout for each of the two steps of {@link #load}: reading the sources, and resolving host names. */
-    private static final Duration LOAD_WAIT = Duration.ofSeconds(15);
+    private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(15);
 
     /** How long to keep watching an unused SRV name or target file. A pending configuration may still need it. */
-    private static final Duration UNUSED = Duration.ofMinutes(1);
+    private static final Duration UNUSED_TTL = Duration.ofMinutes(1);
 
     private static final BinaryOperator<Duration> SHORTER = BinaryOperator.minBy(Duration::compareTo);
 
     private final Consumer<Event.Discovered> engine;
     private final NameResolver resolver;
-    private final Optional<Path> configuration;
+    private final Optional<Path> configFile;
     private final ListingsFile file;
     private final LongSupplier clock;
     private final NameWatch names;
@@ -76,24 +76,24 @@ public final class Discovery implements AutoCloseable {
 
     private Map<String, Listing> stored = Map.of();
 
-    private record Configured(Map<String, Duration> sources, AddressRoom room) {}
+    private record Configured(Map<String, Duration> sources, AddressRoom budget) {}
 
     /**
-     * @param configuration the node's configuration file. Relative paths start at its directory
+     * @param configFile the node's configuration file. Relative paths start at its directory
      * @param store the file in which the discovered targets are saved for the next start
      * @param clock the time in milliseconds
      */
     public Discovery(
             Consumer<Event.Discovered> engine,
             NameResolver resolver,
-            Optional<Path> configuration,
+            Optional<Path> configFile,
             Path store,
             LongSupplier clock,
             Executor fileReader) {
         this.fileReader = fileReader;
         this.engine = engine;
         this.resolver = resolver;
-        this.configuration = configuration;
+        this.configFile = configFile;
         this.file = new ListingsFile(store);
         this.clock = clock;
         this.names = new NameWatch(_ -> {}, resolver, Optional.empty());
@@ -145,11 +145,11 @@ public final class Discovery implements AutoCloseable {
         if (sources.isEmpty()) {
             return Map.of();
         }
-        List<WatchedSource> fresh = watch(sources, restored);
-        if (!fresh.isEmpty()) {
-            await(runningReads(fresh), LOAD_WAIT);
+        List<WatchedSource> added = watch(sources, restored);
+        if (!added.isEmpty()) {
+            await(runningReads(added), LOAD_TIMEOUT);
             update();
-            await(firstLookups(fresh), LOAD_WAIT);
+            await(firstLookups(added), LOAD_TIMEOUT);
             update();
         }
         return sources.stream()
@@ -160,8 +160,8 @@ public final class Discovery implements AutoCloseable {
                         source -> source, source -> problems.getOrDefault(source, source + " has no targets yet")));
     }
 
-    private synchronized List<CompletableFuture<Reading>> runningReads(Collection<WatchedSource> sources) {
-        return sources.stream().flatMap(source -> source.running().stream()).toList();
+    private synchronized List<CompletableFuture<ReadResult>> runningReads(Collection<WatchedSource> sources) {
+        return sources.stream().flatMap(source -> source.pendingRead().stream()).toList();
     }
 
     private synchronized List<CompletableFuture<NameStatus>> firstLookups(List<WatchedSource> sources) {
@@ -172,8 +172,8 @@ public final class Discovery implements AutoCloseable {
     }
 
     /** Waits for the futures, up to the timeout. {@link #update} handles their results and errors later. */
-    private static void await(List<? extends CompletableFuture<?>> running, Duration timeout) {
-        CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+    private static void await(List<? extends CompletableFuture<?>> futures, Duration timeout) {
+        CompletableFuture.allOf(futures.toArray(CompletableFuture<?>[]::new))
                 .exceptionally(_ -> null)
                 .completeOnTimeout(null, timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .join();
@@ -184,30 +184,30 @@ public final class Discovery implements AutoCloseable {
         if (!isStarted && !isClosed) {
             isStarted = true;
             names.start();
-            scheduler.every("discovery", POLL, this::poll).every("discovery-store", POLL, this::store);
+            scheduler.every("discovery", POLL_INTERVAL, this::poll).every("discovery-store", POLL_INTERVAL, this::store);
         }
-        List<WatchedSource> fresh = new ArrayList<>();
+        List<WatchedSource> added = new ArrayList<>();
         for (TargetSource source : sources) {
             String text = source.text();
             boolean isInUse = watched.containsKey(text) && sources().containsKey(text);
             Optional<Listing> saved = Optional.ofNullable(restored.get(text));
             WatchedSource entry = watched.computeIfAbsent(
-                    text, _ -> new WatchedSource(source, UNUSED, saved, configuration, fileReader, resolver));
+                    text, _ -> new WatchedSource(source, UNUSED_TTL, saved, configFile, fileReader, resolver));
             entry.neededAt = clock.getAsLong();
             if (!isInUse) {
-                entry.beginReading(clock.getAsLong(), true);
-                fresh.add(entry);
+                entry.startRead(clock.getAsLong(), true);
+                added.add(entry);
             }
         }
-        return fresh;
+        return added;
     }
 
     void poll() {
-        await(beginReading(), POLL_WAIT);
+        await(startReads(), POLL_WAIT);
         update();
     }
 
-    private synchronized List<CompletableFuture<Reading>> beginReading() {
+    private synchronized List<CompletableFuture<ReadResult>> startReads() {
         long now = clock.getAsLong();
         configured.sources().forEach((text, refresh) -> {
             WatchedSource source = watched.get(text);
@@ -216,8 +216,8 @@ public final class Discovery implements AutoCloseable {
                 source.refresh = refresh;
             }
         });
-        watched.values().removeIf(source -> now - source.neededAt > UNUSED.toMillis());
-        watched.values().forEach(source -> source.beginReading(now, false));
+        watched.values().removeIf(source -> now - source.neededAt > UNUSED_TTL.toMillis());
+        watched.values().forEach(source -> source.startRead(now, false));
         return runningReads(watched.values());
     }
 
@@ -225,7 +225,7 @@ public final class Discovery implements AutoCloseable {
         long now = clock.getAsLong();
         Map<String, Duration> listed = new HashMap<>();
         for (WatchedSource source : watched.values()) {
-            source.finishReading();
+            source.finishRead();
             source.hosts().forEach(host -> listed.merge(host, source.refresh, SHORTER));
         }
         if (!listed.equals(hosts)) {
@@ -234,35 +234,35 @@ public final class Discovery implements AutoCloseable {
         }
         Map<String, Listing> lists = new HashMap<>(listings);
         lists.keySet().retainAll(watched.keySet());
-        Map<String, String> found = new TreeMap<>();
+        Map<String, String> newProblems = new TreeMap<>();
         watched.forEach((text, source) -> {
-            source.resolve(names::status, size -> shortage(text, size, lists), now);
+            source.resolve(names::status, size -> heapError(text, size, lists), now);
             source.listing().ifPresent(listing -> lists.put(text, listing));
-            source.problem(now).ifPresent(problem -> found.put(text, problem));
+            source.problem(now).ifPresent(problem -> newProblems.put(text, problem));
         });
-        problems = found;
+        problems = newProblems;
         if (!lists.equals(listings)) {
             listings = Map.copyOf(lists);
             engine.accept(new Event.Discovered(listings));
         }
     }
 
-    private Optional<String> shortage(String source, int size, Map<String, Listing> lists) {
-        AddressRoom room = configured.room();
-        long need = room.need(source, size);
+    private Optional<String> heapError(String source, int size, Map<String, Listing> lists) {
+        AddressRoom budget = configured.budget();
+        long neededBytes = budget.need(source, size);
         for (Map.Entry<String, Listing> other : lists.entrySet()) {
             if (!other.getKey().equals(source)) {
-                need += room.need(other.getKey(), other.getValue().members().size());
+                neededBytes += budget.need(other.getKey(), other.getValue().members().size());
             }
         }
-        return need > room.bytes() ? Optional.of(room.shortage(need)) : Optional.empty();
+        return neededBytes > budget.bytes() ? Optional.of(budget.shortage(neededBytes)) : Optional.empty();
     }
 
     private void store() {
-        Map<String, Listing> present = listings;
-        if (!stored.equals(present)) {
-            storageError = file.write(present);
-            stored = storageError.isEmpty() ? present : stored;
+        Map<String, Listing> current = listings;
+        if (!stored.equals(current)) {
+            storageError = file.write(current);
+            stored = storageError.isEmpty() ? current : stored;
         }
     }
 

@@ -35,8 +35,8 @@ final class Entries {
     static List<Entry> ofFile(List<Target> targets) {
         return targets.stream()
                 .map(target -> switch (target.destination()) {
-                    case Destination.Fixed(Endpoint at) ->
-                        new Entry(Optional.empty(), List.of(at.address()), at.port(), target.weight(), 0);
+                    case Destination.Fixed(Endpoint endpoint) ->
+                        new Entry(Optional.empty(), List.of(endpoint.address()), endpoint.port(), target.weight(), 0);
                     case Destination.Named named ->
                         new Entry(Optional.of(named.host()), List.of(), named.port(), target.weight(), 0);
                 })
@@ -49,7 +49,7 @@ final class Entries {
         for (List<Service> samePriority : services.stream()
                 .collect(Collectors.groupingBy(Service::priority, TreeMap::new, Collectors.toList()))
                 .values()) {
-            int largest = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
+            int maxWeight = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
                 // An SRV answer may list only some of a host's addresses. Suspect this if all of the host's IPv4 or
@@ -57,7 +57,7 @@ final class Entries {
                 boolean hasAllFamilies = families(service.addresses())
                         .containsAll(families(previousAddresses.getOrDefault(service.host(), List.of())));
                 List<IpAddress> addresses = hasAllFamilies ? service.addresses() : List.of();
-                int weight = hasZero ? adjustForZero(service.weight(), largest) : service.weight();
+                int weight = hasZero ? adjustForZero(service.weight(), maxWeight) : service.weight();
                 entries.add(new Entry(Optional.of(service.host()), addresses, service.port(), weight, tier));
             }
             tier++;
@@ -69,10 +69,10 @@ final class Entries {
      * Gives an SRV record of weight 0 "a very small chance", as RFC 2782 asks. For example, the weights 0, 5 and 10
      * become 1, 50 and 100. If all weights of a priority are 0, each becomes the default weight.
      */
-    private static int adjustForZero(int weight, int largest) {
-        return largest == 0
+    private static int adjustForZero(int weight, int maxWeight) {
+        return maxWeight == 0
                 ? Listing.DEFAULT_WEIGHT
-                : Math.max(1, weight * Math.ceilDiv(Listing.DEFAULT_WEIGHT, largest));
+                : Math.max(1, weight * Math.ceilDiv(Listing.DEFAULT_WEIGHT, maxWeight));
     }
 
     private static Set<IpAddress.Family> families(List<IpAddress> addresses) {
@@ -80,18 +80,18 @@ final class Entries {
     }
 
     /** Returns one member per endpoint. Among duplicates, the best SRV priority wins, and then the highest weight. */
-    static List<Member> members(List<Entry> entries, Function<String, List<IpAddress>> lookedUp) {
-        List<Member> all = new ArrayList<>();
+    static List<Member> members(List<Entry> entries, Function<String, List<IpAddress>> resolver) {
+        List<Member> members = new ArrayList<>();
         for (Entry entry : entries) {
             for (IpAddress address :
-                    entry.addresses().isEmpty() ? lookedUp.apply(entry.host().orElseThrow()) : entry.addresses()) {
+                    entry.addresses().isEmpty() ? resolver.apply(entry.host().orElseThrow()) : entry.addresses()) {
                 Endpoint endpoint = new Endpoint(address, Optional.empty(), entry.port());
-                all.add(new Member(endpoint, entry.weight(), entry.tier(), entry.host()));
+                members.add(new Member(endpoint, entry.weight(), entry.tier(), entry.host()));
             }
         }
-        all.sort(ORDER);
+        members.sort(ORDER);
         Set<Endpoint> seen = new HashSet<>();
-        all.removeIf(member -> !seen.add(member.endpoint()));
-        return List.copyOf(all);
+        members.removeIf(member -> !seen.add(member.endpoint()));
+        return List.copyOf(members);
     }
 }

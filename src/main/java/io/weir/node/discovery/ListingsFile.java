@@ -31,9 +31,9 @@ import org.slf4j.LoggerFactory;
 final class ListingsFile {
 
     private static final Logger LOG = LoggerFactory.getLogger(ListingsFile.class);
-    private static final String FIRST_LINE = "weir-discovered 1";
+    private static final String HEADER = "weir-discovered 1";
     private static final String SOURCE = "source ";
-    private static final String LAST_LINE = "end";
+    private static final String TRAILER = "end";
     private static final int MAX_BYTES = 64 << 20;
 
     private final LineFile file;
@@ -45,16 +45,16 @@ final class ListingsFile {
     Map<String, Listing> read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElse(Map.of());
-        } catch (IOException | IllegalArgumentException unreadable) {
-            LOG.warn("the discovered targets in {} are not restored: {}", file.path(), unreadable.getMessage());
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.warn("the discovered targets in {} are not restored: {}", file.path(), e.getMessage());
             return Map.of();
         }
     }
 
     private static Map<String, Listing> parse(List<String> lines) {
         if (lines.size() < 2
-                || !lines.getFirst().equals(FIRST_LINE)
-                || !lines.getLast().equals(LAST_LINE)) {
+                || !lines.getFirst().equals(HEADER)
+                || !lines.getLast().equals(TRAILER)) {
             throw new IllegalArgumentException("it is damaged, or of a later version");
         }
         Map<String, Listing> listings = new HashMap<>();
@@ -64,10 +64,10 @@ final class ListingsFile {
                 listings.put(line.substring(SOURCE.length()), new Listing(members.reversed(), Set.of()));
                 members.clear();
             } else if (line.matches("\\S+ [0-9]{1,5} [0-9]{1,5}( \\S+)?")) {
-                List<String> words = List.of(line.split(" "));
-                Endpoint endpoint = Endpoint.parse(words.get(0));
-                Optional<String> host = words.stream().skip(3).findFirst();
-                members.add(new Member(endpoint, Integer.parseInt(words.get(1)), Integer.parseInt(words.get(2)), host));
+                List<String> fields = List.of(line.split(" "));
+                Endpoint endpoint = Endpoint.parse(fields.get(0));
+                Optional<String> host = fields.stream().skip(3).findFirst();
+                members.add(new Member(endpoint, Integer.parseInt(fields.get(1)), Integer.parseInt(fields.get(2)), host));
             } else {
                 throw new IllegalArgumentException("a line is damaged");
             }
@@ -81,7 +81,7 @@ final class ListingsFile {
             file.remove();
             return Optional.empty();
         }
-        List<String> lines = new ArrayList<>(List.of(FIRST_LINE));
+        List<String> lines = new ArrayList<>(List.of(HEADER));
         new TreeMap<>(listings).forEach((source, listing) -> {
             lines.add(SOURCE + source);
             for (Member member : listing.members()) {
@@ -89,12 +89,12 @@ final class ListingsFile {
                 lines.add(line + member.host().map(host -> " " + host).orElse(""));
             }
         });
-        lines.add(LAST_LINE);
+        lines.add(TRAILER);
         try {
             file.write(lines);
             return Optional.empty();
-        } catch (IOException failed) {
-            return Optional.of("cannot write " + file.path() + " (" + failed.getMessage() + "), so a restart could lose"
+        } catch (IOException e) {
+            return Optional.of("cannot write " + file.path() + " (" + e.getMessage() + "), so a restart could lose"
                     + " the discovered targets: free some disk space, and let weir's user write to its directory");
         }
     }

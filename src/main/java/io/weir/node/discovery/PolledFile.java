@@ -2,7 +2,7 @@
 package io.weir.node.discovery;
 
 import io.weir.config.TargetFile;
-import io.weir.node.discovery.WatchedSource.Reading;
+import io.weir.node.discovery.WatchedSource.ReadResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  */
 final class PolledFile {
 
-    static final int MAX_UNSETTLED = 25;
+    static final int MAX_UNSTABLE_POLLS = 25;
 
     final Path path;
 
@@ -27,7 +27,7 @@ final class PolledFile {
 
     private Map<String, Object> attributesAtRead = Map.of();
 
-    private int unsettled;
+    private int unstablePolls;
 
     PolledFile(Path path) {
         this.path = path;
@@ -39,38 +39,38 @@ final class PolledFile {
      * @param isUrgent true to read the file without waiting for the writer to finish
      * @param isDue true to read the file even if it has not changed
      */
-    Reading poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
+    ReadResult poll(boolean isUrgent, boolean isDue, Supplier<Set<Integer>> knownPorts) {
         Map<String, Object> before = attributesAtPoll;
         attributesAtPoll = attributes();
-        boolean isSettled = isUrgent
+        boolean isStable = isUrgent
                 || attributesAtPoll.equals(before)
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);
-        unsettled = isSettled ? 0 : unsettled + 1;
-        if (unsettled >= MAX_UNSETTLED) {
-            return new Reading.Failed(path + " is being written continuously: write a temporary file, and rename it");
+        unstablePolls = isStable ? 0 : unstablePolls + 1;
+        if (unstablePolls >= MAX_UNSTABLE_POLLS) {
+            return new ReadResult.Failed(path + " is being written continuously: write a temporary file, and rename it");
         }
-        if (!isSettled || !isDue && attributesAtPoll.equals(attributesAtRead)) {
-            return new Reading.Skipped();
+        if (!isStable || !isDue && attributesAtPoll.equals(attributesAtRead)) {
+            return new ReadResult.Skipped();
         }
-        Reading reading = read(knownPorts.get());
+        ReadResult result = read(knownPorts.get());
         Map<String, Object> after = attributes();
         if (isSameFile(attributesAtPoll, after) && !after.equals(attributesAtPoll)) {
-            return new Reading.Skipped(); // the file was modified during the read
+            return new ReadResult.Skipped(); // the file was modified during the read
         }
         attributesAtRead = attributesAtPoll;
-        return reading;
+        return result;
     }
 
-    private Reading read(Set<Integer> knownPorts) {
+    private ReadResult read(Set<Integer> knownPorts) {
         try {
-            return new Reading.Found(Entries.ofFile(TargetFile.read(path, knownPorts)));
-        } catch (TargetFile.InvalidFileException invalid) {
-            return new Reading.Failed(String.valueOf(invalid.getMessage()));
+            return new ReadResult.Found(Entries.ofFile(TargetFile.read(path, knownPorts)));
+        } catch (TargetFile.InvalidFileException e) {
+            return new ReadResult.Failed(String.valueOf(e.getMessage()));
         }
     }
 
-    private static boolean isSameFile(Map<String, Object> one, Map<String, Object> other) {
-        return Objects.equals(one.get("ino"), other.get("ino"));
+    private static boolean isSameFile(Map<String, Object> first, Map<String, Object> second) {
+        return Objects.equals(first.get("ino"), second.get("ino"));
     }
 
     private Map<String, Object> attributes() {

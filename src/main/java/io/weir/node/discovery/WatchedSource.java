@@ -43,16 +43,16 @@ final class WatchedSource {
      * How long Weir remembers a target after it disappears from service discovery. If a drained target returns in this
      * time, it stays drained. A restart of Weir forgets these targets.
      */
-    static final long FORMER_MS = Duration.ofMinutes(15).toMillis();
+    static final long RETENTION_MS = Duration.ofMinutes(15).toMillis();
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchedSource.class);
     private static final long RETRY_MS = 5_000;
 
     /** A file read that takes longer than this is reported as a problem. DNS lookups have their own timeout. */
-    private static final long BLOCKED_MS = 10_000;
+    private static final long READ_STALL_MS = 10_000;
 
     /** How long to wait for new host names to resolve before a changed target list is used anyway. */
-    private static final long NEW_NAMES_MS = 1_000;
+    private static final long DNS_WAIT_MS = 1_000;
 
     Duration refresh;
 
@@ -69,37 +69,37 @@ final class WatchedSource {
     private List<String> hosts = List.of();
     private Optional<String> readError = Optional.empty();
     private Optional<String> addressError = Optional.empty();
-    private Optional<CompletableFuture<Reading>> running = Optional.empty();
-    private long begunAt;
+    private Optional<CompletableFuture<ReadResult>> pendingRead = Optional.empty();
+    private long readStartedAt;
     private Optional<Long> readAt = Optional.empty();
 
     /** The inputs of the last call of {@link #resolve}. A call with the same inputs does not rebuild the list. */
-    private List<Object> resolved = List.of();
+    private List<Object> lastInputs = List.of();
 
     private Optional<Long> awaitingNamesSince = Optional.empty();
 
-    sealed interface Reading {
+    sealed interface ReadResult {
 
-        record Found(List<Entry> entries) implements Reading {}
+        record Found(List<Entry> entries) implements ReadResult {}
 
-        record Failed(String message) implements Reading {}
+        record Failed(String message) implements ReadResult {}
 
         /** The file was skipped, because it is unchanged or may be half written. */
-        record Skipped() implements Reading {}
+        record Skipped() implements ReadResult {}
     }
 
     WatchedSource(
             TargetSource source,
             Duration refresh,
             Optional<Listing> stored,
-            Optional<Path> configuration,
+            Optional<Path> configFile,
             Executor fileReader,
             NameResolver resolver) {
         this.source = source;
         this.refresh = refresh;
         this.listing = stored;
         this.file = source.kind() == TargetSource.Kind.FILE
-                ? Optional.of(new PolledFile(TargetFile.path(source.location(), configuration)))
+                ? Optional.of(new PolledFile(TargetFile.path(source.location(), configFile)))
                 : Optional.empty();
         this.fileReader = fileReader;
         this.resolver = resolver;
@@ -110,14 +110,14 @@ final class WatchedSource {
     }
 
     Optional<String> problem(long now) {
-        return file.filter(_ -> running.isPresent() && now - begunAt > BLOCKED_MS)
+        return file.filter(_ -> pendingRead.isPresent() && now - readStartedAt > READ_STALL_MS)
                 .map(blocked -> "cannot read " + blocked.path + " (its file system does not respond): check the mount")
                 .or(() -> readError)
-                .map(error -> error + consequence())
+                .map(error -> error + errorSuffix())
                 .or(() -> addressError);
     }
 
-    private String consequence() {
+    private String errorSuffix() {
         return listing.isPresent() ? "; its previous targets stay in use" : "; it has no targets yet";
     }
 
@@ -128,55 +128,55 @@ final class WatchedSource {
 
     /**
      * Starts to read the target list in the background, if a refresh is due or {@code isUrgent} is true. Call {@link
-     * #finishReading} to get the result. This method never blocks.
+     * #finishRead} to get the result. This method never blocks.
      */
-    void beginReading(long now, boolean isUrgent) {
+    void startRead(long now, boolean isUrgent) {
         long pause = readError.isPresent() ? Math.min(RETRY_MS, refresh.toMillis()) : refresh.toMillis();
         boolean isDue = isUrgent || readAt.filter(last -> now - last < pause).isEmpty();
-        if (running.isEmpty()) {
-            begunAt = now;
+        if (pendingRead.isEmpty()) {
+            readStartedAt = now;
         }
-        if (file.isPresent() && (running.isEmpty() || isUrgent)) {
-            running = Optional.of(poll(file.get(), isUrgent, isDue));
-        } else if (running.isEmpty() && isDue) {
-            running = Optional.of(lookUp());
+        if (file.isPresent() && (pendingRead.isEmpty() || isUrgent)) {
+            pendingRead = Optional.of(poll(file.get(), isUrgent, isDue));
+        } else if (pendingRead.isEmpty() && isDue) {
+            pendingRead = Optional.of(lookUp());
         }
     }
 
-    Optional<CompletableFuture<Reading>> running() {
-        return running;
+    Optional<CompletableFuture<ReadResult>> pendingRead() {
+        return pendingRead;
     }
 
-    private CompletableFuture<Reading> poll(PolledFile polled, boolean isUrgent, boolean isDue) {
+    private CompletableFuture<ReadResult> poll(PolledFile polled, boolean isUrgent, boolean isDue) {
         List<Member> known = members();
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
         // If a poll is already running, queue this one behind it. The running poll may miss a recent edit.
-        return running.orElseGet(() -> CompletableFuture.completedFuture(new Reading.Skipped()))
+        return pendingRead.orElseGet(() -> CompletableFuture.completedFuture(new ReadResult.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
 
-    private CompletableFuture<Reading> lookUp() {
+    private CompletableFuture<ReadResult> lookUp() {
         Map<String, List<IpAddress>> before = addressesInUse();
         return resolver.services(source.location()).thenApply(answer -> switch (answer) {
-            case ServiceAnswer.Found found -> new Reading.Found(Entries.ofServices(found.services(), before));
+            case ServiceAnswer.Found found -> new ReadResult.Found(Entries.ofServices(found.services(), before));
             case ServiceAnswer.Failed failed ->
-                new Reading.Failed("cannot get the SRV records of " + source.location() + " (" + failed.error()
+                new ReadResult.Failed("cannot get the SRV records of " + source.location() + " (" + failed.error()
                         + "): check the name and the DNS server");
         });
     }
 
-    void finishReading() {
-        running.filter(CompletableFuture::isDone).ifPresent(done -> {
-            running = Optional.empty();
+    void finishRead() {
+        pendingRead.filter(CompletableFuture::isDone).ifPresent(done -> {
+            pendingRead = Optional.empty();
             switch (done.join()) {
-                case Reading.Found found -> accept(found.entries());
-                case Reading.Failed failed -> readError = Optional.of(failed.message());
-                case Reading.Skipped _ -> {
+                case ReadResult.Found found -> accept(found.entries());
+                case ReadResult.Failed failed -> readError = Optional.of(failed.message());
+                case ReadResult.Skipped _ -> {
                     return;
                 }
             }
-            readAt = Optional.of(begunAt);
+            readAt = Optional.of(readStartedAt);
         });
     }
 
@@ -207,17 +207,17 @@ final class WatchedSource {
      * Replaces the host names in the target list with their IP addresses. If a name does not resolve, it keeps its
      * previous addresses.
      *
-     * @param shortage returns an error if the heap has no room for the given number of targets
+     * @param heapError returns an error if the heap has no room for the given number of targets
      */
-    void resolve(Function<String, Optional<NameStatus>> names, IntFunction<Optional<String>> shortage, long now) {
+    void resolve(Function<String, Optional<NameStatus>> names, IntFunction<Optional<String>> heapError, long now) {
         Map<String, NameStatus> statuses = new LinkedHashMap<>();
         hosts.forEach(host -> names.apply(host).ifPresent(status -> statuses.put(host, status)));
         if (awaitsNewNames(statuses.values(), now)) {
             return;
         }
         List<Object> inputs = List.of(entries, statuses);
-        if (entries.isPresent() && (!inputs.equals(resolved) || addressError.isPresent())) {
-            resolved = inputs;
+        if (entries.isPresent() && (!inputs.equals(lastInputs) || addressError.isPresent())) {
+            lastInputs = inputs;
             Map<String, List<IpAddress>> addresses = new HashMap<>(addressesInUse());
             statuses.values().stream()
                     .filter(status -> !status.isUnresolved())
@@ -225,18 +225,18 @@ final class WatchedSource {
             List<Member> next = Entries.members(entries.get(), host -> addresses.getOrDefault(host, List.of()));
             Optional<String> refusal = next.size() > Group.MAX_TARGETS
                     ? Optional.of("it has " + next.size() + " targets: list at most " + Group.MAX_TARGETS)
-                    : shortage.apply(next.size())
+                    : heapError.apply(next.size())
                             .filter(_ -> next.size() > members().size());
             if (refusal.isEmpty() && (!next.isEmpty() || entries.get().isEmpty())) {
-                use(next, now);
+                setMembers(next, now);
             }
-            addressError = refusal.map(error -> source.text() + ": " + error + consequence())
+            addressError = refusal.map(error -> source.text() + ": " + error + errorSuffix())
                     .or(() -> statuses.values().stream()
                             .flatMap(status -> lookupError(status, addresses.containsKey(status.host())).stream())
                             .findFirst());
         }
-        if (removedAt.values().removeIf(since -> now - since > FORMER_MS)) {
-            use(members(), now);
+        if (removedAt.values().removeIf(since -> now - since > RETENTION_MS)) {
+            setMembers(members(), now);
         }
     }
 
@@ -248,7 +248,7 @@ final class WatchedSource {
         boolean isPending = names.stream()
                 .anyMatch(name -> name.isUnresolved() && name.lastError().isEmpty());
         awaitingNamesSince = isPending ? Optional.of(awaitingNamesSince.orElse(now)) : Optional.empty();
-        return awaitingNamesSince.filter(since -> now - since < NEW_NAMES_MS).isPresent();
+        return awaitingNamesSince.filter(since -> now - since < DNS_WAIT_MS).isPresent();
     }
 
     private Optional<String> lookupError(NameStatus name, boolean hasAddresses) {
@@ -258,18 +258,18 @@ final class WatchedSource {
                         + (hasAddresses ? "; its previous addresses stay in use" : ""));
     }
 
-    private void use(List<Member> next, long now) {
-        Set<Endpoint> gone = members().stream().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
+    private void setMembers(List<Member> next, long now) {
+        Set<Endpoint> removed = members().stream().map(Member::endpoint).collect(Collectors.toCollection(HashSet::new));
         int added = 0;
         for (Member member : next) {
-            added += gone.remove(member.endpoint()) ? 0 : 1;
+            added += removed.remove(member.endpoint()) ? 0 : 1;
             removedAt.remove(member.endpoint());
         }
-        if (added > 0 || !gone.isEmpty()) {
+        if (added > 0 || !removed.isEmpty()) {
             String count = Plural.of(next.size(), "target");
-            LOG.info("{} lists {}: {} added, {} removed", source.text(), count, added, gone.size());
+            LOG.info("{} lists {}: {} added, {} removed", source.text(), count, added, removed.size());
         }
-        gone.forEach(endpoint -> removedAt.put(endpoint, now));
+        removed.forEach(endpoint -> removedAt.put(endpoint, now));
         while (removedAt.size() > Group.MAX_TARGETS) {
             removedAt.pollFirstEntry();
         }

@@ -19,16 +19,16 @@ import java.util.Optional;
  */
 public record DsrCheckRoutes(CheckTable table) {
 
-    public void put(int ownPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
+    public void put(int localPort, Endpoint target, Listen listen, DirectReturn directReturn) throws IOException {
         IpAddress vip = listen.addresses().stream()
                 .filter(address -> address.family() == target.address().family())
                 .findFirst()
                 .or(listen::address)
                 .orElseThrow();
         if (vip.family() == target.address().family()) {
-            table.put(ownPort, target, vip, directReturn, Optional.empty());
+            table.put(localPort, target, vip, directReturn, Optional.empty());
         } else if (directReturn.isTunnel()) {
-            table.put(ownPort, target, vip, directReturn, Optional.of(client(listen, vip)));
+            table.put(localPort, target, vip, directReturn, Optional.of(sourceAddress(listen, vip)));
         }
     }
 
@@ -36,13 +36,13 @@ public record DsrCheckRoutes(CheckTable table) {
      * Chooses the health check's source address from the listener's interfaces, so that the data path sees the replies.
      * Prefers short prefixes, because a /32 or /128 is probably another VIP.
      */
-    private static IpAddress client(Listen listen, IpAddress vip) throws IOException {
+    private static IpAddress sourceAddress(Listen listen, IpAddress vip) throws IOException {
         List<String> interfaces = listen.interfacesAmong(HostListeners.networks());
-        return HostAddresses.held().stream()
-                .filter(own -> interfaces.contains(own.interfaceName()))
-                .sorted(Comparator.comparing(own -> own.network().prefixLength()))
-                .map(Network.Held::address)
-                .filter(own -> own.family() == vip.family() && !own.equals(vip) && !own.isLinkLocal())
+        return HostAddresses.assigned().stream()
+                .filter(local -> interfaces.contains(local.interfaceName()))
+                .sorted(Comparator.comparing(local -> local.network().prefixLength()))
+                .map(Network.IfAddress::address)
+                .filter(local -> local.family() == vip.family() && !local.equals(vip) && !local.isLinkLocal())
                 .findFirst()
                 .orElseThrow(() -> new BindException("this host has no address from which to check the VIP " + vip
                         + ": give " + interfaces.stream().findFirst().orElse("an interface") + " one of that family"));

@@ -26,7 +26,7 @@ public final class EndpointProbes {
     private static final Logger LOG = LoggerFactory.getLogger(EndpointProbes.class);
 
     /** The size of the queue of probe requests. If a request is dropped, the data path repeats it later. */
-    private static final int CAPACITY = 65_536;
+    private static final int QUEUE_CAPACITY = 65_536;
 
     private boolean hasWarned;
 
@@ -34,7 +34,7 @@ public final class EndpointProbes {
 
     /** Call this in the node's network namespace, before the event stream starts. */
     public static void start(Scheduler scheduler, FlowStream events) {
-        scheduler.consume("probes", events.subscribeToProbes(CAPACITY), new EndpointProbes()::probe);
+        scheduler.consume("probes", events.subscribeToProbes(QUEUE_CAPACITY), new EndpointProbes()::probe);
     }
 
     private void probe(ProbeRequest request) {
@@ -52,14 +52,14 @@ public final class EndpointProbes {
         try {
             new TcpSegment(from.address(), from.port(), to.address(), to.port())
                     .send(flags, ThreadLocalRandom.current().nextInt(), zone);
-        } catch (KernelException refused) {
+        } catch (KernelException e) {
             if (!hasWarned) {
                 hasWarned = true;
                 LOG.warn(
                         "cannot send an endpoint probe to {}: {}. Idle connections may miss a reset, or stay counted after a failover; check that Weir has"
                                 + " CAP_NET_RAW and a route",
                         to,
-                        refused.getMessage());
+                        e.getMessage());
             }
         }
     }

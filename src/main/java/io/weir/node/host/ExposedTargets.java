@@ -6,7 +6,7 @@ import io.weir.linux.net.NetfilterChains;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
-import io.weir.node.host.Obstacles.Service;
+import io.weir.node.host.FilterChecks.Service;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,24 +24,24 @@ import java.util.stream.Collectors;
  *
  * @param passes tests whether the firewall lets a packet through
  * @param caveat text that starts the warning if the firewall's rules could not be read
- * @param interfaces tests whether this host has an interface with a given name
+ * @param hasInterface tests whether this host has an interface with a given name
  */
-record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> interfaces) {
+record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate<String> hasInterface) {
 
     private static final int MAX_LISTED = 3;
 
     /** The files that list the legacy iptables tables in use. The rules of such tables are invisible to nft. */
-    private static final List<Path> LEGACY = List.of(
+    private static final List<Path> LEGACY_TABLES = List.of(
             Path.of("/proc/thread-self/net/ip_tables_names"), Path.of("/proc/thread-self/net/ip6_tables_names"));
 
     /** @param firewall the rules of this thread's network namespace; empty if nft cannot list them */
-    static ExposedTargets behind(Optional<Firewall> firewall) {
-        Predicate<String> interfaces = name -> NetworkInterfaces.index(name).isPresent();
-        if (!LEGACY.stream().allMatch(ExposedTargets::isEmpty)) {
-            return new ExposedTargets(_ -> false, "", interfaces);
+    static ExposedTargets forFirewall(Optional<Firewall> firewall) {
+        Predicate<String> hasInterface = name -> NetworkInterfaces.index(name).isPresent();
+        if (!LEGACY_TABLES.stream().allMatch(ExposedTargets::isEmpty)) {
+            return new ExposedTargets(_ -> false, "", hasInterface);
         }
         if (firewall.isPresent()) {
-            return new ExposedTargets(firewall.get()::passes, "", interfaces);
+            return new ExposedTargets(firewall.get()::passes, "", hasInterface);
         }
         // Without nft, netlink still reports each chain's policy and whether the chain has rules.
         try {
@@ -49,9 +49,9 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
             boolean isOpen = chains.stream().noneMatch(NetfilterChains.Chain::drops);
             boolean hasRules = chains.stream().anyMatch(NetfilterChains.Chain::hasRules);
             String caveat = hasRules ? "unless a firewall rule stops them (nft cannot list the rules), " : "";
-            return new ExposedTargets(_ -> isOpen, caveat, interfaces);
+            return new ExposedTargets(_ -> isOpen, caveat, hasInterface);
         } catch (KernelException notPermitted) {
-            return new ExposedTargets(_ -> false, "", interfaces);
+            return new ExposedTargets(_ -> false, "", hasInterface);
         }
     }
 
@@ -64,39 +64,39 @@ record ExposedTargets(Predicate<FirewallPacket> passes, String caveat, Predicate
     }
 
     /** @param paths the outgoing interface of each remote target */
-    Optional<Finding> of(List<Service> services, Map<Endpoint, String> paths) {
-        Set<String> from = new TreeSet<>();
+    Optional<Finding> check(List<Service> services, Map<Endpoint, String> paths) {
+        Set<String> ingress = new TreeSet<>();
         Set<IpAddress> exposed = new TreeSet<>();
         for (Service service : services) {
             for (String name : service.listen().interfaces()) {
                 for (Endpoint target : service.targets()) {
                     if (isExposed(name, target, paths)) {
-                        from.add(name);
+                        ingress.add(name);
                         exposed.add(target.address());
                     }
                 }
             }
         }
-        return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(from, exposed));
+        return exposed.isEmpty() ? Optional.empty() : Optional.of(warning(ingress, exposed));
     }
 
-    private boolean isExposed(String from, Endpoint target, Map<Endpoint, String> paths) {
-        String to = paths.get(target);
-        return to != null
-                && !to.equals(from)
-                && !from.equals(Sysctls.LOOPBACK)
-                && interfaces.test(from)
+    private boolean isExposed(String ingress, Endpoint target, Map<Endpoint, String> paths) {
+        String egress = paths.get(target);
+        return egress != null
+                && !egress.equals(ingress)
+                && !ingress.equals(Sysctls.LOOPBACK)
+                && hasInterface.test(ingress)
                 && !target.address().isLinkLocal()
                 && !target.address().isLoopback()
-                && passes.test(FirewallPacket.forwarded(target.address().family(), from, to));
+                && passes.test(FirewallPacket.forwarded(target.address().family(), ingress, egress));
     }
 
-    private Finding warning(Set<String> from, Set<IpAddress> exposed) {
+    private Finding warning(Set<String> ingress, Set<IpAddress> exposed) {
         String targets =
                 exposed.stream().limit(MAX_LISTED).map(IpAddress::toString).collect(Collectors.joining(", "));
-        int more = exposed.size() - MAX_LISTED;
-        return Finding.warning(caveat + "hosts on " + String.join(", ", from) + " reach every port of " + targets
-                + (more > 0 ? " and " + more + " more" : "")
+        int omitted = exposed.size() - MAX_LISTED;
+        return Finding.warning(caveat + "hosts on " + String.join(", ", ingress) + " reach every port of " + targets
+                + (omitted > 0 ? " and " + omitted + " more" : "")
                 + " past the listeners, because Weir enables IP forwarding: set :protect-targets true, or use the firewall rules in"
                 + " /usr/share/doc/weir/docs/firewall.md");
     }

@@ -2,7 +2,7 @@ package io.weir.node.host;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.weir.node.host.FirewallWalk.Outcome;
+import io.weir.node.host.FirewallEvaluator.Outcome;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,7 +39,7 @@ final class Firewall {
     private record BaseChain(String key, String family, String hook, Outcome policy) {
 
         boolean appliesTo(FirewallPacket packet) {
-            return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.has(family));
+            return family.equals("inet") || (Set.of("ip", "ip6").contains(family) && packet.hasHeader(family));
         }
     }
 
@@ -102,12 +102,12 @@ final class Firewall {
         return !table.path("flags").toString().matches("(owner|persist|[\\[\\]\", ])*");
     }
 
-    boolean filters(String hook) {
+    boolean hasChainAt(String hook) {
         return baseChains.stream().anyMatch(chain -> chain.hook().equals(hook));
     }
 
     /** Names a chain that is certain to drop the packet, such as "inet filter input". */
-    Optional<String> dropping(FirewallPacket packet) {
+    Optional<String> droppingChain(FirewallPacket packet) {
         return baseChains.stream()
                 .filter(chain -> chain.hook().equals(packet.hook()) && chain.appliesTo(packet))
                 .filter(chain -> isCertain(chain, packet, Outcome.DROPPED))
@@ -140,9 +140,9 @@ final class Firewall {
     }
 
     /** Whether the chain is sure to give the packet this outcome. False if that depends on an unsupported rule. */
-    private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome wanted) {
-        Outcome outcome = new FirewallWalk(rules, packet, wanted).through(chain.key(), 0);
-        return (outcome == Outcome.ENDED ? chain.policy() : outcome) == wanted;
+    private boolean isCertain(BaseChain chain, FirewallPacket packet, Outcome expected) {
+        Outcome outcome = new FirewallEvaluator(rules, packet, expected).evaluate(chain.key(), 0);
+        return (outcome == Outcome.ENDED ? chain.policy() : outcome) == expected;
     }
 
     static String key(JsonNode item, String chain) {

@@ -53,14 +53,14 @@ enum FirewallMatch {
     }
 
     private static boolean lacksHeader(JsonNode left, FirewallPacket packet) {
-        return left.has("payload") && !packet.has(text(left.path("payload"), "protocol"));
+        return left.has("payload") && !packet.hasHeader(text(left.path("payload"), "protocol"));
     }
 
     private static FirewallMatch equal(Object value, JsonNode right) {
         if (right.isArray() || right.has("set")) {
             FirewallMatch any = NO;
-            for (JsonNode one : right.isArray() ? right : right.path("set")) {
-                any = any.or(equal(value, one));
+            for (JsonNode element : right.isArray() ? right : right.path("set")) {
+                any = any.or(equal(value, element));
             }
             return any;
         }

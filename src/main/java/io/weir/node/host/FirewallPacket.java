@@ -9,36 +9,36 @@ import java.util.Optional;
  *
  * @param hook "input" or "forward"
  * @param protocol the protocol's name in nftables
- * @param from the input interface
- * @param to the output interface; empty for "input"
+ * @param iif the input interface
+ * @param oif the output interface; empty for "input"
  * @param state the conntrack state: "new" or "invalid"
  */
 record FirewallPacket(
         String hook,
         Family family,
         String protocol,
-        String from,
-        Optional<String> to,
+        String iif,
+        Optional<String> oif,
         Optional<Integer> sourcePort,
         Optional<Integer> destinationPort,
         String state) {
 
     /** The first packet of a connection to this host. */
-    static FirewallPacket input(Family family, String protocol, String from, Optional<Integer> port) {
-        return new FirewallPacket("input", family, protocol, from, Optional.empty(), Optional.empty(), port, "new");
+    static FirewallPacket input(Family family, String protocol, String iif, Optional<Integer> port) {
+        return new FirewallPacket("input", family, protocol, iif, Optional.empty(), Optional.empty(), port, "new");
     }
 
     /** The first packet of a forwarded TCP connection to any port. */
-    static FirewallPacket forwarded(Family family, String from, String to) {
+    static FirewallPacket forwarded(Family family, String iif, String oif) {
         return new FirewallPacket(
-                "forward", family, "tcp", from, Optional.of(to), Optional.empty(), Optional.empty(), "new");
+                "forward", family, "tcp", iif, Optional.of(oif), Optional.empty(), Optional.empty(), "new");
     }
 
     /** Returns the packet's value for an nftables expression such as "meta iif"; empty if the value is unknown. */
     Optional<?> value(String group, String key) {
         return switch (group + " " + key) {
-            case "meta iif", "meta iifname" -> Optional.of(from);
-            case "meta oif", "meta oifname" -> Optional.of(to.orElse(""));
+            case "meta iif", "meta iifname" -> Optional.of(iif);
+            case "meta oif", "meta oifname" -> Optional.of(oif.orElse(""));
             case "meta l4proto", "ip protocol", "ip6 nexthdr" -> Optional.of(protocol);
             case "meta nfproto" -> Optional.of(family == Family.V4 ? "ipv4" : "ipv6");
             case "ct state" -> Optional.of(state);
@@ -50,7 +50,7 @@ record FirewallPacket(
         };
     }
 
-    boolean has(String header) {
+    boolean hasHeader(String header) {
         return switch (header) {
             case "ip" -> family == Family.V4;
             case "ip6" -> family == Family.V6;

@@ -18,9 +18,9 @@ import java.util.stream.Stream;
  * because the data path cannot look up routes otherwise.
  *
  * @param sysctls reads a file under /proc/sys/net; returns an empty string if the file does not exist
- * @param stacked returns the names of the virtual devices, such as macvlans, that are stacked on an interface
+ * @param upperDevices returns the names of the virtual devices, such as macvlans, that are stacked on an interface
  */
-public record Forwarding(Function<String, String> sysctls, Function<String, List<String>> stacked) {
+public record Forwarding(Function<String, String> sysctls, Function<String, List<String>> upperDevices) {
 
     private static final String ALL_IPV6 = "ipv6/conf/all/forwarding";
 
@@ -31,7 +31,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
                 name -> KernelFile.text("/proc/sys/net/" + name),
                 name -> links.stream()
                         .filter(link -> link.name().equals(name))
-                        .flatMap(link -> link.above(links).stream())
+                        .flatMap(link -> link.upperLinks(links).stream())
                         .map(NetworkLink::name)
                         .toList());
     }
@@ -51,7 +51,7 @@ public record Forwarding(Function<String, String> sysctls, Function<String, List
         for (Family family : families) {
             for (String name : attached) {
                 disabledSysctl(name, family).forEach(setting -> failsReadiness.put(setting, true));
-                stacked.apply(name).stream()
+                upperDevices.apply(name).stream()
                         .flatMap(upper -> disabledSysctl(upper, family))
                         .forEach(setting -> failsReadiness.putIfAbsent(setting, false));
             }

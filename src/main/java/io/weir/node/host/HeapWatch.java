@@ -24,17 +24,17 @@ public final class HeapWatch {
         ManagementFactory.getMemoryPoolMXBeans().stream()
                 .filter(pool ->
                         pool.getType() == MemoryType.HEAP && pool.getName().startsWith("Tenured"))
-                .forEach(old -> scheduler.every("heap", Duration.ofSeconds(1), () -> watch.collectIfDue(old)));
+                .forEach(oldGen -> scheduler.every("heap", Duration.ofSeconds(1), () -> watch.collectIfDue(oldGen)));
     }
 
-    private void collectIfDue(MemoryPoolMXBean old) {
-        if (isDue(old.getUsage().getUsed(), bytesAfterLastGc)) {
+    private void collectIfDue(MemoryPoolMXBean oldGen) {
+        if (isDue(oldGen.getUsage().getUsed(), bytesAfterLastGc)) {
             System.gc();
-            bytesAfterLastGc = old.getUsage().getUsed();
+            bytesAfterLastGc = oldGen.getUsage().getUsed();
         }
     }
 
-    static boolean isDue(long used, long bytesAfterLastGc) {
-        return used > MIN_OLD_GENERATION_BYTES && used > 2 * bytesAfterLastGc;
+    static boolean isDue(long usedBytes, long bytesAfterLastGc) {
+        return usedBytes > MIN_OLD_GENERATION_BYTES && usedBytes > 2 * bytesAfterLastGc;
     }
 }

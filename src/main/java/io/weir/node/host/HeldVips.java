@@ -1,6 +1,6 @@
 package io.weir.node.host;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.dataplane.PinnedDataplane;
 import io.weir.engine.DataplaneException;
 import io.weir.linux.KernelFile;
@@ -41,7 +41,7 @@ public final class HeldVips {
      * <p>The VIPs are read from the listeners in the BPF maps. This fails for unreadable maps and wildcard listeners.
      * As a fallback, the result names the VRRP instances for which this host is master.
      */
-    public static List<String> under(Path pinPath) {
+    public static List<String> read(Path pinPath) {
         Map<String, VipRole> roles = VipWatch.lastKnown(RuntimeFile.ROLES.of(pinPath));
         Set<Optional<IpAddress>> listeners = new HashSet<>();
         try (PinnedDataplane pinned = PinnedDataplane.open(pinPath).orElse(null)) {
@@ -52,8 +52,8 @@ public final class HeldVips {
         } catch (DataplaneException otherVersion) {
             // The BPF maps are unreadable, so fall back to the VRRP roles.
         }
-        Map<IpAddress, String> addresses = HostAddresses.held().stream()
-                .collect(Collectors.toMap(Held::address, Held::interfaceName, (_, later) -> later));
+        Map<IpAddress, String> addresses = HostAddresses.assigned().stream()
+                .collect(Collectors.toMap(IfAddress::address, IfAddress::interfaceName, (_, later) -> later));
         return of(roles, hasVrrpSocket() || keepalived().isPresent(), listeners, addresses);
     }
 
@@ -79,10 +79,10 @@ public final class HeldVips {
                 .map(vip -> vip + " on " + addresses.get(vip))
                 .toList();
         boolean mayBeUnknown = listeners.isEmpty() || listeners.contains(Optional.<IpAddress>empty());
-        return assigned.isEmpty() && mayBeUnknown ? masters(roles) : assigned;
+        return assigned.isEmpty() && mayBeUnknown ? masterInstances(roles) : assigned;
     }
 
-    private static List<String> masters(Map<String, VipRole> roles) {
+    private static List<String> masterInstances(Map<String, VipRole> roles) {
         return roles.keySet().stream()
                 .sorted()
                 .filter(instance -> roles.get(instance) instanceof VipRole.Master)
@@ -101,12 +101,12 @@ public final class HeldVips {
     }
 
     public static Optional<ProcessHandle> keepalived() {
-        Optional<Path> here = namespace(ProcessHandle.current().pid());
+        Optional<Path> ownNamespace = namespace(ProcessHandle.current().pid());
         // Check the owner as well as the name, because any user can run a program called keepalived.
         return ProcessHandle.allProcesses()
                 .filter(process -> Path.of(process.info().command().orElse("")).endsWith("keepalived"))
                 .filter(process -> Trust.isTrustedProcess(process.pid()))
-                .filter(process -> namespace(process.pid()).equals(here))
+                .filter(process -> namespace(process.pid()).equals(ownNamespace))
                 .findFirst();
     }
 
@@ -119,16 +119,16 @@ public final class HeldVips {
     }
 
     public static KeepalivedFile fileOf(ProcessHandle keepalived) {
-        Path named = KeepalivedFile.namedBy(
+        Path configPath = KeepalivedFile.configPath(
                 keepalived.info().arguments().map(List::of).orElse(List.of()));
-        return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(named));
+        return new KeepalivedFile(Path.of("/proc/" + keepalived.pid() + "/cwd").resolve(configPath));
     }
 
     /** Returns the VIPs in keepalived.conf. Empty if keepalived is not running, or if the list may be incomplete. */
     static Optional<Set<IpAddress>> configuredVips() {
         return keepalived()
                 .map(HeldVips::fileOf)
-                .filter(file -> file.isUnderstood() && !file.followsWeir())
+                .filter(file -> file.isFullyParsed() && !file.runsWeirVips())
                 .map(file -> file.instances().keySet())
                 .filter(vips -> !vips.isEmpty());
     }

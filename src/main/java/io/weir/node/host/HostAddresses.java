@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
-import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -37,31 +37,31 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     public static HostAddresses read() {
         Map<Integer, String> names = ethernetLinks();
         HostAddresses host = new HostAddresses(new HashSet<>(), new HashMap<>(), new HashSet<>());
-        for (OwnAddresses.Held own : OwnAddresses.held()) {
-            IpAddress address = IpAddress.ofBytes(own.address());
-            String name = names.get(own.interfaceIndex());
+        for (InterfaceAddresses.Assigned local : InterfaceAddresses.assigned()) {
+            IpAddress address = IpAddress.ofBytes(local.address());
+            String name = names.get(local.interfaceIndex());
             host.all.add(address);
             if (name != null) {
                 host.ethernet.put(address, name);
-                host.networks.add(new Cidr(address, own.prefixLength()));
+                host.networks.add(new Cidr(address, local.prefixLength()));
             }
         }
         return host;
     }
 
     /** Returns all addresses of the calling thread's network namespace, with their interfaces. */
-    public static List<Held> held() {
-        return heldBy(NetworkLink.all().stream()
+    public static List<IfAddress> assigned() {
+        return assignedTo(NetworkLink.all().stream()
                 .collect(Collectors.toMap(NetworkLink::index, NetworkLink::name, (_, later) -> later)));
     }
 
     /** Returns the addresses of these interfaces. {@code links} maps each interface index to its name. */
-    static List<Held> heldBy(Map<Integer, String> links) {
-        return OwnAddresses.held().stream()
-                .flatMap(own -> {
-                    IpAddress address = IpAddress.ofBytes(own.address());
-                    return Stream.ofNullable(links.get(own.interfaceIndex()))
-                            .map(name -> new Held(name, address, new Cidr(address, own.prefixLength())));
+    static List<IfAddress> assignedTo(Map<Integer, String> links) {
+        return InterfaceAddresses.assigned().stream()
+                .flatMap(local -> {
+                    IpAddress address = IpAddress.ofBytes(local.address());
+                    return Stream.ofNullable(links.get(local.interfaceIndex()))
+                            .map(name -> new IfAddress(name, address, new Cidr(address, local.prefixLength())));
                 })
                 .toList();
     }
@@ -87,7 +87,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
     }
 
     /** Returns the Ethernet interface that has this address. That interface answers its ARP and NDP requests. */
-    public Optional<String> answering(IpAddress address) {
+    public Optional<String> interfaceOf(IpAddress address) {
         return Optional.ofNullable(ethernet.get(address));
     }
 
@@ -96,7 +96,7 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
                 .filter(network -> network.contains(address))
                 .flatMap(network -> ethernet.keySet().stream().filter(network::contains))
                 .findFirst()
-                .flatMap(this::answering);
+                .flatMap(this::interfaceOf);
     }
 
     public boolean isOnLink(IpAddress address) {
@@ -117,9 +117,9 @@ public record HostAddresses(Set<IpAddress> all, Map<IpAddress, String> ethernet,
             return false; // a link-local address is unique only per link, so another host may have it too
         }
         try (RoutingTable routes = new RoutingTable()) {
-            return routes.isOwn(address.bytes());
-        } catch (RuntimeException failed) { // for example, too many open files
-            LOG.debug("cannot find out whether {} is an address of this host: {}", address, failed.getMessage());
+            return routes.isLocal(address.bytes());
+        } catch (RuntimeException e) { // for example, too many open files
+            LOG.debug("cannot find out whether {} is an address of this host: {}", address, e.getMessage());
             return false;
         }
     }

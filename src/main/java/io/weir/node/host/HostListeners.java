@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.host;
 
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
@@ -23,39 +23,39 @@ public final class HostListeners {
     private HostListeners() {}
 
     public static Map<String, Set<Cidr>> networks() {
-        return HostAddresses.heldBy(HostAddresses.ethernetLinks()).stream()
-                .filter(held -> !held.address().isLinkLocal())
+        return HostAddresses.assignedTo(HostAddresses.ethernetLinks()).stream()
+                .filter(assigned -> !assigned.address().isLinkLocal())
                 .collect(Collectors.groupingBy(
-                        Held::interfaceName, Collectors.mapping(Held::network, Collectors.toSet())));
+                        IfAddress::interfaceName, Collectors.mapping(IfAddress::network, Collectors.toSet())));
     }
 
-    public static Desired resolved(Desired desired) {
-        return new Desired(resolved(desired.proxies().stream()).toList(), desired.settings());
+    public static Desired expand(Desired desired) {
+        return new Desired(expand(desired.proxies().stream()).toList(), desired.settings());
     }
 
-    public static Stream<Proxy> resolved(Stream<Proxy> proxies) {
+    public static Stream<Proxy> expand(Stream<Proxy> proxies) {
         List<Proxy> all = proxies.toList();
         Map<String, Set<Cidr>> networks =
                 all.stream().anyMatch(proxy -> proxy.listen().interfaces().isEmpty()) ? networks() : Map.of();
         return all.stream()
-                .flatMap(proxy -> resolved(proxy.listen(), networks)
+                .flatMap(proxy -> expand(proxy.listen(), networks)
                         .map(listen -> listen.equals(proxy.listen()) ? proxy : proxy.withListen(listen)));
     }
 
-    private static Stream<Listen> resolved(Listen listen, Map<String, Set<Cidr>> networks) {
+    private static Stream<Listen> expand(Listen listen, Map<String, Set<Cidr>> networks) {
         if (listen.addresses().size() > 1) {
-            return listen.addresses().stream().flatMap(vip -> resolved(listen.withAddresses(List.of(vip)), networks));
+            return listen.addresses().stream().flatMap(vip -> expand(listen.withAddresses(List.of(vip)), networks));
         }
         return Stream.of(listen.withInterfaces(listen.interfacesAmong(networks)));
     }
 
     /**
-     * Merges the per-VIP copies that {@link #resolved} made of a proxy, if the proxy translates between IPv4 and IPv6.
+     * Merges the per-VIP copies that {@link #expand} made of a proxy, if the proxy translates between IPv4 and IPv6.
      * Such a proxy must be seen whole, because its IPv4 VIP can be the NAT source for clients of its IPv6 VIP.
      */
-    static Stream<Proxy> rejoined(Stream<Proxy> resolved) {
+    static Stream<Proxy> mergeCrossFamily(Stream<Proxy> expanded) {
         Map<String, List<Proxy>> byName =
-                resolved.collect(Collectors.groupingBy(Proxy::name, LinkedHashMap::new, Collectors.toList()));
+                expanded.collect(Collectors.groupingBy(Proxy::name, LinkedHashMap::new, Collectors.toList()));
         return byName.values().stream().flatMap(parts -> {
             if (parts.stream().noneMatch(Proxy::crossesFamilies)) {
                 return parts.stream();
@@ -68,7 +68,7 @@ public final class HostListeners {
     }
 
     public static Set<String> interfaces(Desired desired) {
-        return resolved(desired.proxies().stream())
+        return expand(desired.proxies().stream())
                 .flatMap(proxy -> proxy.listen().interfaces().stream())
                 .collect(Collectors.toUnmodifiableSet());
     }

@@ -1,7 +1,7 @@
 package io.weir.node.host;
 
 import io.weir.linux.net.NetworkInterfaces;
-import io.weir.linux.net.OwnAddresses;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;
@@ -25,7 +25,7 @@ public class HostView {
     }
 
     Set<IpAddress> addresses() {
-        return OwnAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
+        return InterfaceAddresses.all().stream().map(IpAddress::ofBytes).collect(Collectors.toSet());
     }
 
     /** Returns the outgoing interface for each target. Targets without a route are omitted. */

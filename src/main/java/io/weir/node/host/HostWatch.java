@@ -37,11 +37,11 @@ public final class HostWatch implements AutoCloseable {
     private static final int INTERFACE_POLL_SECONDS = 30;
 
     /** Network changes come in bursts, so all changes within this many milliseconds are handled together. */
-    private static final int BURST_MS = 100;
+    private static final int DEBOUNCE_MS = 100;
 
     private final Engine engine;
     private final HostView host;
-    private final Consumer<Set<Endpoint>> reported;
+    private final Consumer<Set<Endpoint>> onReport;
     private final NetworkChanges changes = new NetworkChanges(NetworkChanges.ALL);
     private final NetworkChanges addressChanges = new NetworkChanges(NetworkChanges.ADDRESSES);
     private final NetworkChanges routeChanges = new NetworkChanges(NetworkChanges.LINKS_AND_ROUTES);
@@ -50,13 +50,13 @@ public final class HostWatch implements AutoCloseable {
     private volatile Map<IpAddress, Set<IpAddress>> reportedServers = Map.of();
     private volatile boolean mustRetry;
     private Map<Integer, Endpoint> polledTargets = Map.of();
-    private int polls;
+    private int pollCount;
 
-    /** @param reported called with the current targets after each report to the engine; must not block */
-    public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> reported) {
+    /** @param onReport called with the current targets after each report to the engine; must not block */
+    public HostWatch(Engine engine, HostView host, Consumer<Set<Endpoint>> onReport) {
         this.engine = engine;
         this.host = host;
-        this.reported = reported;
+        this.onReport = onReport;
     }
 
     /**
@@ -65,11 +65,11 @@ public final class HostWatch implements AutoCloseable {
     public HostWatch start(Set<Endpoint> targets) {
         try {
             report(targets);
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
-        watch("network", Duration.ofMillis(BURST_MS), changes, () -> {
+        watch("network", Duration.ofMillis(DEBOUNCE_MS), changes, () -> {
             engine.report(new Event.NetworkChanged());
             reportAll();
         });
@@ -103,19 +103,19 @@ public final class HostWatch implements AutoCloseable {
         try {
             mustRetry = false;
             report(targets());
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             mustRetry = true;
-            LOG.warn("cannot read interfaces and routes after a network change, trying again: {}", failed.toString());
+            LOG.warn("cannot read interfaces and routes after a network change, trying again: {}", e.toString());
         }
     }
 
     private void pollTargets() {
-        polls++;
+        pollCount++;
         Map<Integer, Endpoint> before = polledTargets;
         // Comparing all targets is slow, so skip that if the engine returns the same map object as last time.
         polledTargets = engine.snapshot().targets();
         if (mustRetry
-                || polls % INTERFACE_POLL_SECONDS == 0
+                || pollCount % INTERFACE_POLL_SECONDS == 0
                 || (polledTargets != before && !targets().equals(reportedTargets))
                 || !ServerMacs.servers(engine.snapshot()).equals(reportedServers)) {
             reportAll();
@@ -132,7 +132,7 @@ public final class HostWatch implements AutoCloseable {
         engine.report(new Event.PathsChanged(replyPaths(targets)));
         reportedTargets = targets;
         reportedServers = ServerMacs.servers(engine.snapshot());
-        reported.accept(targets);
+        onReport.accept(targets);
     }
 
     /**
@@ -143,9 +143,9 @@ public final class HostWatch implements AutoCloseable {
      */
     private Map<Endpoint, String> replyPaths(Set<Endpoint> targets) {
         Map<Endpoint, String> paths = new HashMap<>(host.paths(targets));
-        Set<IpAddress> own = host.addresses();
+        Set<IpAddress> local = host.addresses();
         for (Endpoint target : targets) {
-            if (own.contains(target.address()) && !target.address().isLoopback()) {
+            if (local.contains(target.address()) && !target.address().isLoopback()) {
                 paths.putIfAbsent(target, Sysctls.LOOPBACK);
             }
         }

@@ -29,7 +29,7 @@ public final class InferredRoles implements VipWatch.Inference {
         }
         HostAddresses host = HostAddresses.read();
         Map<String, Told> roles = new TreeMap<>();
-        file(fifo).map(KeepalivedFile::instances).orElse(Map.of()).forEach((address, instance) -> {
+        findConfig(fifo).map(KeepalivedFile::instances).orElse(Map.of()).forEach((address, instance) -> {
             boolean isMaster = host.has(address) || roles.get(instance) == Told.MASTER;
             roles.put(instance, isMaster ? Told.MASTER : Told.BACKUP);
         });
@@ -40,11 +40,11 @@ public final class InferredRoles implements VipWatch.Inference {
      * Finds keepalived's configuration file from its command line. Falls back to the default path, as /proc may hide
      * the process.
      */
-    private static Optional<KeepalivedFile> file(Path fifo) {
-        Stream<Path> named = ProcessHandle.allProcesses()
+    private static Optional<KeepalivedFile> findConfig(Path fifo) {
+        Stream<Path> configPaths = ProcessHandle.allProcesses()
                 .flatMap(process -> keepalivedCommandLine(process.pid()))
-                .map(KeepalivedFile::namedBy);
-        return Stream.concat(named, Stream.of(KeepalivedFile.DEFAULT_PATH))
+                .map(KeepalivedFile::configPath);
+        return Stream.concat(configPaths, Stream.of(KeepalivedFile.DEFAULT_PATH))
                 .distinct()
                 .filter(Files::isRegularFile)
                 .flatMap(InferredRoles::read)
@@ -53,10 +53,10 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     private static Stream<List<String>> keepalivedCommandLine(long pid) {
-        List<String> words =
+        List<String> argv =
                 List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
-        return words.getFirst().matches("(.*/)?keepalived") && Trust.isTrustedProcess(pid)
-                ? Stream.of(words)
+        return argv.getFirst().matches("(.*/)?keepalived") && Trust.isTrustedProcess(pid)
+                ? Stream.of(argv)
                 : Stream.empty();
     }
 

@@ -34,7 +34,7 @@ public record ListeningAddress(String section, String addressKey, String portKey
     }
 
     /** Whether this host has the address, or allows binding to any address ({@code ip_nonlocal_bind}). */
-    public boolean isOfThisHost() {
+    public boolean isBindable() {
         return canBind(0);
     }
 

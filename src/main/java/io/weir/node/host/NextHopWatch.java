@@ -38,15 +38,15 @@ public final class NextHopWatch implements AutoCloseable {
     private volatile Set<Endpoint> targets = Set.of();
     private volatile boolean hasTargets;
 
-    /** Routes are not scanned until {@link #changed} is first called. */
+    /** Routes are not scanned until {@link #requestScan} is first called. */
     public NextHopWatch(Path pinPath) {
         this.neighbours = new NextHopNeighbours(pinPath);
         scheduler.loop("next-hops", this::awaitAndScan);
     }
 
     /** Requests a scan, because targets, links, routes or neighbours have changed. */
-    public void changed(Set<Endpoint> presentTargets) {
-        targets = presentTargets;
+    public void requestScan(Set<Endpoint> newTargets) {
+        targets = newTargets;
         hasTargets = true;
         changes.release();
     }
@@ -56,8 +56,8 @@ public final class NextHopWatch implements AutoCloseable {
             changes.drainPermits();
             long start = System.nanoTime();
             scan();
-            long spent = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-            Thread.sleep(Math.max(MIN_PAUSE_MS, spent * PAUSE_FACTOR));
+            long elapsedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            Thread.sleep(Math.max(MIN_PAUSE_MS, elapsedMs * PAUSE_FACTOR));
         }
     }
 
@@ -69,11 +69,11 @@ public final class NextHopWatch implements AutoCloseable {
                     .filter(link -> link.isUp() && link.hardwareType() == NetworkInterfaces.ARPHRD_ETHER)
                     .map(NetworkLink::index)
                     .collect(Collectors.toSet());
-            neighbours.keep(hops.all().stream()
+            neighbours.keepResolved(hops.all().stream()
                     .filter(hop -> links.contains(hop.interfaceIndex()))
                     .collect(Collectors.toSet()));
-        } catch (RuntimeException failed) {
-            LOG.warn("cannot resolve the MAC addresses of next hops, trying again: {}", failed.toString());
+        } catch (RuntimeException e) {
+            LOG.warn("cannot resolve the MAC addresses of next hops, trying again: {}", e.toString());
         }
     }
 

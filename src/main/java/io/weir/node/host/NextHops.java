@@ -22,19 +22,19 @@ import java.util.stream.Stream;
 final class NextHops {
 
     private final NavigableSet<IpAddress> targets = new TreeSet<>();
-    private final Set<NextHop> found = new HashSet<>();
-    private final Set<IpAddress> local = new HashSet<>();
-    private final Map<Lookup, Best> bestRoutes = new HashMap<>();
+    private final Set<NextHop> knownHops = new HashSet<>();
+    private final Set<IpAddress> localTargets = new HashSet<>();
+    private final Map<Lookup, BestRoute> bestRoutes = new HashMap<>();
 
     private record Lookup(int table, IpAddress target) {}
 
-    private record Best(int prefixLength, int priority, List<Hop> hops) {
+    private record BestRoute(int prefixLength, int priority, List<Hop> hops) {
 
         /**
          * Returns the better route. On a tie, combines the next hops, because Linux lists each hop of an IPv6 multipath
          * route separately.
          */
-        Best merge(Best other) {
+        BestRoute merge(BestRoute other) {
             if (prefixLength != other.prefixLength) {
                 return prefixLength > other.prefixLength ? this : other;
             }
@@ -42,7 +42,7 @@ final class NextHops {
                 return Integer.compareUnsigned(priority, other.priority) < 0 ? this : other;
             }
             List<Hop> all = Stream.concat(hops.stream(), other.hops.stream()).toList();
-            return new Best(prefixLength, priority, all);
+            return new BestRoute(prefixLength, priority, all);
         }
     }
 
@@ -52,14 +52,14 @@ final class NextHops {
             if (target.zone().isEmpty()) {
                 this.targets.add(target.address());
             }
-            target.zone().map(interfaces::get).ifPresent(index -> found.add(new NextHop(index, target.address())));
+            target.zone().map(interfaces::get).ifPresent(index -> knownHops.add(new NextHop(index, target.address())));
         }
     }
 
     void add(Route route) {
         for (Hop hop : route.hops()) {
             if (hop.gateway().length > 0) {
-                found.add(new NextHop(hop.interfaceIndex(), IpAddress.ofBytes(hop.gateway())));
+                knownHops.add(new NextHop(hop.interfaceIndex(), IpAddress.ofBytes(hop.gateway())));
             }
         }
         Cidr prefix = new Cidr(IpAddress.ofBytes(route.destination()), route.prefixLength());
@@ -68,19 +68,19 @@ final class NextHops {
                 break;
             }
             if (route.isLocal()) {
-                local.add(target);
+                localTargets.add(target);
             } else {
-                Best candidate = new Best(route.prefixLength(), route.priority(), route.hops());
-                bestRoutes.merge(new Lookup(route.table(), target), candidate, Best::merge);
+                BestRoute candidate = new BestRoute(route.prefixLength(), route.priority(), route.hops());
+                bestRoutes.merge(new Lookup(route.table(), target), candidate, BestRoute::merge);
             }
         }
     }
 
     /** Returns all next hops. Add all routes before calling this. */
     Set<NextHop> all() {
-        Set<NextHop> all = new HashSet<>(found);
+        Set<NextHop> all = new HashSet<>(knownHops);
         bestRoutes.forEach((lookup, best) -> best.hops().stream()
-                .filter(hop -> hop.gateway().length == 0 && !local.contains(lookup.target()))
+                .filter(hop -> hop.gateway().length == 0 && !localTargets.contains(lookup.target()))
                 .forEach(hop -> all.add(new NextHop(hop.interfaceIndex(), lookup.target()))));
         return all;
     }

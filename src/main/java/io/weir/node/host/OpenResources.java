@@ -7,19 +7,19 @@ import java.util.function.Consumer;
 /** The open resources of a node. They are closed in reverse order when the node stops or fails to start. */
 public final class OpenResources implements AutoCloseable {
 
-    private final Deque<Runnable> open = new ArrayDeque<>();
+    private final Deque<Runnable> closers = new ArrayDeque<>();
 
     public <T> T add(T resource, Consumer<T> close) {
-        open.push(() -> close.accept(resource));
+        closers.push(() -> close.accept(resource));
         return resource;
     }
 
     /** Closes all resources, even if some of them throw. The last exception is propagated. */
     @Override
     public void close() {
-        if (!open.isEmpty()) {
+        if (!closers.isEmpty()) {
             try {
-                open.pop().run();
+                closers.pop().run();
             } finally {
                 close();
             }

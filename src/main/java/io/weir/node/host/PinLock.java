@@ -20,17 +20,17 @@ import java.util.stream.Stream;
  *
  * @param isAdopted whether a data path was already pinned when the lock was acquired
  */
-public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implements AutoCloseable {
+public record PinLock(Path path, LockFile.HeldLock lock, boolean isAdopted) implements AutoCloseable {
 
-    private static final LockFile FILE = new LockFile(OwnFiles.RUN.resolve("pins.lock"), OwnFiles.RUN.resolve("lock"));
+    private static final LockFile FILE = new LockFile(OwnFiles.RUN_DIR.resolve("pins.lock"), OwnFiles.RUN_DIR.resolve("lock"));
 
     /** @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used */
     public static PinLock acquire(Path pinPath) {
-        requireOwn(pinPath);
-        long position = position(pinPath);
+        requireTrustedOwner(pinPath);
+        long position = pathHash(pinPath);
         try {
-            OwnFiles.closeAll(OwnFiles.RUN);
-            Optional<LockFile.Held> lock = FILE.tryLock(position);
+            OwnFiles.restrictAll(OwnFiles.RUN_DIR);
+            Optional<LockFile.HeldLock> lock = FILE.tryLock(position);
             if (lock.isEmpty()) {
                 String holder = FILE.holder(position)
                         .map(pid -> " (process " + pid + ")")
@@ -43,11 +43,11 @@ public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implemen
                     "a load balancer of this process runs on " + pinPath + ": close it first", e);
         } catch (AccessDeniedException e) {
             String advice =
-                    "run it as root, or make this user the owner of the directory (chown -R USER " + OwnFiles.RUN + ")";
+                    "run it as root, or make this user the owner of the directory (chown -R USER " + OwnFiles.RUN_DIR + ")";
             throw new IllegalStateException("cannot write " + e.getMessage() + ": " + advice, e);
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN, e);
+                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN_DIR, e);
         }
     }
 
@@ -55,10 +55,10 @@ public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implemen
      * Rejects a pin path that an untrusted user owns. Call this before following symlinks in the path, because any user
      * can create a symlink in a BPF file system.
      */
-    private static void requireOwn(Path pinPath) {
+    private static void requireTrustedOwner(Path pinPath) {
         try {
-            OwnFiles.close(pinPath);
-            OwnFiles.require(pinPath);
+            OwnFiles.restrict(pinPath);
+            OwnFiles.requireSafe(pinPath);
         } catch (AccessDeniedException e) {
             String advice = "run it as root, or give this user access (chmod go+x " + pinPath.getParent() + ")";
             throw new IllegalStateException("this user cannot reach the pin path " + pinPath + ": " + advice, e);
@@ -67,16 +67,16 @@ public record PinLock(Path path, LockFile.Held lock, boolean isAdopted) implemen
         }
     }
 
-    public static Optional<Long> holder(Path pinPath) {
+    public static Optional<Long> holderPid(Path pinPath) {
         try {
-            return FILE.holder(position(pinPath));
+            return FILE.holder(pathHash(pinPath));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Hashes the pin path. The hash selects a byte in the lock file, and is part of {@link RuntimeFile} names. */
-    public static long position(Path pinPath) {
+    public static long pathHash(Path pinPath) {
         return Hashes.crc32(Pins.canonical(pinPath).toString());
     }
 

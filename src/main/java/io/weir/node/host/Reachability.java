@@ -16,12 +16,12 @@ public final class Reachability {
     private Reachability() {}
 
     /** Returns the reason why the connection failed; empty if it succeeded. */
-    public static Optional<String> of(Endpoint target) {
-        return of(target, new Socket());
+    public static Optional<String> connectError(Endpoint target) {
+        return connectError(target, new Socket());
     }
 
     /** @param socket an unconnected socket, which may be bound to a local address; this method closes it */
-    public static Optional<String> of(Endpoint target, Socket socket) {
+    public static Optional<String> connectError(Endpoint target, Socket socket) {
         try (socket) {
             // Abort the handshake, because MySQL counts a connection without a login as an error. These options delay
             // the final ACK, and make close() send an RST.

@@ -33,30 +33,30 @@ public final class ReadyFile implements AutoCloseable {
     private final LineFile file;
     private final Supplier<Snapshot> snapshots;
     private final Supplier<Optional<String>> outOfSync;
-    private final Supplier<Optional<String>> otherObstacle;
+    private final Supplier<Optional<String>> otherBlocker;
     private final Scheduler scheduler = new Scheduler();
     private boolean wasInSync;
-    private boolean failing;
-    private String written;
-    private String logged;
+    private boolean isFailing;
+    private String lastWritten;
+    private String lastLogged;
     private volatile Optional<String> reason = Optional.empty();
 
     /**
      * @param outOfSync supplies the reason why the node is not in sync with its peers, or empty
-     * @param otherObstacle supplies any other reason why this host may not take VIPs, such as standby
+     * @param otherBlocker supplies any other reason why this host may not take VIPs, such as standby
      */
     public ReadyFile(
             Path pinPath,
             Supplier<Snapshot> snapshots,
             Supplier<Optional<String>> outOfSync,
-            Supplier<Optional<String>> otherObstacle) {
-        this.otherObstacle = otherObstacle;
+            Supplier<Optional<String>> otherBlocker) {
+        this.otherBlocker = otherBlocker;
         this.file = RuntimeFile.READY.of(pinPath);
         this.snapshots = snapshots;
         this.outOfSync = outOfSync;
-        this.written = file.text().strip();
-        this.logged = written;
-        this.wasInSync = written.equals(READY);
+        this.lastWritten = file.text().strip();
+        this.lastLogged = lastWritten;
+        this.wasInSync = lastWritten.equals(READY);
         update();
         scheduler.loop("ready", this::sleepAndUpdate);
     }
@@ -80,12 +80,12 @@ public final class ReadyFile implements AutoCloseable {
         Thread.sleep(wasInSync ? POLL_INTERVAL : SYNC_POLL_INTERVAL);
         try {
             update();
-            failing = false;
-        } catch (RuntimeException failed) {
-            if (!failing) {
-                LOG.error("cannot determine whether this host is ready; {} is unchanged", file.path(), failed);
+            isFailing = false;
+        } catch (RuntimeException e) {
+            if (!isFailing) {
+                LOG.error("cannot determine whether this host is ready; {} is unchanged", file.path(), e);
             }
-            failing = true;
+            isFailing = true;
         }
     }
 
@@ -95,33 +95,33 @@ public final class ReadyFile implements AutoCloseable {
     }
 
     public synchronized void update() {
-        reason = findObstacle();
+        reason = findBlocker();
         String text = reason.map(cause -> "not-ready " + cause.replaceAll("\\s+", " "))
                 .orElse(READY);
-        if (!text.equals(written)
+        if (!text.equals(lastWritten)
                 && file.tryWrite(List.of(text), "keepalived does not learn whether this host is ready")) {
-            written = text;
+            lastWritten = text;
         }
-        if (!text.equals(logged)) {
-            logged = text;
+        if (!text.equals(lastLogged)) {
+            lastLogged = text;
             reason.ifPresentOrElse(
                     cause -> LOG.warn("this host is not ready for the VIPs: {}", cause),
                     () -> LOG.info("this host is ready for the VIPs"));
         }
     }
 
-    private Optional<String> findObstacle() {
+    private Optional<String> findBlocker() {
         Snapshot snapshot = snapshots.get();
         if (snapshot.settings().isEmpty()) {
             return Optional.of("no configuration is applied yet");
         }
-        Optional<String> stopped = snapshot.unattached().or(otherObstacle);
-        if (stopped.isPresent() || wasInSync) {
-            return stopped;
+        Optional<String> blocker = snapshot.unattached().or(otherBlocker);
+        if (blocker.isPresent() || wasInSync) {
+            return blocker;
         }
-        Optional<String> behind = outOfSync.get();
-        wasInSync = behind.isEmpty();
-        return behind;
+        Optional<String> syncBlocker = outOfSync.get();
+        wasInSync = syncBlocker.isEmpty();
+        return syncBlocker;
     }
 
     @Override

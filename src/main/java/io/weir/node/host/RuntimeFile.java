@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * The files that a node keeps in {@code /run/weir}. Released versions and shell scripts read them, so their names and
  * line formats are fixed.
  *
- * <p>In the name patterns, {@code %1$} is a hash of the node's BPF pin path ({@link PinLock#position}). {@code %2$} is
+ * <p>In the name patterns, {@code %1$} is a hash of the node's BPF pin path ({@link PinLock#pathHash}). {@code %2$} is
  * the pin path with URL-encoded slashes, which shell scripts can compute easily.
  */
 public enum RuntimeFile {
@@ -49,7 +49,7 @@ public enum RuntimeFile {
 
     public Path path(Path pinPath) {
         String escaped = Pins.canonical(pinPath).toString().substring(1).replace("/", "%2f");
-        return OwnFiles.RUN.resolve(String.format(Locale.ROOT, pattern, PinLock.position(pinPath), escaped));
+        return OwnFiles.RUN_DIR.resolve(String.format(Locale.ROOT, pattern, PinLock.pathHash(pinPath), escaped));
     }
 
     public LineFile of(Path pinPath) {

@@ -30,7 +30,7 @@ public final class ServerMacs {
     private final Consumer<Map<IpAddress, List<byte[]>>> dataplane;
 
     /** The last known MAC of each server. Failed servers are kept, because they may recover while Weir is stopped. */
-    private final Map<IpAddress, byte[]> known = new HashMap<>();
+    private final Map<IpAddress, byte[]> knownMacs = new HashMap<>();
 
     public ServerMacs(Consumer<Map<IpAddress, List<byte[]>>> dataplane) {
         this.dataplane = dataplane;
@@ -40,7 +40,7 @@ public final class ServerMacs {
     static Map<IpAddress, Set<IpAddress>> servers(Snapshot snapshot) {
         Map<IpAddress, Set<IpAddress>> servers = new HashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
-            if (status.proxy().directReturn().filter(way -> !way.isTunnel()).isPresent()) {
+            if (status.proxy().directReturn().filter(dsr -> !dsr.isTunnel()).isPresent()) {
                 for (IpAddress vip : status.proxy().listen().addresses()) {
                     status.endpoints()
                             .forEach(target -> servers.computeIfAbsent(vip, _ -> new HashSet<>())
@@ -57,26 +57,26 @@ public final class ServerMacs {
         }
         Map<IpAddress, Set<IpAddress>> servers = servers(snapshot);
         if (!servers.isEmpty()) {
-            Set<IpAddress> own = new HostView().addresses();
-            servers.values().removeIf(addresses -> Collections.disjoint(addresses, own));
+            Set<IpAddress> local = new HostView().addresses();
+            servers.values().removeIf(addresses -> Collections.disjoint(addresses, local));
         }
         learn(servers.values().stream().flatMap(Set::stream).collect(Collectors.toSet()));
         Map<IpAddress, List<byte[]>> macs = new HashMap<>();
         servers.forEach((vip, addresses) -> macs.put(
-                vip, addresses.stream().map(known::get).filter(Objects::nonNull).toList()));
+                vip, addresses.stream().map(knownMacs::get).filter(Objects::nonNull).toList()));
         dataplane.accept(macs);
     }
 
-    private void learn(Set<IpAddress> wanted) {
-        known.keySet().retainAll(wanted);
-        if (wanted.isEmpty()) {
+    private void learn(Set<IpAddress> servers) {
+        knownMacs.keySet().retainAll(servers);
+        if (servers.isEmpty()) {
             return;
         }
         try (Neighbours table = new Neighbours()) {
             for (Neighbours.Entry entry : table.all()) {
                 IpAddress address = IpAddress.ofBytes(entry.address());
-                if (entry.mac().length == MAC_BYTES && wanted.contains(address)) {
-                    known.put(address, entry.mac());
+                if (entry.mac().length == MAC_BYTES && servers.contains(address)) {
+                    knownMacs.put(address, entry.mac());
                 }
             }
         }

@@ -46,7 +46,7 @@ public record SourceUses(
         try (RoutesToTargets routes = new RoutesToTargets()) {
             for (ProxyStatus status : translating) {
                 SourceUses sources = new SourceUses(status.proxy(), settings, host, routes::toLocalOrRemote);
-                uses.addAll(sources.towards(status.endpoints().toList()));
+                uses.addAll(sources.forTargets(status.endpoints().toList()));
             }
         }
         return List.copyOf(uses);
@@ -60,7 +60,7 @@ public record SourceUses(
         HostAddresses host = HostAddresses.read();
         try (RoutesToTargets routes = new RoutesToTargets()) {
             SourceUses sources = new SourceUses(proxy, settings, host, routes::toLocalOrRemote);
-            return sources.towards(List.of(target)).stream()
+            return sources.forTargets(List.of(target)).stream()
                     .filter(use -> use.origin() != Origin.HOST)
                     .flatMap(use -> use.address().stream())
                     .filter(host.ethernet()::containsKey)
@@ -72,14 +72,14 @@ public record SourceUses(
      * Returns the NAT source addresses used for these targets. A target on this host needs one only if the proxy
      * translates between IPv4 and IPv6.
      */
-    List<SourceUse> towards(Collection<Endpoint> targets) {
+    List<SourceUse> forTargets(Collection<Endpoint> targets) {
         Map<SourceUse, Integer> counts = new LinkedHashMap<>();
         Set<Family> crossed = crossedFamilies(proxy, targets);
         for (Endpoint target : targets) {
-            boolean isCrossed = crossed.contains(target.address().family());
-            boolean getsOwnFamily = proxy.translatesSource() && !host.has(target.address());
-            if (getsOwnFamily || isCrossed) {
-                seenBy(target, getsOwnFamily, isCrossed).forEach(use -> counts.merge(use, 1, Integer::sum));
+            boolean isCrossFamily = crossed.contains(target.address().family());
+            boolean hasSameFamilyNat = proxy.translatesSource() && !host.has(target.address());
+            if (hasSameFamilyNat || isCrossFamily) {
+                forTarget(target, hasSameFamilyNat, isCrossFamily).forEach(use -> counts.merge(use, 1, Integer::sum));
             }
         }
         List<SourceUse> uses = new ArrayList<>();
@@ -92,18 +92,18 @@ public record SourceUses(
         List<IpAddress> vips = proxy.listen().addresses();
         return Stream.of(Family.values())
                 .filter(_ -> proxy.crossesFamilies())
-                .filter(clients -> vips.isEmpty() || vips.stream().anyMatch(vip -> vip.family() == clients))
-                .filter(clients -> proxy.groups().anyMatch(group -> !Rules.mayServe(group, clients))
-                        || targets.stream().noneMatch(target -> target.address().family() == clients))
-                .map(clients -> clients == Family.V4 ? Family.V6 : Family.V4)
+                .filter(family -> vips.isEmpty() || vips.stream().anyMatch(vip -> vip.family() == family))
+                .filter(family -> proxy.groups().anyMatch(group -> !Rules.mayServe(group, family))
+                        || targets.stream().noneMatch(target -> target.address().family() == family))
+                .map(family -> family == Family.V4 ? Family.V6 : Family.V4)
                 .collect(Collectors.toSet());
     }
 
     /**
-     * @param getsOwnFamily whether source NAT applies to clients that have the same address family as the target
-     * @param isCrossed whether the target also serves clients of the other address family (IPv4 or IPv6)
+     * @param hasSameFamilyNat whether source NAT applies to clients that have the same address family as the target
+     * @param isCrossFamily whether the target also serves clients of the other address family (IPv4 or IPv6)
      */
-    private Stream<SourceUse> seenBy(Endpoint target, boolean getsOwnFamily, boolean isCrossed) {
+    private Stream<SourceUse> forTarget(Endpoint target, boolean hasSameFamilyNat, boolean isCrossFamily) {
         Optional<RoutesToTargets.Route> route = routes.apply(target);
         if (route.isEmpty()) {
             return Stream.of(new SourceUse(proxy.name(), Optional.empty(), Origin.NO_ROUTE, 1));
@@ -120,7 +120,7 @@ public record SourceUses(
         SourceUse asHost = new SourceUse(proxy.name(), Optional.of(route.get().source()), Origin.HOST, 1);
         // The NAT source address is the VIP if the VIP is in the target's subnet, and otherwise this host's address. A
         // wildcard listener has no fixed VIP, so either case can occur.
-        Stream<SourceUse> ofOwnFamily = vips.isEmpty() && route.get().network().isPresent()
+        Stream<SourceUse> sameFamily = vips.isEmpty() && route.get().network().isPresent()
                 ? Stream.of(asVip, asHost)
                 : Stream.of(vip.isPresent() ? asVip : asHost);
         // With IPv4/IPv6 translation, only the first VIP of the target's family can be the NAT source address.
@@ -128,8 +128,8 @@ public record SourceUses(
                 .filter(address -> address.family() == target.address().family())
                 .limit(1)
                 .anyMatch(route.get()::isInNetwork);
-        Stream<SourceUse> ofOtherFamily = Stream.of(isFirstVip ? asVip : asHost).filter(_ -> isCrossed);
-        return Stream.concat(ofOwnFamily.filter(_ -> getsOwnFamily), ofOtherFamily)
+        Stream<SourceUse> crossFamily = Stream.of(isFirstVip ? asVip : asHost).filter(_ -> isCrossFamily);
+        return Stream.concat(sameFamily.filter(_ -> hasSameFamilyNat), crossFamily)
                 .distinct();
     }
 }

@@ -9,9 +9,9 @@ import java.nio.file.Path;
 /**
  * A marker file that keeps a node in standby, even after a reboot. It is empty, so that it fits on a full disk.
  *
- * @param untilReboot the fallback in the runtime directory, used if {@code path} cannot be created
+ * @param runtimePath the fallback in the runtime directory, used if {@code path} cannot be created
  */
-public record StandbyFile(Path path, Path untilReboot) {
+public record StandbyFile(Path path, Path runtimePath) {
 
     public static final String REASON = "this node is in standby, and takes no VIP until 'weir standby --off'";
 
@@ -20,11 +20,11 @@ public record StandbyFile(Path path, Path untilReboot) {
     }
 
     public boolean exists() {
-        return Files.exists(path) || Files.exists(untilReboot);
+        return Files.exists(path) || Files.exists(runtimePath);
     }
 
     public void setUntilReboot() throws IOException {
-        OwnFiles.replace(untilReboot, "", OwnFiles.FOR_ALL);
+        OwnFiles.replace(runtimePath, "", OwnFiles.FOR_ALL);
     }
 
     /** Creates or removes the standby file, and syncs the change to disk because a reboot may follow at once. */
@@ -33,8 +33,8 @@ public record StandbyFile(Path path, Path untilReboot) {
             OwnFiles.replace(path, "", OwnFiles.FOR_ALL);
             return;
         }
-        if (Files.exists(untilReboot)) {
-            OwnFiles.remove(untilReboot);
+        if (Files.exists(runtimePath)) {
+            OwnFiles.remove(runtimePath);
         }
         if (exists()) {
             OwnFiles.remove(path);

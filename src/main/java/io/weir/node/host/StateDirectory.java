@@ -12,6 +12,6 @@ public final class StateDirectory {
     public static Path file(String name, Path pinPath) {
         Path directory = Path.of(System.getenv().getOrDefault("STATE_DIRECTORY", "/var/lib/weir"));
         boolean isDefault = pinPath.equals(Settings.DEFAULT.pinPath());
-        return directory.resolve(isDefault ? name : "%s-%08x".formatted(name, PinLock.position(pinPath)));
+        return directory.resolve(isDefault ? name : "%s-%08x".formatted(name, PinLock.pathHash(pinPath)));
     }
 }

@@ -31,12 +31,12 @@ public final class SystemdNotifier implements AutoCloseable {
 
     private final Consumer<String> blockingSender;
     private final Consumer<String> nonBlockingSender;
-    private final Lock sending = new ReentrantLock();
+    private final Lock sendLock = new ReentrantLock();
     private final Supplier<String> status;
     private final BooleanSupplier isResponsive;
     private final Thread thread;
     private volatile String sentStatus = "";
-    private boolean failing;
+    private boolean isFailing;
 
     /**
      * @param nonBlockingSender sends a message, and throws instead of blocking
@@ -78,8 +78,8 @@ public final class SystemdNotifier implements AutoCloseable {
     private String statusText() {
         try {
             return status.get();
-        } catch (RuntimeException unknown) {
-            LOG.debug("the status is not known", unknown);
+        } catch (RuntimeException e) {
+            LOG.debug("the status is not known", e);
             return sentStatus;
         }
     }
@@ -89,7 +89,7 @@ public final class SystemdNotifier implements AutoCloseable {
      * the periodic task sends the status later.
      */
     public void refresh() {
-        if (!sending.tryLock()) {
+        if (!sendLock.tryLock()) {
             return;
         }
         try {
@@ -98,27 +98,27 @@ public final class SystemdNotifier implements AutoCloseable {
                 nonBlockingSender.accept("STATUS=" + text);
                 sentStatus = text;
             }
-        } catch (KernelException failed) {
-            LOG.debug("cannot send the status now; it is sent later", failed);
+        } catch (KernelException e) {
+            LOG.debug("cannot send the status now; it is sent later", e);
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
     }
 
     private void send(String message) {
-        sending.lock();
+        sendLock.lock();
         try {
             String text = statusText();
             blockingSender.accept(text.equals(sentStatus) ? message : message + "\nSTATUS=" + text);
             sentStatus = text;
-            failing = false;
-        } catch (KernelException failed) {
-            if (!failing) {
-                LOG.warn("cannot notify systemd: {}", failed.getMessage());
+            isFailing = false;
+        } catch (KernelException e) {
+            if (!isFailing) {
+                LOG.warn("cannot notify systemd: {}", e.getMessage());
             }
-            failing = true;
+            isFailing = true;
         } finally {
-            sending.unlock();
+            sendLock.unlock();
         }
     }
 

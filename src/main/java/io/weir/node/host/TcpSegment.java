@@ -13,9 +13,9 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
     public static final int ACK = 16;
 
     private static final int TCP_BYTES = 20;
-    private static final int CHECKSUM = 16;
+    private static final int CHECKSUM_OFFSET = 16;
     private static final byte TCP = 6;
-    private static final byte HOPS = 64;
+    private static final byte TTL = 64;
 
     public static int ipHeaderBytes(Family family) {
         return family == Family.V4 ? 20 : 40;
@@ -26,25 +26,25 @@ public record TcpSegment(IpAddress source, int sourcePort, IpAddress destination
     }
 
     private byte[] packet(int flags, int sequence) {
-        int header = ipHeaderBytes(source.family());
-        ByteBuffer packet = ByteBuffer.allocate(header + TCP_BYTES);
+        int headerBytes = ipHeaderBytes(source.family());
+        ByteBuffer packet = ByteBuffer.allocate(headerBytes + TCP_BYTES);
         if (source.family() == Family.V4) { // the IPv4 header: RFC 791, section 3.1
             packet.putInt(0x45 << 24 | packet.capacity()).putInt(0);
-            packet.put(HOPS).put(TCP).putShort((short) 0);
+            packet.put(TTL).put(TCP).putShort((short) 0);
         } else { // the IPv6 header: RFC 8200, section 3
-            packet.putInt(6 << 28).putShort((short) TCP_BYTES).put(TCP).put(HOPS);
+            packet.putInt(6 << 28).putShort((short) TCP_BYTES).put(TCP).put(TTL);
         }
-        int addresses = packet.position();
+        int addressOffset = packet.position();
         packet.put(source.bytes()).put(destination.bytes());
         packet.putShort((short) sourcePort).putShort((short) destinationPort);
         packet.putInt(sequence).putInt(0);
         packet.putShort((short) ((TCP_BYTES / 4) << 12 | flags)).putShort(Short.MAX_VALUE);
         // The checksum covers a pseudo-header of protocol, length and addresses (RFC 9293, section 3.1).
         int sum = TCP + TCP_BYTES;
-        for (int at = addresses; at < packet.capacity(); at += 2) {
-            sum += packet.getChar(at);
+        for (int offset = addressOffset; offset < packet.capacity(); offset += 2) {
+            sum += packet.getChar(offset);
             sum = (sum & 0xffff) + (sum >> 16);
         }
-        return packet.putShort(header + CHECKSUM, (short) ~sum).array();
+        return packet.putShort(headerBytes + CHECKSUM_OFFSET, (short) ~sum).array();
     }
 }

@@ -22,7 +22,7 @@ public final class UnansweredAddresses {
      *
      * @return the addresses whose earlier requests are still unanswered
      */
-    public static Set<IpAddress> ask(Set<IpAddress> addresses, HostAddresses host) {
+    public static Set<IpAddress> probe(Set<IpAddress> addresses, HostAddresses host) {
         Map<IpAddress, Integer> links = new HashMap<>();
         for (IpAddress address : addresses) {
             Optional<String> link = host.has(address) ? Optional.empty() : host.linkOf(address);
@@ -39,12 +39,12 @@ public final class UnansweredAddresses {
                     if (entry.isUnresolved()) {
                         unanswered.add(address);
                     }
-                    if (entry.isFixed() || entry.isManaged() || entry.isLearned()) {
+                    if (entry.isStatic() || entry.isManaged() || entry.isLearned()) {
                         links.remove(address);
                     }
                 }
             }
-            links.forEach((address, index) -> neighbours.use(index, address.bytes()));
+            links.forEach((address, index) -> neighbours.resolve(index, address.bytes()));
         }
         return unanswered;
     }

@@ -35,8 +35,8 @@ public final class VipFile {
         Runnable update = () -> file.update(lines(snapshots.get(), nodes), "new VIPs do not reach keepalived");
         try {
             update.run();
-        } catch (RuntimeException failed) {
-            LOG.debug("cannot list the VIPs yet; the scheduler retries", failed);
+        } catch (RuntimeException e) {
+            LOG.debug("cannot list the VIPs yet; the scheduler retries", e);
         }
         scheduler.every("vips", INTERVAL, update);
     }
@@ -50,13 +50,13 @@ public final class VipFile {
         // The VRRP master and the backup must compute the same lines. Only the master has the VIPs, which appear as /32
         // or /128 networks. So ignore all networks of these sizes.
         host.networks().removeIf(network -> network.equals(Cidr.of(network.address())));
-        return floating(desired, nodes.get())
+        return floatingIps(desired, nodes.get())
                 .flatMap(address -> host.linkOf(address).stream().map(link -> Cidr.of(address) + " " + link))
                 .toList();
     }
 
     /** Returns the addresses that can move between hosts. Excludes the fixed node addresses in {@code nodes}. */
-    public static Stream<IpAddress> floating(Desired desired, Set<String> nodes) {
+    public static Stream<IpAddress> floatingIps(Desired desired, Set<String> nodes) {
         return desired.proxies().stream()
                 .flatMap(proxy -> Stream.concat(
                         proxy.listen().addresses().stream(), proxy.sourceAddresses(desired.settings()).stream()))

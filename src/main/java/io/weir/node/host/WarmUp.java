@@ -15,7 +15,7 @@ public final class WarmUp {
     private final Thread thread =
             Thread.ofPlatform().name("weir-warm-up").daemon().unstarted(WarmUp::run);
 
-    public void begin() {
+    public void start() {
         if (thread.getState() == Thread.State.NEW) {
             thread.start();
         }
@@ -31,12 +31,12 @@ public final class WarmUp {
 
     private static void run() {
         try {
-            for (Class<?> needed : List.of(BpfObject.class, BpfMap.class, KernelTypes.class, AbiCheck.class)) {
-                MethodHandles.lookup().ensureInitialized(needed);
+            for (Class<?> type : List.of(BpfObject.class, BpfMap.class, KernelTypes.class, AbiCheck.class)) {
+                MethodHandles.lookup().ensureInitialized(type);
             }
         } catch (IllegalAccessException impossible) {
             throw new AssertionError(impossible);
-        } catch (LinkageError failed) {
+        } catch (LinkageError ignored) {
             // Ignore the error, such as a missing libbpf. The main thread will get the same error and report it.
         }
         LoggerFactory.getILoggerFactory();

@@ -19,9 +19,9 @@ record Commands(Engine engine, Runnable store) {
 
     /** Returns only when the change is on disk, so that it survives a crash. */
     Snapshot executeAndStore(Event.Command command) {
-        Snapshot done = execute(command);
+        Snapshot result = execute(command);
         store.run();
-        return done;
+        return result;
     }
 
     /** Runs the command and waits until it takes effect. Retries once if a BPF map is temporarily full. */
@@ -29,22 +29,22 @@ record Commands(Engine engine, Runnable store) {
         try {
             try {
                 return engine.submit(command).get();
-            } catch (ExecutionException failed) {
-                if (failed.getCause() instanceof RefusedException refused && refused.retryAfterMs() > 0) {
+            } catch (ExecutionException e) {
+                if (e.getCause() instanceof RefusedException refused && refused.retryAfterMs() > 0) {
                     Thread.sleep(refused.retryAfterMs());
                     return engine.submit(command).get();
                 }
-                throw failed;
+                throw e;
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new InterruptedWaitException(
                     "interrupted while waiting for the data path to apply the change", interrupted);
-        } catch (ExecutionException failed) {
-            if (failed.getCause() instanceof RuntimeException cause) {
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RuntimeException cause) {
                 throw cause;
             }
-            throw new IllegalStateException(failed);
+            throw new IllegalStateException(e);
         }
     }
 

@@ -31,25 +31,25 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
     public CompletionStage<List<DrainReport>> start(
             Optional<String> proxy, Endpoint target, Optional<Duration> timeout) {
         // Round the timeout up to 1 ms, because 0 is reserved for drains that Weir starts itself.
-        Optional<Duration> aboveZero = timeout.map(time -> time.toMillis() < 1 ? Duration.ofMillis(1) : time);
-        Snapshot begun = commands.executeAndStore(new Event.StartDrain(proxy, target, aboveZero));
+        Optional<Duration> clamped = timeout.map(time -> time.toMillis() < 1 ? Duration.ofMillis(1) : time);
+        Snapshot initial = commands.executeAndStore(new Event.StartDrain(proxy, target, clamped));
         Map<ProxyTarget, DrainStatus> drains = new HashMap<>();
-        drainsOf(target, begun)
+        drainsOf(target, initial)
                 .filter(status -> proxy.map(status.target().proxy()::equals).orElse(true))
                 .forEach(status -> drains.put(status.target(), status));
-        CompletableFuture<List<DrainReport>> ended = new CompletableFuture<>();
-        Thread.ofVirtual().name("drain of " + target).start(() -> awaitEnd(drains, begun, ended));
-        return ended.minimalCompletionStage();
+        CompletableFuture<List<DrainReport>> result = new CompletableFuture<>();
+        Thread.ofVirtual().name("drain of " + target).start(() -> awaitEnd(drains, initial, result));
+        return result.minimalCompletionStage();
     }
 
     private void awaitEnd(
-            Map<ProxyTarget, DrainStatus> drains, Snapshot snapshot, CompletableFuture<List<DrainReport>> ended) {
+            Map<ProxyTarget, DrainStatus> drains, Snapshot snapshot, CompletableFuture<List<DrainReport>> result) {
         try {
             while (true) {
                 Conditions conditions = snapshot.conditions();
                 drains.replaceAll((target, last) -> current(last, conditions));
-                if (drains.values().stream().noneMatch(EngineDrains::isUnderWay)) {
-                    ended.complete(reports(drains.values().stream()));
+                if (drains.values().stream().noneMatch(EngineDrains::isDraining)) {
+                    result.complete(reports(drains.values().stream()));
                     return;
                 }
                 if (engine.isClosed()) {
@@ -57,14 +57,14 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
                 }
                 snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
             }
-        } catch (InterruptedException | RuntimeException failed) {
-            ended.completeExceptionally(failed);
+        } catch (InterruptedException | RuntimeException e) {
+            result.completeExceptionally(e);
         }
     }
 
     /** Returns a drain's current status, which is "cancelled" if the target was removed or a newer drain began. */
     private DrainStatus current(DrainStatus last, Conditions conditions) {
-        if (!isUnderWay(last)) {
+        if (!isDraining(last)) {
             return last;
         }
         return conditions
@@ -78,12 +78,12 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
         long deadline = System.nanoTime() + timeout.toNanos();
         Snapshot snapshot = engine.snapshot();
         try {
-            while (drainsOf(target, snapshot).anyMatch(EngineDrains::isUnderWay) && !engine.isClosed()) {
-                Duration left = Duration.ofNanos(deadline - System.nanoTime());
-                if (left.isNegative()) {
+            while (drainsOf(target, snapshot).anyMatch(EngineDrains::isDraining) && !engine.isClosed()) {
+                Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
+                if (remaining.isNegative()) {
                     break;
                 }
-                snapshot = engine.awaitAfter(snapshot.generation(), left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
+                snapshot = engine.awaitAfter(snapshot.generation(), remaining.compareTo(MAX_WAIT) < 0 ? remaining : MAX_WAIT);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -137,7 +137,7 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
                 status.uncounted());
     }
 
-    private static boolean isUnderWay(DrainStatus status) {
+    private static boolean isDraining(DrainStatus status) {
         return status.state() == DrainStatus.State.DRAINING;
     }
 }

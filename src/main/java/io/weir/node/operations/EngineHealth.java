@@ -63,7 +63,7 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
                 target,
                 health.map(HealthStatus::status).orElse(HealthTrack.Status.UNKNOWN),
                 health.map(HealthStatus::error).orElse(""),
-                health.map(known -> commands.instant(known.since())),
+                health.map(status -> commands.instant(status.since())),
                 Optional.ofNullable(snapshot.conditions().forced().get(target)),
                 checks,
                 probes.checkedBy(target));
@@ -71,7 +71,7 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
 
     @Override
     public boolean isHealthy(String proxy, Endpoint target) {
-        return find(proxy, target).orElseThrow(() -> unknown(proxy, target, "")).isHealthy();
+        return find(proxy, target).orElseThrow(() -> unknownTarget(proxy, target, "")).isHealthy();
     }
 
     @Override
@@ -87,10 +87,10 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
     @Override
     public CompletionStage<CheckResult> checkNow(String proxy, Endpoint target) {
         return probes.checkNow(new ProxyTarget(proxy, target))
-                .orElseThrow(() -> unknown(proxy, target, " that is checked"));
+                .orElseThrow(() -> unknownTarget(proxy, target, " that is checked"));
     }
 
-    private static RefusedException unknown(String proxy, Endpoint target, String suffix) {
+    private static RefusedException unknownTarget(String proxy, Endpoint target, String suffix) {
         return new RefusedException(Reason.UNKNOWN_TARGET, "proxy '" + proxy + "' has no target " + target + suffix);
     }
 

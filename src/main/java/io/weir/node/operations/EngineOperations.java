@@ -63,8 +63,8 @@ public class EngineOperations implements Operations {
     }
 
     /** A dry run of {@link #replace}: returns the resulting configuration, or throws RefusedException. */
-    public Desired trial(Desired desired) {
-        return outcome(resolve(names(desired)), new Event.Replace(desired));
+    public Desired dryRun(Desired desired) {
+        return simulate(resolve(names(desired)), new Event.Replace(desired));
     }
 
     /** Changes one weight atomically, so that a concurrent change of the same group is not lost. */
@@ -77,8 +77,8 @@ public class EngineOperations implements Operations {
         engine.report(withoutAddresses(hosts));
     }
 
-    public Desired trialWithoutDns(Desired desired) {
-        return outcome(withoutAddresses(names(desired).collect(Collectors.toSet())), new Event.Replace(desired));
+    public Desired dryRunWithoutDns(Desired desired) {
+        return simulate(withoutAddresses(names(desired).collect(Collectors.toSet())), new Event.Replace(desired));
     }
 
     private Event.NamesResolved withoutAddresses(Set<String> hosts) {
@@ -101,7 +101,7 @@ public class EngineOperations implements Operations {
         commands.execute(command);
     }
 
-    protected Desired outcome(Event.NamesResolved names, Event.Command command) {
+    protected Desired simulate(Event.NamesResolved names, Event.Command command) {
         return StateFold.fold(StateFold.fold(engine.state(), names, engine.now()), command, engine.now())
                 .desired()
                 .orElseThrow();
@@ -181,7 +181,7 @@ public class EngineOperations implements Operations {
 
             @Override
             public List<RouteStatus> list() {
-                return require(proxy).routes();
+                return requireProxy(proxy).routes();
             }
         };
     }
@@ -211,7 +211,7 @@ public class EngineOperations implements Operations {
 
             @Override
             public List<SniRouteStatus> list() {
-                return require(proxy).sniRoutes();
+                return requireProxy(proxy).sniRoutes();
             }
         };
     }
@@ -261,7 +261,7 @@ public class EngineOperations implements Operations {
 
             @Override
             public List<NameStatus> of(String proxy) {
-                Stream<Destination.Named> names = require(proxy).proxy().names();
+                Stream<Destination.Named> names = requireProxy(proxy).proxy().names();
                 Set<String> hosts = names.map(Destination.Named::host).collect(Collectors.toSet());
                 return list().stream()
                         .filter(name -> hosts.contains(name.host()))
@@ -299,12 +299,12 @@ public class EngineOperations implements Operations {
 
             @Override
             public void limitSources(Rate rate) {
-                change(Stream.empty(), new Event.LimitRates(RateLimits.ofSources(rate)));
+                change(Stream.empty(), new Event.SetRateLimits(RateLimits.ofSources(rate)));
             }
 
             @Override
             public void limitTargets(Rate rate) {
-                change(Stream.empty(), new Event.LimitRates(RateLimits.ofTargets(rate)));
+                change(Stream.empty(), new Event.SetRateLimits(RateLimits.ofTargets(rate)));
             }
 
             @Override
@@ -356,10 +356,10 @@ public class EngineOperations implements Operations {
     private static Stream<String> names(Group group) {
         return group.targets().stream()
                 .map(Target::destination)
-                .flatMap(to -> to instanceof Destination.Named named ? Stream.of(named.host()) : Stream.of());
+                .flatMap(dest -> dest instanceof Destination.Named named ? Stream.of(named.host()) : Stream.of());
     }
 
-    private ProxyStatus require(String proxy) {
+    private ProxyStatus requireProxy(String proxy) {
         return engine.snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
     }
 }

@@ -55,17 +55,17 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     @Override
     public Map<ProxyTarget, Traffic> trafficByProxy() {
         Snapshot snapshot = operations.status();
-        Map<Place, Traffic> counted = counts.trafficByProxy(snapshot.targets().keySet());
+        Map<Place, Traffic> byIndex = counts.trafficByProxy(snapshot.targets().keySet());
         Map<Integer, Endpoint> targets = snapshot.targetsStillIn(operations.status());
-        Map<ProxyTarget, Traffic> named = new HashMap<>();
-        counted.forEach((place, traffic) -> {
-            String proxy = snapshot.proxyNames().get(place.proxy());
-            Endpoint target = targets.get(place.target());
+        Map<ProxyTarget, Traffic> byName = new HashMap<>();
+        byIndex.forEach((key, traffic) -> {
+            String proxy = snapshot.proxyNames().get(key.proxy());
+            Endpoint target = targets.get(key.target());
             if (proxy != null && target != null) {
-                named.put(new ProxyTarget(proxy, target), traffic);
+                byName.put(new ProxyTarget(proxy, target), traffic);
             }
         });
-        return Collections.unmodifiableMap(named);
+        return Collections.unmodifiableMap(byName);
     }
 
     @Override
@@ -76,19 +76,19 @@ public record NodeStats(Operations operations, FlowStatistics statistics, Connec
     @Override
     public Map<String, Map<HelloOutcome, Long>> hellos() {
         Snapshot snapshot = operations.status();
-        Map<Integer, Map<HelloOutcome, Long>> counted = counts.hellos();
-        Map<String, Map<HelloOutcome, Long>> named = new LinkedHashMap<>();
+        Map<Integer, Map<HelloOutcome, Long>> byIndex = counts.hellos();
+        Map<String, Map<HelloOutcome, Long>> byName = new LinkedHashMap<>();
         for (Snapshot.ProxyStatus status : snapshot.proxies()) {
             if (!status.sniRoutes().isEmpty()) {
-                Map<HelloOutcome, Long> ofProxy = counted.getOrDefault(status.number(), Map.of());
+                Map<HelloOutcome, Long> proxyCounts = byIndex.getOrDefault(status.number(), Map.of());
                 Map<HelloOutcome, Long> outcomes = new EnumMap<>(HelloOutcome.class);
                 for (HelloOutcome outcome : HelloOutcome.values()) {
-                    outcomes.put(outcome, ofProxy.getOrDefault(outcome, 0L));
+                    outcomes.put(outcome, proxyCounts.getOrDefault(outcome, 0L));
                 }
-                named.put(status.proxy().name(), Collections.unmodifiableMap(outcomes));
+                byName.put(status.proxy().name(), Collections.unmodifiableMap(outcomes));
             }
         }
-        return Collections.unmodifiableMap(named);
+        return Collections.unmodifiableMap(byName);
     }
 
     @Override

@@ -31,7 +31,7 @@ final class SortedCursors implements AutoCloseable {
      * <p>Must be a power of two and at most 2^14, because {@link #sort} packs a cursor's index into the low bits of a
      * long.
      */
-    private static final int RUN = 4096;
+    private static final int RUN_SIZE = 4096;
 
     /** A stored cursor takes 5 longs: 2 for the client's address, 2 for the VIP, and 1 for the other fields. */
     private static final int WORDS = 5;
@@ -51,7 +51,7 @@ final class SortedCursors implements AutoCloseable {
     private int stored;
 
     /** Cursors from this value upwards are discarded for lack of room. Empty while all cursors fit. */
-    private Optional<Cursor> bound = Optional.empty();
+    private Optional<Cursor> upperBound = Optional.empty();
 
     /**
      * A sorted batch of cursors.
@@ -73,12 +73,12 @@ final class SortedCursors implements AutoCloseable {
     }
 
     boolean mayKeep(Cursor cursor) {
-        return bound.isEmpty() || cursor.compareTo(bound.get()) < 0;
+        return upperBound.isEmpty() || cursor.compareTo(upperBound.get()) < 0;
     }
 
     void add(Cursor cursor) {
         if (size == capacity) {
-            bound = Optional.of(keepSmallest(capacity / 2));
+            upperBound = Optional.of(keepSmallest(capacity / 2));
         }
         if (mayKeep(cursor)) {
             append(cursor);
@@ -89,7 +89,7 @@ final class SortedCursors implements AutoCloseable {
         unsorted.add(cursor);
         size++;
         stored++;
-        if (unsorted.size() == RUN) {
+        if (unsorted.size() == RUN_SIZE) {
             endRun();
         }
     }
@@ -97,7 +97,7 @@ final class SortedCursors implements AutoCloseable {
     /** Keeps only the {@code count} smallest cursors (at least 1), and returns the largest of them. */
     private Cursor keepSmallest(int count) {
         endRun();
-        Queue<Run> all = runs;
+        Queue<Run> oldRuns = runs;
         try (Arena _ = arena) {
             arena = Arena.ofShared();
             runs = new PriorityQueue<>();
@@ -105,7 +105,7 @@ final class SortedCursors implements AutoCloseable {
             stored = 0;
             Cursor last;
             do {
-                last = takeFrom(all);
+                last = takeFrom(oldRuns);
                 append(last);
             } while (size < count);
             return last;
@@ -120,7 +120,7 @@ final class SortedCursors implements AutoCloseable {
                 write(words, i * WORDS, sorted[i]);
             }
             unsorted.clear();
-            runs.add(run(arena.allocateFrom(ValueLayout.JAVA_LONG, words)
+            runs.add(readRun(arena.allocateFrom(ValueLayout.JAVA_LONG, words)
                     .asByteBuffer()
                     .order(ByteOrder.nativeOrder())
                     .asLongBuffer()));
@@ -134,12 +134,12 @@ final class SortedCursors implements AutoCloseable {
     private static Cursor[] sort(List<Cursor> batch) {
         long[] order = new long[batch.size()];
         for (int i = 0; i < order.length; i++) {
-            order[i] = prefix(batch.get(i).client()) * RUN + i;
+            order[i] = prefix(batch.get(i).client()) * RUN_SIZE + i;
         }
         Arrays.sort(order);
         Cursor[] sorted = new Cursor[order.length];
         for (int i = 0; i < order.length; i++) {
-            sorted[i] = batch.get((int) (order[i] & (RUN - 1)));
+            sorted[i] = batch.get((int) (order[i] & (RUN_SIZE - 1)));
         }
         Arrays.sort(sorted);
         return sorted;
@@ -161,7 +161,7 @@ final class SortedCursors implements AutoCloseable {
     }
 
     boolean isComplete() {
-        return bound.isEmpty();
+        return upperBound.isEmpty();
     }
 
     Cursor take() {
@@ -176,26 +176,26 @@ final class SortedCursors implements AutoCloseable {
     private static Cursor takeFrom(Queue<Run> runs) {
         Run first = runs.remove();
         if (first.rest().hasRemaining()) {
-            runs.add(run(first.rest()));
+            runs.add(readRun(first.rest()));
         }
         return first.head();
     }
 
-    private static void write(long[] words, int at, Cursor cursor) {
-        words[at] = (long) cursor.protocol().ordinal() << 48
+    private static void write(long[] words, int offset, Cursor cursor) {
+        words[offset] = (long) cursor.protocol().ordinal() << 48
                 | familyAndPort(cursor.client()) << 24
                 | familyAndPort(cursor.vip());
-        words[at + 1] = cursor.client().address().high();
-        words[at + 2] = cursor.client().address().low();
-        words[at + 3] = cursor.vip().address().high();
-        words[at + 4] = cursor.vip().address().low();
+        words[offset + 1] = cursor.client().address().high();
+        words[offset + 2] = cursor.client().address().low();
+        words[offset + 3] = cursor.vip().address().high();
+        words[offset + 4] = cursor.vip().address().low();
     }
 
     private static long familyAndPort(Flow.Peer peer) {
         return peer.address().family().ordinal() << 16 | peer.port();
     }
 
-    private static Run run(LongBuffer words) {
+    private static Run readRun(LongBuffer words) {
         long first = words.get();
         Cursor head = new Cursor(peer(first >>> 24, words), peer(first, words), PROTOCOLS[(int) (first >>> 48)]);
         return new Run(head, prefix(head.client()), words);

@@ -29,7 +29,7 @@ public record StoredClients(PersistenceTable table, Supplier<Snapshot> snapshot)
                         groups.getOrDefault(entry.key().group(), ""),
                         entry.key().client(),
                         entry.server().orElseThrow(),
-                        entry.left()))
+                        entry.ttl()))
                 .sorted(Comparator.comparing(Entry::group)
                         .thenComparing(entry -> entry.client().address()))
                 .toList();

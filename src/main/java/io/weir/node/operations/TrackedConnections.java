@@ -40,30 +40,30 @@ public final class TrackedConnections implements Connections {
     private static final int GROWTH_FACTOR = 4;
 
     /** Connections are looked up in batches of this size, so that the keys of a large page do not fill the heap. */
-    private static final int LOOKUPS = 1024;
+    private static final int LOOKUP_BATCH = 1024;
 
     private static final int MAX_CACHED_LISTINGS = 4;
 
-    private static final Duration IDLE = Duration.ofSeconds(30);
+    private static final Duration CACHE_TTL = Duration.ofSeconds(30);
 
     private final TrackedFlows flows;
     private final IndexLookup names;
     private final int readAhead;
-    private final Executor whenIdle;
+    private final Executor evictor;
     private final Deque<CachedListing> cache = new ArrayDeque<>();
 
     private record CachedListing(ConnectionFilter filter, Cursor after, Listing listing) {}
 
     public TrackedConnections(TrackedFlows flows, IndexLookup names) {
-        this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(IDLE.toSeconds(), TimeUnit.SECONDS));
+        this(flows, names, READ_AHEAD, CompletableFuture.delayedExecutor(CACHE_TTL.toSeconds(), TimeUnit.SECONDS));
     }
 
-    /** @param whenIdle an executor that delays each task by the idle timeout; used to evict cached listings */
-    TrackedConnections(TrackedFlows flows, IndexLookup names, int readAhead, Executor whenIdle) {
+    /** @param evictor an executor that delays each task by the idle timeout; used to evict cached listings */
+    TrackedConnections(TrackedFlows flows, IndexLookup names, int readAhead, Executor evictor) {
         this.flows = flows;
         this.names = names;
         this.readAhead = readAhead;
-        this.whenIdle = whenIdle;
+        this.evictor = evictor;
     }
 
     @Override
@@ -71,7 +71,7 @@ public final class TrackedConnections implements Connections {
         Map<Flow.State, Long> states = new EnumMap<>(Flow.State.class);
         long[] traffic = new long[4];
         forEachMatch(filter, tracked -> {
-            if (tracked.silent()) {
+            if (tracked.isHidden()) {
                 return;
             }
             states.merge(tracked.flow().state(), 1L, Long::sum);
@@ -121,21 +121,21 @@ public final class TrackedConnections implements Connections {
             throw new IllegalArgumentException("the page size is " + limit + ", but must be 1 or more");
         }
         // Read ahead only a little for the first page, because most callers never request a second.
-        Listing listing = after.map(at -> take(filter, at).orElseGet(() -> new Listing(filter, after, readAhead)))
+        Listing listing = after.map(key -> take(filter, key).orElseGet(() -> new Listing(filter, after, readAhead)))
                 .orElseGet(() -> new Listing(filter, after, (int) Math.min(2 * (limit + 1L), readAhead)));
-        boolean kept = false;
+        boolean isCached = false;
         try {
             Page page = listing.next(limit);
             if (page.next().isPresent() && after.isPresent()) {
-                keep(new CachedListing(filter, page.next().get(), listing));
-                kept = true;
+                addToCache(new CachedListing(filter, page.next().get(), listing));
+                isCached = true;
             } else {
                 // Discard the cached data for the next page. It comes from an earlier query, and may be outdated.
                 page.next().flatMap(next -> take(filter, next)).ifPresent(Listing::close);
             }
             return page;
         } finally {
-            if (!kept) {
+            if (!isCached) {
                 listing.close();
             }
         }
@@ -151,15 +151,15 @@ public final class TrackedConnections implements Connections {
         return found.map(CachedListing::listing);
     }
 
-    private synchronized void keep(CachedListing cached) {
+    private synchronized void addToCache(CachedListing cached) {
         cache.add(cached);
         if (cache.size() > MAX_CACHED_LISTINGS) {
-            drop(cache.getFirst());
+            evict(cache.getFirst());
         }
-        whenIdle.execute(() -> drop(cached));
+        evictor.execute(() -> evict(cached));
     }
 
-    private synchronized void drop(CachedListing cached) {
+    private synchronized void evict(CachedListing cached) {
         if (cache.remove(cached)) {
             cached.listing().close();
         }
@@ -168,16 +168,16 @@ public final class TrackedConnections implements Connections {
     private final class Listing {
         private final ConnectionFilter filter;
         private int capacity;
-        private Optional<SortedCursors> ahead = Optional.empty();
+        private Optional<SortedCursors> buffer = Optional.empty();
 
-        private Optional<Cursor> reached;
+        private Optional<Cursor> lastKey;
 
         /** The key of the next page's first connection. It is read ahead to find out whether a next page exists. */
         private final List<Cursor> nextPageStart = new ArrayList<>();
 
         Listing(ConnectionFilter filter, Optional<Cursor> after, int capacity) {
             this.filter = filter;
-            this.reached = after;
+            this.lastKey = after;
             this.capacity = capacity;
         }
 
@@ -185,7 +185,7 @@ public final class TrackedConnections implements Connections {
             List<Entry> found = new ArrayList<>();
             List<Optional<TranslatedSource>> sources = new ArrayList<>();
             while (found.size() <= limit) {
-                List<Cursor> positions = positions(Math.min(limit + 1L - found.size(), LOOKUPS));
+                List<Cursor> positions = positions(Math.min(limit + 1L - found.size(), LOOKUP_BATCH));
                 if (positions.isEmpty()) {
                     return Page.of(found, sources, Optional.empty());
                 }
@@ -203,38 +203,38 @@ public final class TrackedConnections implements Connections {
             return Page.of(found, sources, Optional.of(Cursor.of(found.getLast().flow())));
         }
 
-        private List<Cursor> positions(long wanted) {
+        private List<Cursor> positions(long count) {
             List<Cursor> positions = new ArrayList<>(nextPageStart);
             nextPageStart.clear();
             SortedCursors sorted =
-                    ahead.filter(kept -> !kept.isEmpty() || kept.isComplete()).orElseGet(this::walk);
-            while (positions.size() < wanted && !sorted.isEmpty()) {
+                    buffer.filter(keys -> !keys.isEmpty() || keys.isComplete()).orElseGet(this::scan);
+            while (positions.size() < count && !sorted.isEmpty()) {
                 Optional<Cursor> position = Optional.of(sorted.take());
                 // The scan can return a flow twice. Use compareTo(), as equals() is slower without the C2 JIT compiler.
-                if (reached.isEmpty() || position.get().compareTo(reached.get()) != 0) {
+                if (lastKey.isEmpty() || position.get().compareTo(lastKey.get()) != 0) {
                     positions.add(position.get());
                 }
-                reached = position;
+                lastKey = position;
             }
-            return positions.isEmpty() && !sorted.isComplete() ? positions(wanted) : positions;
+            return positions.isEmpty() && !sorted.isComplete() ? positions(count) : positions;
         }
 
-        private SortedCursors walk() {
+        private SortedCursors scan() {
             close();
             // If there is no filter, we can save time by reading only the flows' keys. But keys do not show which flows
             // have expired, so those could fill a small buffer and force another scan. So this needs a large buffer.
-            boolean keysSuffice = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
+            boolean keysOnly = capacity >= readAhead && filter.equals(ConnectionFilter.ALL);
             SortedCursors sorted = new SortedCursors(capacity);
-            ahead = Optional.of(sorted);
+            buffer = Optional.of(sorted);
             capacity = GROWTH_FACTOR * readAhead;
             flows.walk(
                     position -> {
-                        boolean isAhead = (reached.isEmpty() || position.compareTo(reached.get()) > 0)
+                        boolean isAhead = (lastKey.isEmpty() || position.compareTo(lastKey.get()) > 0)
                                 && sorted.mayKeep(position);
-                        if (isAhead && keysSuffice) {
+                        if (isAhead && keysOnly) {
                             sorted.add(position);
                         }
-                        return isAhead && !keysSuffice;
+                        return isAhead && !keysOnly;
                     },
                     tracked -> {
                         if (visibleEntry(tracked).isPresent()) {
@@ -246,12 +246,12 @@ public final class TrackedConnections implements Connections {
 
         private Optional<Entry> visibleEntry(TrackedFlow tracked) {
             Entry entry = entry(tracked);
-            return !tracked.silent() && filter.matches(entry) ? Optional.of(entry) : Optional.empty();
+            return !tracked.isHidden() && filter.matches(entry) ? Optional.of(entry) : Optional.empty();
         }
 
         void close() {
-            ahead.ifPresent(SortedCursors::close);
-            ahead = Optional.empty();
+            buffer.ifPresent(SortedCursors::close);
+            buffer = Optional.empty();
         }
     }
 }

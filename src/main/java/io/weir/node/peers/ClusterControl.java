@@ -46,24 +46,24 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         int keys = service.keys().size();
         boolean insecure = keys == 0 && !service.settings().bindAddress().isLoopback();
         return new ClusterStatus(
-                membership.olderNamesake().isPresent() ? ClusterStatus.State.STOOD_BACK : ClusterStatus.State.RUNNING,
+                membership.olderDuplicate().isPresent() ? ClusterStatus.State.STOOD_BACK : ClusterStatus.State.RUNNING,
                 Optional.of(membership.self()),
                 membership.members().stream().map(ClusterControl::node).toList(),
                 service.settings().seeds().stream().map(Seed::toString).toList(),
                 insecure,
                 keys,
-                service.behind(),
-                service.exclusion().or(membership::alone),
+                service.syncBlocker(),
+                service.exclusion().or(membership::isolationReason),
                 new FactStatus(facts.unsynchronizedPeers(), facts.counts()),
                 service.replication(),
                 takenOverFlows(),
-                Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, links::refused)),
+                Arrays.stream(LinkRefusal.values()).collect(Collectors.toMap(LinkRefusal::label, links::refusalCount)),
                 links.withoutForwardSecrecy());
     }
 
     @Override
     public Optional<String> behind() {
-        return service.behind();
+        return service.syncBlocker();
     }
 
     @Override
@@ -79,7 +79,7 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
             case LEFT -> ClusterNode.State.LEFT;
         };
         return new ClusterNode(
-                member.node(), state, member.boot(), member.address().toString(), member.since());
+                member.node(), state, member.bootId(), member.address().toString(), member.timeInState());
     }
 
     private long takenOverFlows() {
@@ -104,9 +104,9 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
         }
         Set<NodeId> peers = service.membership().peers();
         service.facts().exchangeWithAll();
-        CompletableFuture<Void> compared = service.compareFlows();
-        await(() -> compared.isDone() && syncResult(peers).behind().isEmpty(), deadline);
-        return compared.isDone()
+        CompletableFuture<Void> comparison = service.compareFlows();
+        await(() -> comparison.isDone() && syncResult(peers).behind().isEmpty(), deadline);
+        return comparison.isDone()
                 ? syncResult(peers)
                 : SyncResult.of(peers, service.membership().peers(), _ -> true);
     }
@@ -120,11 +120,11 @@ public record ClusterControl(ClusterService service, Engine engine, DataPathCoun
     }
 
     /** Reports which peers are in sync. Reads the member list last, to notice peers that die during this call. */
-    private SyncResult syncResult(Set<NodeId> asked) {
-        Set<NodeId> withFacts = asked.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
+    private SyncResult syncResult(Set<NodeId> peers) {
+        Set<NodeId> withFacts = peers.stream().filter(service.facts()::isInSync).collect(Collectors.toSet());
         ReplicationStatus flows = service.replication();
         return SyncResult.of(
-                asked, service.membership().peers(), peer -> !withFacts.contains(peer) || !flows.isInSync(peer));
+                peers, service.membership().peers(), peer -> !withFacts.contains(peer) || !flows.isInSync(peer));
     }
 
     private static boolean await(BooleanSupplier condition, long deadline) {

@@ -5,12 +5,12 @@ import io.weir.cluster.Membership;
 import io.weir.cluster.NodeIdFile;
 import io.weir.cluster.NodeNames;
 import io.weir.cluster.SharedFacts;
-import io.weir.cluster.link.Identity.Standing;
+import io.weir.cluster.link.Identity.Readiness;
 import io.weir.cluster.link.Keyring;
 import io.weir.cluster.link.LinkSecurity;
 import io.weir.cluster.link.PeerAddress;
 import io.weir.dataplane.KernelDataplane;
-import io.weir.dataplane.flows.ShadowTable;
+import io.weir.dataplane.flows.KernelReplicaTable;
 import io.weir.engine.Notice.MemberChange;
 import io.weir.engine.Scheduler;
 import io.weir.engine.Snapshot;
@@ -58,10 +58,10 @@ public final class ClusterService implements AutoCloseable {
 
     private volatile LongSupplier unreplicatedFlows = () -> 0;
 
-    private volatile BooleanSupplier isOut = () -> true;
+    private volatile BooleanSupplier outOfService = () -> true;
     private final InitialSync initialSync;
-    private Snapshot seen = Snapshot.NONE;
-    private volatile Supplier<Optional<String>> revisions = Optional::empty;
+    private Snapshot snapshot = Snapshot.NONE;
+    private volatile Supplier<Optional<String>> revisionBlocker = Optional::empty;
 
     private final OrphanWait orphans = new OrphanWait(this::queryOrphans);
 
@@ -72,8 +72,8 @@ public final class ClusterService implements AutoCloseable {
         this.membership = new Membership(self, NodeNames.ofThisHost().filter(_ -> isGenerated), settings, keys);
         this.facts = new SharedFacts(self, settings);
         LongSupplier progress = () -> flows.map(ReplicationThread::progress).orElse(0L);
-        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missing, progress);
-        membership.reportStanding(this::standing);
+        this.initialSync = new InitialSync(resumed, System::nanoTime, this::exclusion, this::missingState, progress);
+        membership.setReadinessSupplier(this::readiness);
     }
 
     /**
@@ -82,15 +82,15 @@ public final class ClusterService implements AutoCloseable {
      * @throws IllegalStateException if the port, the keyring or the node-id file cannot be used
      */
     public static Optional<ClusterService> of(Settings settings) {
-        Cluster wanted = settings.control().cluster();
-        if (!wanted.enabled()) {
+        Cluster desired = settings.control().cluster();
+        if (!desired.enabled()) {
             return Optional.empty();
         }
         Path pinPath = settings.pinPath();
-        NodeId self = wanted.nodeId()
+        NodeId self = desired.nodeId()
                 .map(NodeId::new)
                 .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", pinPath)));
-        return Optional.of(new ClusterService(self, AdvertisedAddress.bound(wanted), ReadyFile.isReady(pinPath)));
+        return Optional.of(new ClusterService(self, AdvertisedAddress.resolveAuto(desired), ReadyFile.isReady(pinPath)));
     }
 
     private static Keyring keyring(Cluster settings) {
@@ -124,9 +124,9 @@ public final class ClusterService implements AutoCloseable {
     public Optional<FlowStream.Observer> replicate(KernelDataplane dataplane, Engine engine, OpenResources resources) {
         if (settings.sharesFlows()) {
             Supplier<Map<Integer, String>> proxyNames = () -> engine.snapshot().proxyNames();
-            ShadowTable shadows = dataplane.shadows(proxyNames);
-            ReplicaTargets targets = new ReplicaTargets(engine::report, shadows::usedAmong);
-            shadows.reportUnknown(unknown -> targets.stored(unknown, engine.snapshot()));
+            KernelReplicaTable shadows = dataplane.replicas(proxyNames);
+            ReplicaTargets targets = new ReplicaTargets(engine::report, shadows::usedTargets);
+            shadows.onUnknownFlows(unknown -> targets.onReplicasStored(unknown, engine.snapshot()));
             Duration interval = settings.gossip().pushPull();
             ReplicationThread thread =
                     ReplicationThread.start(membership.self(), dataplane.ownFlows(proxyNames), shadows, interval);
@@ -136,7 +136,7 @@ public final class ClusterService implements AutoCloseable {
                     .add(new Scheduler(), Scheduler::close)
                     .loop("clustering", () -> awaitConfiguration(engine, thread, targets));
             networkChanged();
-            facts.unclaimedFlows(peer -> thread.status().shadowsOf(peer) > 0);
+            facts.setUnclaimedFlowsTest(peer -> thread.status().shadowsOf(peer) > 0);
             membership.replicateFlows(thread);
         } else {
             unreplicatedFlows = () -> dataplane.counters().expiry().flows();
@@ -171,48 +171,48 @@ public final class ClusterService implements AutoCloseable {
     }
 
     public boolean hasPeerInService() {
-        return !askPeers().inService().isEmpty();
+        return !queryPeers().inService().isEmpty();
     }
 
-    public Optional<String> takeoverObstacle() {
-        PeerReadiness peers = askPeers();
+    public Optional<String> takeoverBlocker() {
+        PeerReadiness peers = queryPeers();
         return peers.inService().stream()
-                .flatMap(peer -> takeoverObstacle(peer).stream())
+                .flatMap(peer -> takeoverBlocker(peer).stream())
                 .findFirst()
-                .or(() -> peers.lacking(membership.self())
+                .or(() -> peers.peerMissingFlows(membership.self())
                         .map(peer -> membership.nameOf(peer)
                                 + " lacks some of this node's connections: it needs the same proxies and targets, and room in :max-connections."
                                 + " If you have removed a proxy, wait until its connections have ended"));
     }
 
-    private PeerReadiness askPeers() {
-        return PeerReadiness.ask(membership, settings.bindAddress());
+    private PeerReadiness queryPeers() {
+        return PeerReadiness.query(membership, settings.bindAddress());
     }
 
     /** Sets a callback, which must not block. While it returns true, peers learn that this node cannot take a VIP. */
-    public void reportOutWhen(BooleanSupplier out) {
-        isOut = out;
+    public void setOutOfService(BooleanSupplier isOut) {
+        outOfService = isOut;
     }
 
-    boolean isOut() {
-        return isOut.getAsBoolean();
+    boolean isOutOfService() {
+        return outOfService.getAsBoolean();
     }
 
-    private Standing standing() {
-        boolean out = isOut();
+    private Readiness readiness() {
+        boolean isOut = isOutOfService();
         List<Integer> owners = new ArrayList<>();
         List<Integer> incomplete = new ArrayList<>();
         flows.ifPresent(thread -> {
             ReplicationStatus status = thread.status();
             status.peers().keySet().stream()
                     .filter(peer -> status.shadowsOf(peer) > 0)
-                    .forEach(peer -> owners.add(Standing.mark(peer)));
-            thread.incomplete().forEach(peer -> incomplete.add(Standing.mark(peer)));
+                    .forEach(peer -> owners.add(Readiness.nameHash(peer)));
+            thread.incomplete().forEach(peer -> incomplete.add(Readiness.nameHash(peer)));
         });
-        return new Standing(out, owners, incomplete);
+        return new Readiness(isOut, owners, incomplete);
     }
 
-    private Optional<String> takeoverObstacle(NodeId peer) {
+    private Optional<String> takeoverBlocker(NodeId peer) {
         Optional<Long> unsupported = flows.flatMap(thread -> thread.unsupportedFlows(peer)
                 .completeOnTimeout(Optional.empty(), 1, TimeUnit.SECONDS)
                 .join());
@@ -227,19 +227,19 @@ public final class ClusterService implements AutoCloseable {
     }
 
     /** Keeps a starting node from taking a VIP until it has fetched the cluster's configuration revisions. */
-    void awaitRevisions(Supplier<Optional<String>> unfetched) {
-        revisions = unfetched;
+    void awaitRevisions(Supplier<Optional<String>> blocker) {
+        revisionBlocker = blocker;
     }
 
-    public void start(Engine engine, TargetProbes probes, KernelDataplane dataplane, Scheduler tasks) {
-        tasks.consume("members", membership.subscribe(1024), event -> {
+    public void start(Engine engine, TargetProbes probes, KernelDataplane dataplane, Scheduler scheduler) {
+        scheduler.consume("members", membership.subscribe(1024), event -> {
             if (event.change() == MemberChange.JOIN || event.change() == MemberChange.RESTART) {
                 divideSourcePorts(event.node(), dataplane);
             }
-            engine.announce(event.notice());
+            engine.publish(event.notice());
         });
         facts.start(membership, engine, probes);
-        probes.shareChecks(facts::checks);
+        probes.onChecksChange(facts::setChecks);
         membership.start();
     }
 
@@ -249,26 +249,26 @@ public final class ClusterService implements AutoCloseable {
      */
     private void awaitConfiguration(Engine engine, ReplicationThread replication, ReplicaTargets targets)
             throws InterruptedException {
-        Snapshot before = seen;
-        seen = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
-        if (!seen.targets().equals(before.targets()) || !seen.proxyNames().equals(before.proxyNames())) {
+        Snapshot before = snapshot;
+        snapshot = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
+        if (!snapshot.targets().equals(before.targets()) || !snapshot.proxyNames().equals(before.proxyNames())) {
             replication.configured();
-            targets.changed(before, seen);
+            targets.onTargetsChanged(before, snapshot);
         }
     }
 
     /** Describes what this starting node still needs from its peers. Empty once the sync has finished or timed out. */
-    public Optional<String> behind() {
-        return initialSync.behind();
+    public Optional<String> syncBlocker() {
+        return initialSync.blocker();
     }
 
     Optional<String> exclusion() {
         return membership
-                .olderNamesake()
-                .map(where -> "the node at " + where + " has this node's name and was there before it");
+                .olderDuplicate()
+                .map(address -> "the node at " + address + " has this node's name and was there before it");
     }
 
-    private Optional<String> missing() {
+    private Optional<String> missingState() {
         // Read the joining nodes first, then the members. The reverse order would miss a node that joins in between.
         List<PeerAddress> joining = membership.joining();
         if (facts.isReady() && !joining.isEmpty()) {
@@ -277,15 +277,15 @@ public final class ClusterService implements AutoCloseable {
         if (!facts.isReady() || !membership.peers().stream().allMatch(facts::isInSync)) {
             return Optional.of("the target state of the peers is not synchronised yet");
         }
-        Optional<String> unfetched = revisions.get();
-        if (unfetched.isPresent() || flows.isEmpty()) {
-            return unfetched;
+        Optional<String> blocker = revisionBlocker.get();
+        if (blocker.isPresent() || flows.isEmpty()) {
+            return blocker;
         }
         if (membership.peers().isEmpty()) {
             return Optional.empty();
         }
         // Check twice: orphans.blocker() may resync with the peers, which can reveal more missing connections.
-        return missingConnections().or(orphans::obstacle).or(this::missingConnections);
+        return missingConnections().or(orphans::blocker).or(this::missingConnections);
     }
 
     private Optional<String> missingConnections() {
@@ -300,9 +300,9 @@ public final class ClusterService implements AutoCloseable {
     }
 
     private Optional<String> queryOrphans() {
-        Optional<NodeId> holder = askPeers().holderOfOrphans(membership.self(), replication());
+        Optional<NodeId> holder = queryPeers().holderOfOrphans(membership.self(), replication());
         if (holder.isPresent()) {
-            initialSync.awaitOrphans();
+            initialSync.extendForOrphans();
         } else {
             // No orphaned connections are left, but a peer may have taken some over just now. Resync to get those.
             flows.ifPresent(thread -> thread.compareNow().join());
@@ -316,15 +316,15 @@ public final class ClusterService implements AutoCloseable {
      *
      * @throws IllegalStateException if the keyring cannot be used; nothing is changed in that case
      */
-    public ClusterReload reload(Cluster wanted) {
-        Keyring reloaded = keyring(wanted);
-        Change names = new Change("settings.cluster.keyring", keys().names(), reloaded.names(), false);
+    public ClusterReload reload(Cluster desired) {
+        Keyring reloaded = keyring(desired);
+        Change names = new Change("settings.cluster.keyring", keys().ids(), reloaded.ids(), false);
         Optional<Change> change = names.before().equals(names.after()) ? Optional.empty() : Optional.of(names);
         return new ClusterReload(change, () -> {
-            membership.links().use(new LinkSecurity(reloaded, wanted.requireForwardSecrecy()));
-            membership.seeds(wanted.seeds());
-            facts.share(wanted.sync());
-            settings = wanted.withBindAddress(Optional.of(settings.bindAddress()));
+            membership.links().setSecurity(new LinkSecurity(reloaded, desired.requireForwardSecrecy()));
+            membership.seeds(desired.seeds());
+            facts.setSharing(desired.sync());
+            settings = desired.withBindAddress(Optional.of(settings.bindAddress()));
         });
     }
 
@@ -341,7 +341,7 @@ public final class ClusterService implements AutoCloseable {
      * division, because its ports may still be in use by connections that the other nodes do not know about.
      */
     private void divideSourcePorts(NodeId joined, KernelDataplane dataplane) {
-        SortedSet<NodeId> nodes = new TreeSet<>(membership.present());
+        SortedSet<NodeId> nodes = new TreeSet<>(membership.liveNodes());
         nodes.add(joined);
         dataplane.shareSourcePorts(nodes.headSet(membership.self()).size(), nodes.size());
     }

@@ -18,33 +18,33 @@ import java.util.Optional;
 public record FlowEventAdapter(FlowListener listener) implements FlowStream.Observer {
 
     @Override
-    public void seen(FlowEvent event, RawEvent raw) {
+    public void onEvent(FlowEvent event, RawEvent raw) {
         switch (event) {
             case FlowEvent.Opened opened ->
-                record(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
+                toRecord(opened.connection(), raw, opened.age(), Duration.ZERO, CloseFlags.NONE)
                         .ifPresent(flow -> listener.opened(flow, raw.nanos()));
             case FlowEvent.Closed closed -> {
                 Duration idle = Duration.ZERO;
                 CloseFlags flags = CloseFlags.NONE;
                 // Weir has reset this connection. Send the idle time, so that peers can tell whether idleness was the
                 // cause. If it was, a peer that still sees the connection's traffic keeps the connection.
-                if (raw.what() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
+                if (raw.change() instanceof RawEvent.End end && end.isDeleted() && raw.protocol() == Protocol.TCP) {
                     idle = end.idle();
                     flags = new CloseFlags(CloseFlags.DELETED);
                 }
-                record(closed.connection(), raw, closed.duration(), idle, flags)
+                toRecord(closed.connection(), raw, closed.duration(), idle, flags)
                         .ifPresent(flow -> listener.closed(flow, raw.nanos()));
             }
         }
     }
 
     @Override
-    public void flagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
-        record(connection, raw, change.age(), change.idle(), CloseFlags.among(change.flags()))
+    public void onFlagsChanged(FlowEvent.Connection connection, RawEvent raw, RawEvent.FlagsChanged change) {
+        toRecord(connection, raw, change.age(), change.idle(), CloseFlags.masked(change.flags()))
                 .ifPresent(flow -> listener.closeFlagsChanged(flow, raw.nanos()));
     }
 
-    private static Optional<FlowRecord> record(
+    private static Optional<FlowRecord> toRecord(
             FlowEvent.Connection connection, RawEvent raw, Duration age, Duration idle, CloseFlags closeFlags) {
         return connection
                 .place()

@@ -22,18 +22,18 @@ public final class InitialSync {
 
     /**
      * How long to wait for the peers to take over an absent node's connections. The takeover has two rounds, the second
-     * for connections that nobody took in the first. Each round can be delayed by {@link Replication#ABSENCE}.
+     * for connections that nobody took in the first. Each round can be delayed by {@link Replication#LEAVE_GRACE}.
      */
     private static final Duration ORPHAN_TIMEOUT =
-            Replication.ABSENCE.multipliedBy(2).plus(STALL_TIMEOUT);
+            Replication.LEAVE_GRACE.multipliedBy(2).plus(STALL_TIMEOUT);
 
-    private final LongSupplier nanos;
+    private final LongSupplier nanoClock;
     private final Supplier<Optional<String>> exclusion;
     private final Supplier<Optional<String>> missing;
     private final LongSupplier progress;
 
     /** The last polled value of {@code progress}. Starts at -1, so that the first poll starts the stall timeout. */
-    private long progressSeen = -1;
+    private long lastProgress = -1;
 
     private long progressAt;
     private boolean done;
@@ -41,30 +41,30 @@ public final class InitialSync {
 
     /**
      * @param resumed whether the BPF maps already hold the peers' connections, from an earlier Weir process
-     * @param nanos a monotonic clock
+     * @param nanoClock a monotonic clock
      * @param exclusion why the node is excluded from the cluster; empty if it is not
      * @param missing describes the peer state that is missing; empty if nothing is missing
      * @param progress a counter that starts at zero and rises while connections arrive from peers
      */
     InitialSync(
             boolean resumed,
-            LongSupplier nanos,
+            LongSupplier nanoClock,
             Supplier<Optional<String>> exclusion,
             Supplier<Optional<String>> missing,
             LongSupplier progress) {
         this.done = resumed;
-        this.nanos = nanos;
+        this.nanoClock = nanoClock;
         this.exclusion = exclusion;
         this.missing = missing;
         this.progress = progress;
     }
 
     /** Lets this node wait longer for its initial sync, while peers take over an absent node's connections. */
-    void awaitOrphans() {
+    void extendForOrphans() {
         timeout = ORPHAN_TIMEOUT;
     }
 
-    synchronized Optional<String> behind() {
+    synchronized Optional<String> blocker() {
         if (done) {
             return Optional.empty();
         }
@@ -72,19 +72,19 @@ public final class InitialSync {
         if (excluded.isPresent()) {
             return excluded.map(reason -> "this node takes no part in the cluster: " + reason);
         }
-        Optional<String> awaited = missing.get();
-        long now = nanos.getAsLong();
+        Optional<String> pending = missing.get();
+        long now = nanoClock.getAsLong();
         long received = progress.getAsLong();
-        if (received != progressSeen) {
-            progressSeen = received;
+        if (received != lastProgress) {
+            lastProgress = received;
             progressAt = now;
         }
-        boolean isLate = now - progressAt >= timeout.toNanos();
-        if (isLate && awaited.isPresent()) {
+        boolean isTimedOut = now - progressAt >= timeout.toNanos();
+        if (isTimedOut && pending.isPresent()) {
             long seconds = timeout.toSeconds();
-            LOG.warn("cluster: this node is ready after {} s without progress, although {}", seconds, awaited.get());
+            LOG.warn("cluster: this node is ready after {} s without progress, although {}", seconds, pending.get());
         }
-        done = awaited.isEmpty() || isLate;
-        return done ? Optional.empty() : awaited;
+        done = pending.isEmpty() || isTimedOut;
+        return done ? Optional.empty() : pending;
     }
 }

@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
  * is missing, or if another node has loaded the list since the file last changed.
  *
  * @param changed the new content of each changed file
- * @param ignored warnings about ignored files. A missing file causes no warning if its list came from another node
+ * @param warnings warnings about ignored files. A missing file causes no warning if its list came from another node
  */
-public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
+public record ListUpdate(Map<Path, Prefixes> changed, List<String> warnings) {
 
     /** An update that changes nothing. It is used to save the current access lists for a later rollback. */
     public static final ListUpdate NONE = new ListUpdate(Map.of(), List.of());
@@ -41,11 +41,11 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
      * @throws ConfigException if a file is unreadable or invalid. Skipped files cause no error
      */
     static ListUpdate read(String text, Map<Path, Prefixes> active, Optional<Path> directory, String self) {
-        Map<Path, StoredList> stored = StoredList.in(text, "");
+        Map<Path, StoredList> stored = StoredList.extract(text, "");
         Map<Path, Prefixes> changed = new TreeMap<>();
-        List<String> ignored = new ArrayList<>();
+        List<String> warnings = new ArrayList<>();
         List<ConfigError> errors = new ArrayList<>();
-        active.forEach((file, present) -> {
+        active.forEach((file, current) -> {
             if (!SharedText.mayRead(file.toString(), directory)) {
                 return;
             }
@@ -53,34 +53,34 @@ public record ListUpdate(Map<Path, Prefixes> changed, List<String> ignored) {
             boolean isOwn = copy != null && copy.node().equals(self);
             if (copy != null && Files.notExists(file)) {
                 if (isOwn) {
-                    ignored.add(file + " does not exist, so the stored list stays active");
+                    warnings.add(file + " does not exist, so the stored list stays active");
                 }
             } else if (copy != null && !isOwn && isOlder(file, copy.readAt())) {
-                if (!hasContent(file, present)) {
-                    ignored.add(file + " is not used, because " + copy.node()
+                if (!hasContent(file, current)) {
+                    warnings.add(file + " is not used, because " + copy.node()
                             + " has loaded a newer one: to use this file, touch it and reload");
                 }
             } else {
                 try {
                     Prefixes read = PrefixFiles.read(file);
-                    if (!read.equals(present)) {
+                    if (!read.equals(current)) {
                         changed.put(file, read);
                     }
-                } catch (IllegalArgumentException invalid) {
-                    errors.add(new ConfigError("", 0, String.valueOf(invalid.getMessage())));
+                } catch (IllegalArgumentException e) {
+                    errors.add(new ConfigError("", 0, String.valueOf(e.getMessage())));
                 }
             }
         });
         if (!errors.isEmpty()) {
             throw new ConfigException("", errors);
         }
-        return new ListUpdate(changed, ignored);
+        return new ListUpdate(changed, warnings);
     }
 
     private static boolean hasContent(Path file, Prefixes list) {
         try {
             return PrefixFiles.read(file).equals(list);
-        } catch (IllegalArgumentException invalid) {
+        } catch (IllegalArgumentException e) {
             return false;
         }
     }

@@ -25,21 +25,21 @@ final class ListingComparison {
     private static final long MIN_WINDOW_MS = 10_000;
 
     /** This node's SRV names and target files, keyed by the hash that identifies them in messages to peers. */
-    private Map<String, Own> own = Map.of();
+    private Map<String, LocalSource> localSources = Map.of();
 
     private final Map<PeerSource, History> peers = new HashMap<>();
 
-    private record Own(String source, Listing listing, String hash, long windowMs, History history) {}
+    private record LocalSource(String source, Listing listing, String hash, long windowMs, History history) {}
 
     private record PeerSource(NodeId peer, String sourceHash) {}
 
     record Difference(NodeId peer, String source) {}
 
     /** A node's recently discovered target lists. {@code lastSeen} maps each list's hash to when it was last seen. */
-    private record History(long began, Map<String, Long> lastSeen) {
+    private record History(long startedAt, Map<String, Long> lastSeen) {
 
-        void expire(long before) {
-            lastSeen.values().removeIf(time -> time < before);
+        void expire(long cutoff) {
+            lastSeen.values().removeIf(time -> time < cutoff);
         }
     }
 
@@ -50,27 +50,27 @@ final class ListingComparison {
      * @param listings the targets that each of these sources currently lists
      */
     synchronized Map<String, String> update(
-            Map<String, Duration> sources, Map<String, Listing> listings, Set<NodeId> living, long now) {
-        Map<String, Own> next = new HashMap<>();
+            Map<String, Duration> sources, Map<String, Listing> listings, Set<NodeId> livePeers, long now) {
+        Map<String, LocalSource> next = new HashMap<>();
         Map<String, String> hashes = new HashMap<>();
         sources.forEach((source, refresh) -> {
             String key = Hashes.fingerprint(Stream.of(source));
-            Own before = own.get(key);
+            LocalSource before = localSources.get(key);
             Listing listing = listings.getOrDefault(source, Listing.EMPTY);
             String hash = before != null && before.listing().equals(listing) ? before.hash() : hash(listing);
             History history = before == null ? new History(now, new HashMap<>()) : before.history();
             long window = Math.max(MIN_WINDOW_MS, 2 * refresh.toMillis());
             history.lastSeen().put(hash, now);
             history.expire(now - window);
-            next.put(key, new Own(source, listing, hash, window, history));
+            next.put(key, new LocalSource(source, listing, hash, window, history));
             hashes.put(key, hash);
         });
-        own = next;
+        localSources = next;
         peers.entrySet().removeIf(peer -> {
-            Own here = next.get(peer.getKey().sourceHash());
-            peer.getValue().expire(here == null ? Long.MAX_VALUE : now - here.windowMs());
+            LocalSource local = next.get(peer.getKey().sourceHash());
+            peer.getValue().expire(local == null ? Long.MAX_VALUE : now - local.windowMs());
             return peer.getValue().lastSeen().isEmpty()
-                    || !living.contains(peer.getKey().peer());
+                    || !livePeers.contains(peer.getKey().peer());
         });
         return hashes;
     }
@@ -80,9 +80,9 @@ final class ListingComparison {
                 .map(member -> member.endpoint() + " " + member.weight() + " " + member.tier() + "\n"));
     }
 
-    synchronized void received(NodeId peer, Map<String, String> hashes, long now) {
+    synchronized void onPeerHashes(NodeId peer, Map<String, String> hashes, long now) {
         hashes.forEach((source, hash) -> {
-            if (own.containsKey(source)) {
+            if (localSources.containsKey(source)) {
                 peers.computeIfAbsent(new PeerSource(peer, source), _ -> new History(now, new HashMap<>()))
                         .lastSeen()
                         .put(hash, now);
@@ -90,16 +90,16 @@ final class ListingComparison {
         });
     }
 
-    synchronized List<Difference> differing(long now) {
-        List<Difference> found = new ArrayList<>();
+    synchronized List<Difference> differences(long now) {
+        List<Difference> result = new ArrayList<>();
         peers.forEach((key, history) -> {
-            Own here = own.get(key.sourceHash());
-            if (here != null
-                    && now - history.began >= here.windowMs
-                    && Collections.disjoint(here.history.lastSeen.keySet(), history.lastSeen.keySet())) {
-                found.add(new Difference(key.peer(), here.source()));
+            LocalSource local = localSources.get(key.sourceHash());
+            if (local != null
+                    && now - history.startedAt >= local.windowMs
+                    && Collections.disjoint(local.history.lastSeen.keySet(), history.lastSeen.keySet())) {
+                result.add(new Difference(key.peer(), local.source()));
             }
         });
-        return found;
+        return result;
     }
 }

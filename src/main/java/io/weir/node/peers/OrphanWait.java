@@ -29,13 +29,13 @@ final class OrphanWait {
     }
 
     /** Returns the reason why startup must still wait, if any. Does not block. */
-    Optional<String> obstacle() {
+    Optional<String> blocker() {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
             long delay = lastResult.equals(NOT_QUERIED) ? 0 : RETRY_MILLIS;
-            Executor later = CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
-            pendingQuery = CompletableFuture.supplyAsync(query, later)
-                    .exceptionally(failed -> Optional.of("cannot query the peers: " + failed));
+            Executor delayed = CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
+            pendingQuery = CompletableFuture.supplyAsync(query, delayed)
+                    .exceptionally(e -> Optional.of("cannot query the peers: " + e));
         }
         return pendingQuery.getNow(lastResult);
     }

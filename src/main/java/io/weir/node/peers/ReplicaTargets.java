@@ -34,9 +34,9 @@ import java.util.function.UnaryOperator;
  *
  * <p>The metric {@code lb_unprotected_connections} misses these cases, but {@code weir standby} checks for them.
  *
- * @param replicated filters a set of targets, keeping those that have replicated connections
+ * @param withReplicas filters a set of targets, keeping those that have replicated connections
  */
-record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> replicated) {
+record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> withReplicas) {
 
     /**
      * Asks the engine to add the targets of these replicated flows to the BPF target map, ready for a failover.
@@ -45,13 +45,13 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
      * {@code :on-unhealthy :reset} would treat it as failed and reset its flows. So those proxies are skipped. At
      * worst, their flows stall until the target is discovered.
      */
-    void stored(List<FlowRecord> flows, Snapshot snapshot) {
+    void onReplicasStored(List<FlowRecord> flows, Snapshot snapshot) {
         Set<Endpoint> targets = new HashSet<>();
         tcpByProxy(flows)
-                .forEach((name, ofProxy) -> snapshot.proxy(name)
+                .forEach((name, proxyFlows) -> snapshot.proxy(name)
                         .map(Snapshot.ProxyStatus::proxy)
                         .filter(proxy -> proxy.option(ProxyOption.ON_UNHEALTHY) != OnUnhealthy.RESET)
-                        .ifPresent(proxy -> addTargets(proxy, ofProxy, targets)));
+                        .ifPresent(proxy -> addTargets(proxy, proxyFlows, targets)));
         report(targets);
     }
 
@@ -80,10 +80,10 @@ record ReplicaTargets(Consumer<Event.Fact> engine, UnaryOperator<Set<Endpoint>> 
      * Repairs a race: the engine frees a target that has no flows, and just then a peer replicates a flow that uses
      * this target. This method finds such targets and asks the engine to restore them.
      */
-    void changed(Snapshot before, Snapshot after) {
+    void onTargetsChanged(Snapshot before, Snapshot after) {
         Set<Endpoint> freed = new HashSet<>(before.targets().values());
         after.targets().values().forEach(freed::remove);
-        report(replicated.apply(freed));
+        report(withReplicas.apply(freed));
     }
 
     /** Omits loopback and link-local addresses, whose meaning depends on the host. */

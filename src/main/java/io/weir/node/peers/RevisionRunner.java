@@ -2,7 +2,7 @@
 package io.weir.node.peers;
 
 import io.weir.cluster.revision.ConfigFrame.Verdict;
-import io.weir.cluster.revision.Replica.Runner;
+import io.weir.cluster.revision.LocalRevisions.Runner;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.RevisionFiles;
 import io.weir.config.Changes;
@@ -47,44 +47,44 @@ final class RevisionRunner implements Runner {
     private static final Logger LOG = LoggerFactory.getLogger(RevisionRunner.class);
     private static final int LOGGED_CHANGES = 50;
 
-    final String self;
+    final String nodeName;
 
     private final EngineOperations engine;
     private final UnaryOperator<Set<String>> unresolved;
     private final DataPathCounts counts;
-    private final Optional<Path> lists;
+    private final Optional<Path> listDir;
     private final RevisionFiles files;
     private Optional<Revision> running;
 
     /** A failed DNS lookup is tolerated for these host names, so that a rollback works while DNS is down. */
     private Set<String> optionalHosts;
 
-    private Optional<Checked> checked = Optional.empty();
+    private Optional<Validated> validated = Optional.empty();
 
-    private record Checked(String id, Settings own, Desired desired) {}
+    private record Validated(String id, Settings local, Desired desired) {}
 
     record Built(String text, Desired desired) {}
 
     RevisionRunner(
-            StoredRevisions start,
+            StoredRevisions initial,
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
             DataPathCounts counts,
-            String self) {
-        this.self = self;
+            String nodeName) {
+        this.nodeName = nodeName;
         this.engine = engine;
         this.unresolved = unresolved;
         this.counts = counts;
-        this.lists = start.lists();
-        this.files = start.files();
-        this.running = start.revision();
-        this.optionalHosts = start.optionalHosts();
-        running.ifPresent(revision -> saveForNextStart(revision, start.desired()));
+        this.listDir = initial.listDir();
+        this.files = initial.files();
+        this.running = initial.revision();
+        this.optionalHosts = initial.optionalHosts();
+        running.ifPresent(revision -> saveForNextStart(revision, initial.desired()));
     }
 
     private void saveForNextStart(Revision revision, Desired desired) {
         Map<Path, Prefixes> unstored = StoredList.usedBy(desired);
-        unstored.keySet().removeAll(StoredList.in(revision.text(), "").keySet());
+        unstored.keySet().removeAll(StoredList.extract(revision.text(), "").keySet());
         StoredClientLists.of(desired.settings().pinPath()).write(unstored.values());
         Set<String> hosts = hosts(desired);
         hosts.retainAll(optionalHosts);
@@ -99,7 +99,7 @@ final class RevisionRunner implements Runner {
     }
 
     static void requireSendable(Revision revision) {
-        if (revision.stored().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
+        if (revision.encoded().getBytes(StandardCharsets.UTF_8).length > Revision.MAX_BYTES) {
             throw new RefusedException(
                     RefusedException.Reason.NO_ROOM,
                     "the revision exceeds the limit of 16 MiB, including its lists of clients: shorten the lists");
@@ -114,27 +114,27 @@ final class RevisionRunner implements Runner {
         return read(text, name, active().settings());
     }
 
-    Desired read(String text, String name, Settings own) {
-        return SharedText.read(text, name, own, lists, StoredList.usedBy(active()))
+    Desired read(String text, String name, Settings local) {
+        return SharedText.read(text, name, local, listDir, StoredList.usedBy(active()))
                 .runnable();
     }
 
-    private Desired read(Revision revision, Settings own) {
-        return StoredRevisions.read(revision, own, lists, StoredList.usedBy(active()));
+    private Desired read(Revision revision, Settings local) {
+        return StoredRevisions.read(revision, local, listDir, StoredList.usedBy(active()));
     }
 
     /** @throws io.weir.config.ConfigException if an access list file is invalid */
     ListUpdate readLists() {
-        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), lists, self);
+        return ListUpdate.read(running.map(Revision::text).orElse(""), StoredList.usedBy(active()), listDir, nodeName);
     }
 
     /** Applies new node-specific settings, and keeps the proxies and shared settings of the running revision. */
-    void runWith(Desired own) {
-        engine.replace(completed(own));
+    void applyLocal(Desired local) {
+        engine.replace(withRevision(local));
     }
 
-    Desired completed(Desired own) {
-        return running.map(revision -> read(revision, own.settings())).orElse(new Desired(List.of(), own.settings()));
+    Desired withRevision(Desired local) {
+        return running.map(revision -> read(revision, local.settings())).orElse(new Desired(List.of(), local.settings()));
     }
 
     /**
@@ -143,57 +143,57 @@ final class RevisionRunner implements Runner {
      *
      * @throws ConfigException with all errors in the text
      */
-    Built written(String text, String name, Optional<Revision> head) {
-        Map<Path, StoredList> lists = StoredList.in(head.map(Revision::text).orElse(""), name);
-        StoredList.in(text, name).forEach((file, list) -> {
+    Built build(String text, String name, Optional<Revision> head) {
+        Map<Path, StoredList> byFile = StoredList.extract(head.map(Revision::text).orElse(""), name);
+        StoredList.extract(text, name).forEach((file, list) -> {
             requireIntact(list, name);
-            lists.merge(file, list, (present, given) -> present.checksum() == given.checksum() ? present : given);
+            byFile.merge(file, list, (old, given) -> old.checksum() == given.checksum() ? old : given);
         });
-        Desired desired = read(StoredList.attach(text, lists.values()), name);
-        return new Built(StoredList.attach(SharedText.of(StoredList.strip(text)), used(desired, lists)), desired);
+        Desired desired = read(StoredList.embed(text, byFile.values()), name);
+        return new Built(StoredList.embed(SharedText.of(StoredList.strip(text)), usedLists(desired, byFile)), desired);
     }
 
     /** Decodes an access list, and throws if it is corrupt. The config parser does not decode every list. */
     private static void requireIntact(StoredList list, String name) {
         try {
             var _ = list.prefixes();
-        } catch (IllegalArgumentException damaged) {
-            throw new ConfigException(name, List.of(new ConfigError("", 0, String.valueOf(damaged.getMessage()))));
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException(name, List.of(new ConfigError("", 0, String.valueOf(e.getMessage()))));
         }
     }
 
     /** Returns the running configuration's text, edited to match {@code after}. */
-    String changed(Desired after) {
+    String patchText(Desired after) {
         String text = runningText();
-        List<StoredList> lists = used(after, StoredList.in(text, ""));
-        Function<String, Desired> parser = candidate -> read(StoredList.attach(candidate, lists), "");
-        String patched = SharedText.changed(StoredList.strip(text), active(), after, parser);
-        return StoredList.attach(patched, lists);
+        List<StoredList> stored = usedLists(after, StoredList.extract(text, ""));
+        Function<String, Desired> parser = candidate -> read(StoredList.embed(candidate, stored), "");
+        String patched = SharedText.patch(StoredList.strip(text), active(), after, parser);
+        return StoredList.embed(patched, stored);
     }
 
     String withLists(Map<Path, Prefixes> changed) {
-        Map<Path, Prefixes> lists = StoredList.usedBy(active());
-        lists.replaceAll(changed::getOrDefault);
-        return StoredList.attach(runningText(), lines(lists.values(), StoredList.in(runningText(), "")));
+        Map<Path, Prefixes> byFile = StoredList.usedBy(active());
+        byFile.replaceAll(changed::getOrDefault);
+        return StoredList.embed(runningText(), toStoredLists(byFile.values(), StoredList.extract(runningText(), "")));
     }
 
     private String runningText() {
         return running.map(Revision::text).orElse("{:proxies []}\n");
     }
 
-    private List<StoredList> used(Desired desired, Map<Path, StoredList> stored) {
-        return lines(StoredList.usedBy(desired).values(), stored);
+    private List<StoredList> usedLists(Desired desired, Map<Path, StoredList> stored) {
+        return toStoredLists(StoredList.usedBy(desired).values(), stored);
     }
 
-    private List<StoredList> lines(Collection<Prefixes> lists, Map<Path, StoredList> stored) {
+    private List<StoredList> toStoredLists(Collection<Prefixes> prefixLists, Map<Path, StoredList> stored) {
         Collection<Prefixes> active = StoredList.usedBy(active()).values();
-        return lists.stream()
+        return prefixLists.stream()
                 .map(list -> list.file()
                         .map(stored::get)
                         .filter(line -> line.checksum() == list.checksum())
                         .orElseGet(() -> active.contains(list)
                                 ? StoredList.of(list)
-                                : StoredList.of(list, self, System.currentTimeMillis())))
+                                : StoredList.of(list, nodeName, System.currentTimeMillis())))
                 .toList();
     }
 
@@ -204,17 +204,17 @@ final class RevisionRunner implements Runner {
             Desired desired = read(revision, before.settings());
             // A rollback must work while DNS is down, so check it against the last known addresses, without lookups.
             Optional<String> refusal = files.history().isRollback(revision.header())
-                    ? TrialPlan.shortage(engine.trialWithoutDns(desired))
-                    : lookupError(newHosts(before, desired)).or(() -> TrialPlan.shortage(engine.trial(desired)));
-            checked = Optional.of(new Checked(revision.id(), before.settings(), desired));
-            return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? stranded(desired) : Map.of());
-        } catch (RuntimeException refused) {
-            return new Verdict(revision.id(), firstLine(refused), Map.of());
+                    ? TrialPlan.capacityError(engine.dryRunWithoutDns(desired))
+                    : lookupError(newHosts(before, desired)).or(() -> TrialPlan.capacityError(engine.dryRun(desired)));
+            validated = Optional.of(new Validated(revision.id(), before.settings(), desired));
+            return new Verdict(revision.id(), refusal.orElse(""), isDryRun ? countStranded(desired) : Map.of());
+        } catch (RuntimeException e) {
+            return new Verdict(revision.id(), firstLine(e), Map.of());
         }
     }
 
     private Optional<String> lookupError(Set<String> hosts) {
-        return unresolved.apply(hosts).stream().sorted().findFirst().map(TargetFile::unresolved);
+        return unresolved.apply(hosts).stream().sorted().findFirst().map(TargetFile::unresolvedError);
     }
 
     private static Set<String> newHosts(Desired before, Desired after) {
@@ -223,7 +223,7 @@ final class RevisionRunner implements Runner {
         return hosts;
     }
 
-    private Map<String, Long> stranded(Desired next) {
+    private Map<String, Long> countStranded(Desired next) {
         Map<String, Proxy> nextProxies = next.proxies().stream().collect(Collectors.toMap(Proxy::name, proxy -> proxy));
         Map<DataPathCounts.Place, DataPathCounts.Connections> connections = counts.connections();
         Map<String, Long> stranded = new HashMap<>();
@@ -237,7 +237,7 @@ final class RevisionRunner implements Runner {
                     .filter(target -> !kept.contains(target.target().destination()))
                     .map(target -> new DataPathCounts.Place(status.number(), target.index()))
                     .distinct()
-                    .flatMap(place -> Stream.ofNullable(connections.get(place)))
+                    .flatMap(key -> Stream.ofNullable(connections.get(key)))
                     .forEach(count -> stranded.merge(name, count.active(), Long::sum));
         }
         return stranded;
@@ -247,18 +247,18 @@ final class RevisionRunner implements Runner {
     public Optional<String> run(Revision revision) {
         try {
             Desired before = active();
-            Desired desired = checked.filter(
-                            last -> last.id.equals(revision.id()) && last.own.equals(before.settings()))
-                    .map(Checked::desired)
+            Desired desired = validated.filter(
+                            last -> last.id.equals(revision.id()) && last.local.equals(before.settings()))
+                    .map(Validated::desired)
                     .orElseGet(() -> read(revision, before.settings()));
-            checked = Optional.empty();
-            Set<String> returning =
+            validated = Optional.empty();
+            Set<String> restoredHosts =
                     files.history().isRollback(revision.header()) ? newHosts(before, desired) : Set.of();
-            engine.allowUnresolved(returning);
+            engine.allowUnresolved(restoredHosts);
             engine.replace(desired);
             running = Optional.of(revision);
             optionalHosts =
-                    Stream.concat(optionalHosts.stream(), returning.stream()).collect(Collectors.toSet());
+                    Stream.concat(optionalHosts.stream(), restoredHosts.stream()).collect(Collectors.toSet());
             saveForNextStart(revision, desired);
             Revision.Origin origin = revision.header().origin();
             LOG.info("revision {} by {} is active: {}", revision.header().number(), origin.author(), origin.note());
@@ -266,12 +266,12 @@ final class RevisionRunner implements Runner {
                     .limit(LOGGED_CHANGES)
                     .forEach(change -> LOG.info("  {}", change.detailedLine()));
             return Optional.empty();
-        } catch (RuntimeException refused) {
-            return Optional.of(firstLine(refused));
+        } catch (RuntimeException e) {
+            return Optional.of(firstLine(e));
         }
     }
 
-    private static String firstLine(RuntimeException refused) {
-        return String.valueOf(refused.getMessage()).lines().findFirst().orElse(refused.toString());
+    private static String firstLine(RuntimeException e) {
+        return String.valueOf(e.getMessage()).lines().findFirst().orElse(e.toString());
     }
 }

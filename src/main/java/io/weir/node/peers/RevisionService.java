@@ -6,7 +6,7 @@ import io.weir.cluster.revision.Author;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.cluster.revision.Effects;
 import io.weir.cluster.revision.History;
-import io.weir.cluster.revision.Replica;
+import io.weir.cluster.revision.LocalRevisions;
 import io.weir.cluster.revision.Revision;
 import io.weir.cluster.revision.Revision.Header;
 import io.weir.cluster.revision.Revision.Origin;
@@ -47,9 +47,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private final RevisionRunner runner;
     private final Agreement agreement;
-    private final Replica replica;
+    private final LocalRevisions replica;
     private final RevisionFiles files;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("weir-revisions").daemon().factory());
 
     /** Lets this node propose only one revision at a time, because concurrent proposals would conflict. */
@@ -57,35 +57,35 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private volatile Agreement.View view;
 
-    RevisionService(StoredRevisions start, RevisionRunner runner, Agreement.Peers peers) {
+    RevisionService(StoredRevisions initial, RevisionRunner runner, Agreement.Peers peers) {
         this.runner = runner;
-        this.files = start.files();
-        this.replica = new Replica(
-                files, runner, start.revision().map(Revision::id).orElse(""), now(), System.currentTimeMillis());
+        this.files = initial.files();
+        this.replica = new LocalRevisions(
+                files, runner, initial.revision().map(Revision::id).orElse(""), now(), System.currentTimeMillis());
         this.agreement = new Agreement(replica, peers);
         this.view = agreement.view();
-        var _ = thread.scheduleWithFixedDelay(
-                () -> runStep(() -> agreement.step(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
+        var _ = executor.scheduleWithFixedDelay(
+                () -> runStep(() -> agreement.tick(now())), 0, STEP_MS, TimeUnit.MILLISECONDS);
     }
 
     private static long now() {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     }
 
-    void received(NodeId from, ConfigFrame frame) {
+    void onFrame(NodeId from, ConfigFrame frame) {
         try {
-            thread.execute(() -> runStep(() -> agreement.received(from, frame, now())));
+            executor.execute(() -> runStep(() -> agreement.onFrame(from, frame, now())));
         } catch (RejectedExecutionException closed) {
             LOG.debug("ignored a frame from {} after shutdown", from);
         }
     }
 
-    private synchronized void runStep(Runnable work) {
+    private synchronized void runStep(Runnable step) {
         try {
-            work.run();
+            step.run();
             view = agreement.view();
-        } catch (RuntimeException failed) {
-            LOG.error("processing of revisions failed and is retried", failed);
+        } catch (RuntimeException e) {
+            LOG.error("processing of revisions failed and is retried", e);
         }
     }
 
@@ -113,7 +113,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
     public Parts partsOf(Revision revision) {
         return new Parts(
                 StoredList.strip(revision.text()),
-                StoredList.attach("", StoredList.in(revision.text(), "").values()));
+                StoredList.embed("", StoredList.extract(revision.text(), "").values()));
     }
 
     @Override
@@ -136,7 +136,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 }
                 read(head.map(Header::id)); // fail early if the rollback target is unreadable
             }
-            RevisionRunner.Built built = runner.written(
+            RevisionRunner.Built built = runner.build(
                     draft.text(), draft.name(), head.map(Header::id).flatMap(replica::read));
             String note = draft.name() + ": " + summary(built.desired());
             return new Request(built.text(), built.desired(), note, draft.confirmSeconds(), false);
@@ -154,20 +154,20 @@ public final class RevisionService implements Revisions, AutoCloseable {
                     read(name.or(() -> Optional.of(defaultRollbackTarget().id())));
             String label = "revision " + earlier.header().number();
             Desired desired = runner.read(earlier.text(), label);
-            boolean settlesFork = view.history().lost().contains(earlier.header());
-            return new Request(earlier.text(), desired, "back to " + label, confirmSeconds, settlesFork);
+            boolean resolvesFork = view.history().lost().contains(earlier.header());
+            return new Request(earlier.text(), desired, "back to " + label, confirmSeconds, resolvesFork);
         });
     }
 
     private Header defaultRollbackTarget() {
         List<Header> chain = view.history().chain();
         if (!chain.isEmpty()
-                && (chain.getFirst().isByTimer()
+                && (chain.getFirst().isAutomatic()
                         || chain.getFirst().origin().author().equals(AUTO_ROLLBACK_AUTHOR))) {
             throw refused("the last change was already rolled back: to go further, name a revision of 'weir history'");
         }
         return chain.stream()
-                .filter(header -> !header.content().equals(chain.getFirst().content()))
+                .filter(header -> !header.textHash().equals(chain.getFirst().textHash()))
                 .findFirst()
                 .orElseThrow(() -> refused("there is no earlier revision to go back to"));
     }
@@ -182,7 +182,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(false, () -> {
             Optional<Header> head = view.history().head();
             if (view.deadline().isEmpty() && view.history().lost().isEmpty()) {
-                String detail = head.filter(Header::isByTimer)
+                String detail = head.filter(Header::isAutomatic)
                         .map(rollback -> " any more: " + rollback.origin().note() + " in time")
                         .orElse("");
                 throw refused("no revision is waiting for confirmation" + detail);
@@ -198,7 +198,7 @@ public final class RevisionService implements Revisions, AutoCloseable {
         return propose(false, () -> {
             requireChangeable();
             Desired desired = change.apply(runner.active());
-            return new Request(runner.changed(desired), desired, summary(desired), 0, false);
+            return new Request(runner.patchText(desired), desired, summary(desired), 0, false);
         });
     }
 
@@ -217,8 +217,8 @@ public final class RevisionService implements Revisions, AutoCloseable {
         });
     }
 
-    /** @param settlesFork whether the request chooses between conflicting revisions after a network partition */
-    private record Request(String text, Desired desired, String note, int confirmSeconds, boolean settlesFork) {}
+    /** @param resolvesFork whether the request chooses between conflicting revisions after a network partition */
+    private record Request(String text, Desired desired, String note, int confirmSeconds, boolean resolvesFork) {}
 
     private Result propose(boolean isDryRun, Supplier<Request> requestSupplier) {
         proposalLock.lock();
@@ -231,9 +231,9 @@ public final class RevisionService implements Revisions, AutoCloseable {
                 request = requestSupplier.get();
                 Revision revision = revision(request);
                 RevisionRunner.requireSendable(revision);
-                Optional<String> content = view.history().head().map(Header::content);
-                if (!request.settlesFork()
-                        && content.equals(Optional.of(revision.header().content()))) {
+                Optional<String> content = view.history().head().map(Header::textHash);
+                if (!request.resolvesFork()
+                        && content.equals(Optional.of(revision.header().textHash()))) {
                     return new Result("nothing has changed", revision.header().parent(), List.of(), List.of(), false);
                 }
                 outcome = agreement.propose(revision, isDryRun, now());
@@ -247,19 +247,19 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     private Revision revision(Request request) {
         History history = view.history();
-        Origin origin = new Origin(Author.current(), runner.self, System.currentTimeMillis(), request.note());
-        List<String> settled =
-                request.settlesFork() ? history.lost().stream().map(Header::id).toList() : List.of();
-        return Revision.of(history.head(), origin, request.confirmSeconds(), settled, request.text());
+        Origin origin = new Origin(Author.current(), runner.nodeName, System.currentTimeMillis(), request.note());
+        List<String> resolved =
+                request.resolvesFork() ? history.lost().stream().map(Header::id).toList() : List.of();
+        return Revision.of(history.head(), origin, request.confirmSeconds(), resolved, request.text());
     }
 
     private Agreement.Outcome await(CompletableFuture<Agreement.Outcome> outcome) {
         try {
-            Agreement.Outcome done = outcome.get(1, TimeUnit.MINUTES);
+            Agreement.Outcome result = outcome.get(1, TimeUnit.MINUTES);
             runStep(() -> {}); // refresh the cached view, so that the caller sees the new revision
-            return done;
-        } catch (ExecutionException failed) {
-            throw failed.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(failed);
+            return result;
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RefusedException refused ? refused : new IllegalStateException(e);
         } catch (TimeoutException | InterruptedException stopped) {
             throw new RefusedException(
                     Reason.CLOSED, "the node has stopped before the change was on all nodes: see 'weir history'");
@@ -271,13 +271,13 @@ public final class RevisionService implements Revisions, AutoCloseable {
         if (!outcome.failures().isEmpty() && !revision.origin().author().equals(AUTO_ROLLBACK_AUTHOR)) {
             view.history()
                     .get(revision.parent())
-                    .filter(parent -> !parent.content().equals(revision.content()))
+                    .filter(parent -> !parent.textHash().equals(revision.textHash()))
                     .ifPresent(parent -> revert(revision, parent, String.join("; ", outcome.failures())));
         }
         String nodes = Plural.of(
-                outcome.nodes() - outcome.silent().size() - outcome.failures().size(), "node");
+                outcome.nodes() - outcome.timedOut().size() - outcome.failures().size(), "node");
         StringJoiner report = new StringJoiner("; ").add("revision " + revision.number() + " is active on " + nodes);
-        outcome.silent().forEach(peer -> report.add(peer + " has not answered"));
+        outcome.timedOut().forEach(peer -> report.add(peer + " has not answered"));
         outcome.failures().forEach(failure -> report.add("it has failed on " + failure));
         if (revision.confirmSeconds() > 0) {
             report.add("it is rolled back in " + revision.confirmSeconds() + " s unless 'weir confirm' follows");
@@ -311,10 +311,10 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /** Builds a configuration from the local settings, the running revision and any changed allow or deny lists. */
-    public synchronized Desired completed(Desired own, ListUpdate lists) {
+    public synchronized Desired withRevision(Desired local, ListUpdate lists) {
         return lists.changed().isEmpty()
-                ? runner.completed(own)
-                : runner.read(runner.withLists(lists.changed()), "the running revision", own.settings());
+                ? runner.withRevision(local)
+                : runner.read(runner.withLists(lists.changed()), "the running revision", local.settings());
     }
 
     public Result replaceLists(ListUpdate lists) {
@@ -330,16 +330,16 @@ public final class RevisionService implements Revisions, AutoCloseable {
     }
 
     /** Applies only the node-specific settings of a configuration. */
-    public synchronized void replaceOwn(Desired own) {
-        runner.runWith(own);
+    public synchronized void replaceLocal(Desired local) {
+        runner.applyLocal(local);
     }
 
-    public Optional<String> vipObstacle() {
-        Agreement.View seen = view;
-        return seen.running().isEmpty()
+    public Optional<String> vipBlocker() {
+        Agreement.View current = view;
+        return current.running().isEmpty()
                 ? Optional.of("this node has no revision yet: it waits for a peer, or for 'weir apply'")
-                : seen.refusal()
-                        .filter(_ -> seen.hasFitPeer())
+                : current.refusal()
+                        .filter(_ -> current.hasFitPeer())
                         .map(refusal -> "a peer runs a revision that this node cannot run: " + refusal.text());
     }
 
@@ -349,6 +349,6 @@ public final class RevisionService implements Revisions, AutoCloseable {
 
     @Override
     public void close() {
-        thread.close();
+        executor.close();
     }
 }

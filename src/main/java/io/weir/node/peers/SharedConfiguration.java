@@ -44,7 +44,7 @@ public final class SharedConfiguration {
     private final Optional<ClusterService> cluster;
     private final Optional<Membership> membership;
     private final EngineOperations engine;
-    private final Optional<Comparison> comparison;
+    private final Optional<ConfigComparison> comparison;
     private final Optional<RevisionService> revisions;
 
     /**
@@ -53,7 +53,7 @@ public final class SharedConfiguration {
      * @param engine applies changes to this node only, without replicating them to the cluster
      */
     public SharedConfiguration(
-            Optional<StoredRevisions> start,
+            Optional<StoredRevisions> initial,
             Optional<ClusterService> cluster,
             EngineOperations engine,
             UnaryOperator<Set<String>> unresolved,
@@ -65,31 +65,31 @@ public final class SharedConfiguration {
         this.membership = cluster.map(ClusterService::membership);
         this.engine = engine;
         this.comparison = membership.map(members ->
-                new Comparison(members, () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
+                new ConfigComparison(members, () -> engine.status().desired().orElseThrow(), vipRoles, discovery));
         Scheduler scheduler = resources.add(new Scheduler(), Scheduler::close);
         comparison.ifPresent(peers -> scheduler.every("comparison", Duration.ofSeconds(1), peers::sendFingerprint));
         String self = membership
                 .map(members -> members.nameOf(members.self()))
                 .or(NodeNames::ofThisHost)
                 .orElse("");
-        this.revisions = start.map(stored ->
+        this.revisions = initial.map(stored ->
                 new RevisionService(stored, new RevisionRunner(stored, engine, unresolved, counts, self), new Peers()));
         revisions.ifPresent(service -> resources.add(service, RevisionService::close));
-        membership.ifPresent(members -> members.configs().onFrame(this::received));
-        revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> unfetched(service))));
+        membership.ifPresent(members -> members.configs().onFrame(this::onFrame));
+        revisions.ifPresent(service -> cluster.ifPresent(peers -> peers.awaitRevisions(() -> syncBlocker(service))));
     }
 
-    private void received(NodeId from, ConfigFrame frame) {
+    private void onFrame(NodeId from, ConfigFrame frame) {
         if (frame instanceof ConfigFrame.Forget(NodeId dead)) {
             membership.ifPresent(members -> members.forget(dead));
         }
-        comparison.ifPresent(present -> present.received(from, frame));
-        revisions.ifPresent(present -> present.received(from, frame));
+        comparison.ifPresent(handler -> handler.onFrame(from, frame));
+        revisions.ifPresent(handler -> handler.onFrame(from, frame));
     }
 
-    private Optional<String> unfetched(RevisionService service) {
+    private Optional<String> syncBlocker(RevisionService service) {
         Agreement.View view = service.view();
-        return view.peers().containsAll(new Peers().living())
+        return view.peers().containsAll(new Peers().live())
                 ? view.behind()
                 : Optional.of("the revisions of a peer are not known yet");
     }
@@ -97,7 +97,7 @@ public final class SharedConfiguration {
     private final class Peers implements Agreement.Peers {
 
         @Override
-        public Set<NodeId> living() {
+        public Set<NodeId> live() {
             return membership.stream()
                     .flatMap(members -> members.configs().peers().stream())
                     .filter(peer -> !comparison.orElseThrow().lacksRevisions(peer))
@@ -115,8 +115,8 @@ public final class SharedConfiguration {
         }
 
         @Override
-        public boolean isSelfOut() {
-            return cluster.filter(ClusterService::isOut).isPresent();
+        public boolean isSelfUnready() {
+            return cluster.filter(ClusterService::isOutOfService).isPresent();
         }
     }
 
@@ -126,7 +126,7 @@ public final class SharedConfiguration {
 
     /** Returns how each live peer's configuration differs from ours. A peer that does not respond maps to empty. */
     public Map<String, Optional<List<Change>>> differences() {
-        return comparison.map(Comparison::differences).orElse(Map.of());
+        return comparison.map(ConfigComparison::differences).orElse(Map.of());
     }
 
     public List<String> rolesOf(NodeId peer) {
@@ -179,11 +179,11 @@ public final class SharedConfiguration {
         PeerAddress self = membership.orElseThrow().address();
         String text = ConfigFile.text(file);
         String keys = ConfigFile.text(keyring.get());
-        Desired written = PrefixFiles.unread(() -> ConfigFile.parse(text, file.toString()));
+        Desired parsed = PrefixFiles.withoutReading(() -> ConfigFile.parse(text, file.toString()));
         Cluster.Seed seed = new Cluster.Seed(self.host(), self.port());
-        String welcome = keys + "\0" + SharedText.forPeer(text, written.settings(), seed, KEYRING);
+        String payload = keys + "\0" + SharedText.forPeer(text, parsed.settings(), seed, KEYRING);
         return "--join " + (self.port() == Cluster.DEFAULT.bindPort() ? self.host() : "'" + self + "'") + " --token "
-                + membership.orElseThrow().links().invitations().offer(welcome.getBytes(StandardCharsets.UTF_8))
+                + membership.orElseThrow().links().invitations().issue(payload.getBytes(StandardCharsets.UTF_8))
                 + RoutedSources.placeholders(settings.sourceNetworks());
     }
 }

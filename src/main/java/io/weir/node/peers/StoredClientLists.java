@@ -31,22 +31,22 @@ public record StoredClientLists(Path file) {
     public Map<Path, Prefixes> read() {
         Map<Path, Prefixes> lists = new TreeMap<>();
         try {
-            StoredList.in(copy().text(), file.toString()).forEach((path, list) -> lists.put(path, list.prefixes()));
-        } catch (ConfigException | IllegalArgumentException unusable) {
-            LOG.debug("the lists in {} cannot be used", file, unusable);
+            StoredList.extract(lineFile().text(), file.toString()).forEach((path, list) -> lists.put(path, list.prefixes()));
+        } catch (ConfigException | IllegalArgumentException e) {
+            LOG.debug("the lists in {} cannot be used", file, e);
         }
         return lists;
     }
 
     /** Saves the lists. If that fails, removes the old file, so that a restart cannot restore outdated lists. */
     public void write(Collection<Prefixes> lists) {
-        String text = StoredList.attach("", lists.stream().map(StoredList::of).toList());
-        if (text.isEmpty() || !copy().update(text.lines().toList(), "a restart has no copy of the lists of clients")) {
-            copy().remove();
+        String text = StoredList.embed("", lists.stream().map(StoredList::of).toList());
+        if (text.isEmpty() || !lineFile().update(text.lines().toList(), "a restart has no copy of the lists of clients")) {
+            lineFile().remove();
         }
     }
 
-    private LineFile copy() {
+    private LineFile lineFile() {
         return new LineFile(file, OwnFiles.FOR_GROUP, Revision.MAX_BYTES);
     }
 }

@@ -36,13 +36,13 @@ import org.slf4j.LoggerFactory;
 /**
  * The stored version ("revision") of the configuration that a node starts with, if {@code :revisions} is enabled.
  *
- * @param lists the configuration file's directory, where :allow and :deny files are looked up
+ * @param listDir the configuration file's directory, where :allow and :deny files are looked up
  * @param revision the revision to start with; empty if none is stored and the configuration file has no proxies
  * @param optionalHosts the host names that may fail to resolve without preventing startup
  */
 public record StoredRevisions(
         RevisionFiles files,
-        Optional<Path> lists,
+        Optional<Path> listDir,
         Optional<Revision> revision,
         Desired desired,
         Set<String> optionalHosts) {
@@ -53,7 +53,7 @@ public record StoredRevisions(
         return StateDirectory.file("revisions", pinPath);
     }
 
-    private static RunRecord record(Path pinPath) {
+    private static RunRecord runRecord(Path pinPath) {
         return new RunRecord(
                 StateDirectory.file("running", pinPath),
                 RuntimeFile.RUNNING_REVISION.path(pinPath),
@@ -62,7 +62,7 @@ public record StoredRevisions(
 
     /** Whether the node has ever stored a revision. If so, the proxies in its configuration file are ignored. */
     public static boolean exist(Path pinPath) {
-        return Files.isDirectory(directory(pinPath)) || !record(pinPath).files().isEmpty();
+        return Files.isDirectory(directory(pinPath)) || !runRecord(pinPath).files().isEmpty();
     }
 
     /**
@@ -72,52 +72,52 @@ public record StoredRevisions(
      * @throws ConfigException if the node cannot run the revision
      * @throws IllegalStateException if the revision that ran last is missing or cannot be read
      */
-    public static StoredRevisions of(Desired own, Optional<Path> file) {
-        Path pinPath = own.settings().pinPath();
-        return of(own, file, directory(pinPath), record(pinPath), StoredClientLists.of(pinPath));
+    public static StoredRevisions of(Desired local, Optional<Path> file) {
+        Path pinPath = local.settings().pinPath();
+        return of(local, file, directory(pinPath), runRecord(pinPath), StoredClientLists.of(pinPath));
     }
 
     static StoredRevisions of(
-            Desired own, Optional<Path> file, Path directory, RunRecord record, StoredClientLists kept) {
-        Optional<Path> lists =
+            Desired local, Optional<Path> file, Path directory, RunRecord record, StoredClientLists savedLists) {
+        Optional<Path> listDir =
                 file.map(path -> path.toAbsolutePath().normalize().getParent());
         try {
             RevisionFiles files = new RevisionFiles(directory, record);
             List<Header> candidates = files.candidates(System.currentTimeMillis());
             requireNoLoss(files, candidates.stream().findFirst(), directory, record);
-            List<ConfigException> refusals = new ArrayList<>();
+            List<ConfigException> errors = new ArrayList<>();
             for (Header header : candidates) {
                 try {
                     Revision revision = files.read(header);
-                    Desired desired = read(revision, own.settings(), lists, kept.read());
+                    Desired desired = read(revision, local.settings(), listDir, savedLists.read());
                     return new StoredRevisions(
-                            files, lists, Optional.of(revision), desired, optionalHosts(files, header, desired));
-                } catch (ConfigException unusable) {
-                    refusals.add(unusable);
+                            files, listDir, Optional.of(revision), desired, optionalHosts(files, header, desired));
+                } catch (ConfigException e) {
+                    errors.add(e);
                 }
             }
-            if (!refusals.isEmpty()) {
-                throw refusals.getFirst();
+            if (!errors.isEmpty()) {
+                throw errors.getFirst();
             }
-            if (own.proxies().isEmpty()) {
-                return new StoredRevisions(files, lists, Optional.empty(), own, Set.of());
+            if (local.proxies().isEmpty()) {
+                return new StoredRevisions(files, listDir, Optional.empty(), local, Set.of());
             }
-            Revision plain = first(own, file);
-            Desired desired = read(plain, own.settings(), lists, Map.of());
+            Revision plain = firstRevision(local, file);
+            Desired desired = read(plain, local.settings(), listDir, Map.of());
             // Embed the allow and deny lists. A list normally names the node that read its file. Omit that name here,
             // because each node builds this first revision by itself, and the results must be identical.
             List<StoredList> stored = StoredList.usedBy(desired).values().stream()
                     .map(StoredList::of)
                     .toList();
-            String text = StoredList.attach(plain.text(), stored);
+            String text = StoredList.embed(plain.text(), stored);
             Revision first = Revision.of(Optional.empty(), plain.header().origin(), 0, List.of(), text);
             RevisionRunner.requireSendable(first);
-            return new StoredRevisions(files, lists, Optional.of(first), desired, Set.of());
-        } catch (IOException unreadable) {
+            return new StoredRevisions(files, listDir, Optional.of(first), desired, Set.of());
+        } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot read the revisions in " + directory + " (" + unreadable.getMessage()
+                    "cannot read the revisions in " + directory + " (" + e.getMessage()
                             + "): run it as root or as the node's user",
-                    unreadable);
+                    e);
         }
     }
 
@@ -125,18 +125,18 @@ public record StoredRevisions(
      * Throws if the revision that the node last ran is missing or damaged. The node would otherwise start with an
      * outdated configuration. If the last revision was not recorded, the newest revision file is checked instead.
      */
-    private static void requireNoLoss(RevisionFiles files, Optional<Header> start, Path directory, RunRecord record) {
-        int number = start.map(Header::number).orElse(0);
+    private static void requireNoLoss(RevisionFiles files, Optional<Header> initial, Path directory, RunRecord record) {
+        int number = initial.map(Header::number).orElse(0);
         List<Path> damaged = files.unreadableAfter(number);
-        Optional<RunRecord.Entry> lost = files.last()
+        Optional<RunRecord.Entry> lost = files.lastEntry()
                 .filter(last -> last.number() >= number
                         && files.history().get(last.id()).isEmpty());
         String problem;
-        if (lost.isPresent() || (files.last().isEmpty() && !damaged.isEmpty())) {
+        if (lost.isPresent() || (files.lastEntry().isEmpty() && !damaged.isEmpty())) {
             Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
             problem = needed + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
                     + ": copy that file";
-        } else if (start.isEmpty() && files.last().isEmpty() && !record.files().isEmpty()) {
+        } else if (initial.isEmpty() && files.lastEntry().isEmpty() && !record.files().isEmpty()) {
             problem = directory + " has no revision: copy that directory";
         } else {
             return;
@@ -150,24 +150,24 @@ public record StoredRevisions(
                 + " and fetch the rest from the peers, remove " + toRemove);
     }
 
-    private static Set<String> optionalHosts(RevisionFiles files, Header start, Desired desired) {
+    private static Set<String> optionalHosts(RevisionFiles files, Header initial, Desired desired) {
         boolean isRollback = files.history()
                 .head()
                 .filter(head -> files.isOverdue(head, System.currentTimeMillis())
-                        ? head.parent().equals(start.id())
-                        : head.equals(start) && files.history().isRollback(head))
-                .filter(_ -> !files.lastRun().equals(Optional.of(start.id())))
+                        ? head.parent().equals(initial.id())
+                        : head.equals(initial) && files.history().isRollback(head))
+                .filter(_ -> !files.lastRun().equals(Optional.of(initial.id())))
                 .isPresent();
         return isRollback
                 ? desired.proxies().stream().flatMap(Proxy::hosts).collect(Collectors.toSet())
-                : files.last().map(RunRecord.Entry::unresolved).orElse(Set.of());
+                : files.lastEntry().map(RunRecord.Entry::unresolved).orElse(Set.of());
     }
 
-    private static Revision first(Desired own, Optional<Path> file) {
+    private static Revision firstRevision(Desired local, Optional<Path> file) {
         String text = file.filter(Files::isRegularFile)
                 .map(ConfigFile::text)
                 .map(SharedText::of)
-                .orElseGet(() -> SharedText.of(own));
+                .orElseGet(() -> SharedText.of(local));
         String author = file.map(Path::toString).orElseGet(Author::current);
         String node = NodeNames.ofThisHost().orElse("");
         Origin origin = new Origin(author, node, System.currentTimeMillis(), "the first start");
@@ -175,8 +175,8 @@ public record StoredRevisions(
     }
 
     /** Parses a revision. {@code known} holds the allow and deny lists that are already loaded, by file path. */
-    static Desired read(Revision revision, Settings own, Optional<Path> lists, Map<Path, Prefixes> known) {
-        return SharedText.read(revision.text(), "revision " + revision.header().number(), own, lists, known)
+    static Desired read(Revision revision, Settings local, Optional<Path> listDir, Map<Path, Prefixes> known) {
+        return SharedText.read(revision.text(), "revision " + revision.header().number(), local, listDir, known)
                 .runnable();
     }
 
@@ -184,14 +184,14 @@ public record StoredRevisions(
         List<String> warnings = new ArrayList<>();
         StoredList.usedBy(desired).forEach((file, stored) -> {
             try {
-                if (SharedText.mayRead(file.toString(), lists)
+                if (SharedText.mayRead(file.toString(), listDir)
                         && Files.exists(file)
                         && !PrefixFiles.read(file).equals(stored)) {
                     warnings.add(file
                             + " differs from the stored list, which is used at startup: 'weir reload' loads the file");
                 }
-            } catch (IllegalArgumentException invalid) {
-                warnings.add(invalid.getMessage()
+            } catch (IllegalArgumentException e) {
+                warnings.add(e.getMessage()
                         + "; 'weir reload' refuses such a file, and the stored list is used at startup");
             }
         });
@@ -199,22 +199,22 @@ public record StoredRevisions(
     }
 
     /** Stores the first configuration revision. Call this only after the revision was applied successfully. */
-    public void storeFirst(Desired own) {
+    public void storeFirst(Desired local) {
         try {
             if (revision.isPresent() && files.list().isEmpty()) {
                 files.stage(revision.get());
                 files.add(revision.get());
                 LOG.info("this node has no stored revisions, so the proxies of its file become revision 1");
-            } else if (!own.proxies().isEmpty() && !SharedText.isSame(own, desired)) {
+            } else if (!local.proxies().isEmpty() && !SharedText.isSame(local, desired)) {
                 LOG.info(
                         "the proxies and common settings of the node's file are not used: revision {} has others, see 'weir history'",
                         revision.orElseThrow().header().number());
             }
-        } catch (IOException full) {
+        } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot store the first revision (" + full.getMessage()
+                    "cannot store the first revision (" + e.getMessage()
                             + "): let this user write to its state directory",
-                    full);
+                    e);
         }
     }
 }

@@ -29,17 +29,17 @@ import java.util.function.IntPredicate;
 public final class BackupTraffic {
 
     /** The grace period after a failover, for packets in flight and keepalived's gratuitous ARP. */
-    private static final long SETTLING_MS = 3_000;
+    private static final long GRACE_MS = 3_000;
 
     /** The warning is cleared after this long without traffic, so that it does not flap during short pauses. */
-    private static final long QUIET_MS = 10_000;
+    private static final long CLEAR_AFTER_MS = 10_000;
 
     private final DataPathCounts counts;
 
     private final Map<IpAddress, Long> lastTraffic = new TreeMap<>();
 
-    private Map<Place, Long> opened = Map.of();
-    private Map<Integer, Long> packets = Map.of();
+    private Map<Place, Long> lastOpened = Map.of();
+    private Map<Integer, Long> lastPackets = Map.of();
     private Set<Integer> watched = Set.of();
 
     public BackupTraffic(DataPathCounts counts) {
@@ -48,16 +48,16 @@ public final class BackupTraffic {
 
     /** {@code roles} has this node's role in each VRRP instance. {@code now} is in milliseconds since 1970. */
     public List<Outage> find(Snapshot snapshot, Map<String, VipRole> roles, HostAddresses host, long now) {
-        boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= SETTLING_MS);
+        boolean hasSettled = roles.values().stream().allMatch(role -> Math.abs(now - role.since()) >= GRACE_MS);
         Map<Integer, IpAddress> foreign = hasSettled ? foreignVips(snapshot, roles, host) : Map.of();
         if (!foreign.isEmpty()) {
             Map<Integer, Endpoint> targets = snapshot.targets();
             IntPredicate isLocal = index -> targets.get(index) instanceof Endpoint target && host.has(target.address());
-            busy(foreign, isLocal).forEach(vip -> lastTraffic.put(vip, now));
+            vipsWithTraffic(foreign, isLocal).forEach(vip -> lastTraffic.put(vip, now));
         }
         watched = foreign.keySet();
         lastTraffic.keySet().retainAll(new HashSet<>(foreign.values()));
-        lastTraffic.values().removeIf(last -> Math.abs(now - last) >= QUIET_MS);
+        lastTraffic.values().removeIf(last -> Math.abs(now - last) >= CLEAR_AFTER_MS);
         String cause = snapshot.settings().flatMap(Settings::addressHook).isPresent()
                 ? "the master's address hook has not moved the VIP; see 'weir status' on the master"
                 : "neighbours have kept its MAC address; set garp_master_refresh in keepalived's file on each node";
@@ -96,15 +96,15 @@ public final class BackupTraffic {
      *
      * @param foreign the VIPs that other nodes hold, by proxy number
      */
-    private Set<IpAddress> busy(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
+    private Set<IpAddress> vipsWithTraffic(Map<Integer, IpAddress> foreign, IntPredicate isLocal) {
         Map<Place, Connections> connections = counts.connections();
         Set<Integer> targets = new HashSet<>();
         Set<Integer> shared = new HashSet<>();
-        connections.forEach((place, count) -> {
-            if (foreign.containsKey(place.proxy()) && count.active() > 0) {
-                targets.add(place.target());
-            } else if (count.active() > 0 || count.opened() > opened.getOrDefault(place, 0L)) {
-                shared.add(place.target());
+        connections.forEach((key, count) -> {
+            if (foreign.containsKey(key.proxy()) && count.active() > 0) {
+                targets.add(key.target());
+            } else if (count.active() > 0 || count.opened() > lastOpened.getOrDefault(key, 0L)) {
+                shared.add(key.target());
             }
         });
         targets.removeAll(shared);
@@ -114,20 +114,20 @@ public final class BackupTraffic {
             packetsNow.put(target, traffic.forward().packets() + replies);
         });
         Map<Place, Long> openedNow = new HashMap<>();
-        Set<IpAddress> busy = new HashSet<>();
-        connections.forEach((place, count) -> {
-            openedNow.put(place, count.opened());
-            IpAddress vip = foreign.get(place.proxy());
-            boolean hasNew = count.opened() > opened.getOrDefault(place, 0L);
+        Set<IpAddress> activeVips = new HashSet<>();
+        connections.forEach((key, count) -> {
+            openedNow.put(key, count.opened());
+            IpAddress vip = foreign.get(key.proxy());
+            boolean hasNew = count.opened() > lastOpened.getOrDefault(key, 0L);
             boolean hasPackets = count.active() > 0
-                    && packetsNow.getOrDefault(place.target(), 0L)
-                            > packets.getOrDefault(place.target(), Long.MAX_VALUE);
-            if (vip != null && watched.contains(place.proxy()) && (hasNew || hasPackets)) {
-                busy.add(vip);
+                    && packetsNow.getOrDefault(key.target(), 0L)
+                            > lastPackets.getOrDefault(key.target(), Long.MAX_VALUE);
+            if (vip != null && watched.contains(key.proxy()) && (hasNew || hasPackets)) {
+                activeVips.add(vip);
             }
         });
-        opened = openedNow;
-        packets = packetsNow;
-        return busy;
+        lastOpened = openedNow;
+        lastPackets = packetsNow;
+        return activeVips;
     }
 }

@@ -24,12 +24,12 @@ public final class EmptyGroups {
     /** @param localFaults the targets to which this host has no route or link */
     public static List<Outage> find(Snapshot snapshot, Set<ProxyTarget> localFaults) {
         return snapshot.proxies().stream()
-                .filter(EmptyGroups::existIn)
+                .filter(EmptyGroups::hasEmptyGroup)
                 .map(proxy -> outage(proxy, localFaults))
                 .toList();
     }
 
-    static boolean existIn(ProxyStatus proxy) {
+    static boolean hasEmptyGroup(ProxyStatus proxy) {
         return proxy.groups().anyMatch(group -> hasNoUsableTarget(proxy, group));
     }
 
@@ -65,7 +65,7 @@ public final class EmptyGroups {
 
     private static boolean isLastResort(TargetStatus target) {
         return target.reason() instanceof Reason.AllFailed
-                || (target.reason() instanceof Reason.Excluded out && out.isLast());
+                || (target.reason() instanceof Reason.Excluded excluded && excluded.isLast());
     }
 
     private static Outage outage(ProxyStatus proxy, Set<ProxyTarget> localFaults) {
@@ -80,15 +80,15 @@ public final class EmptyGroups {
         }
         groups.values().removeIf(group -> !hasNoUsableTarget(proxy, group));
         Map.Entry<String, List<TargetStatus>> first = groups.firstEntry();
-        String where =
+        String label =
                 first.getKey() + (groups.size() > 1 ? " (and " + (groups.size() - 1) + " more of its groups)" : "");
-        boolean isCutOff = first.getValue().stream()
+        boolean isUnreachable = first.getValue().stream()
                 .allMatch(target -> target.endpoint()
                         .filter(endpoint -> localFaults.contains(new ProxyTarget(name, endpoint)))
                         .isPresent());
-        String text = isCutOff
-                ? "this host has no route or link to any target of " + where + ": see 'ip route' and 'ip link' here"
-                : "every target of " + where + " has failed or is out of service: 'weir health " + name + "' shows why";
+        String text = isUnreachable
+                ? "this host has no route or link to any target of " + label + ": see 'ip route' and 'ip link' here"
+                : "every target of " + label + " has failed or is out of service: 'weir health " + name + "' shows why";
         return new Outage(Outage.Kind.NO_TARGET, name, text);
     }
 }

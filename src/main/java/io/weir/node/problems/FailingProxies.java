@@ -39,10 +39,10 @@ public final class FailingProxies {
     private static final int MIN_FAILURES = 3;
 
     /** How long a successful connection suppresses the proxy's failure alert. */
-    private static final Duration AFTER_SUCCESS = Duration.ofSeconds(30);
+    private static final Duration SUCCESS_GRACE = Duration.ofSeconds(30);
 
     /** After a VIP leaves this host, late connection attempts may still arrive and fail. Ignore them this long. */
-    private static final Duration AFTER_FAILOVER = Duration.ofSeconds(3);
+    private static final Duration FAILOVER_GRACE = Duration.ofSeconds(3);
 
     /** How long a failed connection counts toward an alert, from the time when the failure is detected. */
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
@@ -53,7 +53,7 @@ public final class FailingProxies {
     private final DataPathCounts counts;
     private final FailureLog log;
     private final BooleanSupplier isStandby;
-    private final Map<Integer, Progress> byProxy = new HashMap<>();
+    private final Map<Integer, Baseline> byProxy = new HashMap<>();
     private Set<IpAddress> addresses = Set.of();
     private Instant readAt = Instant.EPOCH;
     private Duration pause = Duration.ZERO;
@@ -63,7 +63,7 @@ public final class FailingProxies {
      * @param since failures before this time are ignored, because they preceded a success or a failover
      * @param reportFrom the end of the grace period after the last success; no alert is raised before then
      */
-    private record Progress(long opened, Instant since, Instant reportFrom) {}
+    private record Baseline(long opened, Instant since, Instant reportFrom) {}
 
     public FailingProxies(DataPathCounts counts, FailureLog log, BooleanSupplier isStandby) {
         this.isStandby = isStandby;
@@ -80,7 +80,7 @@ public final class FailingProxies {
                 .filter(status -> !isInactive && !foreign.contains(status.number()))
                 // Skip direct server return: Weir sees no replies there, so spoofed SYNs would look like failures.
                 .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.DSR)
-                .filter(status -> !EmptyGroups.existIn(status))
+                .filter(status -> !EmptyGroups.hasEmptyGroup(status))
                 .toList();
         readSuccesses(watched.stream().map(ProxyStatus::number).collect(Collectors.toSet()), now);
         forgetFailuresOfLostVips(watched, host, now);
@@ -106,12 +106,12 @@ public final class FailingProxies {
         }
         Map<Place, Connections> connections = counts.connections();
         Map<Integer, Long> totals = new HashMap<>();
-        connections.forEach((place, count) -> totals.merge(place.proxy(), count.opened(), Long::sum));
+        connections.forEach((key, count) -> totals.merge(key.proxy(), count.opened(), Long::sum));
         for (int proxy : proxies) {
             long opened = totals.getOrDefault(proxy, 0L);
-            Progress known = byProxy.computeIfAbsent(proxy, _ -> new Progress(opened, now, now));
-            if (known.opened() != opened) {
-                byProxy.put(proxy, new Progress(opened, now, now.plus(AFTER_SUCCESS)));
+            Baseline previous = byProxy.computeIfAbsent(proxy, _ -> new Baseline(opened, now, now));
+            if (previous.opened() != opened) {
+                byProxy.put(proxy, new Baseline(opened, now, now.plus(SUCCESS_GRACE)));
             }
         }
         readAt = now;
@@ -131,17 +131,17 @@ public final class FailingProxies {
             if (lost.stream().anyMatch(address -> vips.isEmpty() || vips.contains(address))) {
                 byProxy.computeIfPresent(
                         status.number(),
-                        (_, old) -> new Progress(old.opened(), now.plus(AFTER_FAILOVER), old.reportFrom()));
+                        (_, old) -> new Baseline(old.opened(), now.plus(FAILOVER_GRACE), old.reportFrom()));
             }
         }
     }
 
     private boolean isFailing(ProxyStatus status, List<FailedConnection> recent) {
-        Progress progress = byProxy.get(status.number());
+        Baseline baseline = byProxy.get(status.number());
         // Do not report the proxy if a recent handshake was INCOMPLETE (the client never sent its ACK). The target did
         // answer, so the cause may be a spoofed SYN flood.
-        if (progress == null
-                || readAt.isBefore(progress.reportFrom())
+        if (baseline == null
+                || readAt.isBefore(baseline.reportFrom())
                 || recent.stream().anyMatch(failed -> failed.failure() == Failure.INCOMPLETE)) {
             return false;
         }
@@ -149,7 +149,7 @@ public final class FailingProxies {
         // have some of those ports closed, so a port scan would cause refusals.
         boolean countsRefusals = !status.proxy().listen().hasPorts();
         long failures = recent.stream()
-                .filter(failed -> failed.time().isAfter(progress.since()))
+                .filter(failed -> failed.time().isAfter(baseline.since()))
                 .map(FailedConnection::failure)
                 .filter(failure -> failure == Failure.UNANSWERED || (countsRefusals && failure == Failure.REFUSED))
                 .count();

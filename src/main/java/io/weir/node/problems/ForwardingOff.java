@@ -22,10 +22,10 @@ public final class ForwardingOff {
     private volatile Optional<String> totalFailure = Optional.empty();
 
     public List<Outage> find(Snapshot snapshot, Forwarding forwarding, HostAddresses host) {
-        long others = snapshot.proxies().stream()
+        long nonNatCount = snapshot.proxies().stream()
                 .filter(status -> status.proxy().option(ProxyOption.MODE) != Mode.NAT)
                 .count();
-        Collection<Endpoint> targets = others == snapshot.proxies().size()
+        Collection<Endpoint> targets = nonNatCount == snapshot.proxies().size()
                 ? List.of()
                 : snapshot.targets().values();
         Set<Family> families = host.remoteFamilies(targets);
@@ -34,7 +34,7 @@ public final class ForwardingOff {
         List<Outage> outages = forwarding.outages(
                 Stream.concat(listening.stream(), replying.stream()).toList(), families);
         boolean stopsAll = !outages.isEmpty()
-                && others == 0
+                && nonNatCount == 0
                 && targets.stream().noneMatch(target -> host.has(target.address()))
                 && families.stream()
                         .allMatch(family -> listening.stream().allMatch(name -> forwarding.isOff(name, family)));

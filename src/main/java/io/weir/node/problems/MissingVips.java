@@ -40,7 +40,7 @@ public final class MissingVips {
     private final BooleanSupplier hasVrrpSocket;
     private final BiFunction<Set<IpAddress>, HostAddresses, Set<IpAddress>> unanswered;
     private final LineFile file;
-    private final Map<IpAddress, Holding> held = new TreeMap<>();
+    private final Map<IpAddress, Assignment> assigned = new TreeMap<>();
 
     /** Whether a VRRP daemon was ever seen on this host. If so, this host is assumed to have a peer. */
     private boolean hasSeenVrrp;
@@ -52,7 +52,7 @@ public final class MissingVips {
      *
      * @param masters one string per VRRP instance that was master here: when it became master, then the instance's name
      */
-    private record Holding(String interfaceName, Set<String> masters) {}
+    private record Assignment(String interfaceName, Set<String> masters) {}
 
     /**
      * @param hasVrrpSocket whether a VRRP daemon runs on this host
@@ -77,18 +77,18 @@ public final class MissingVips {
     private void restore(List<String> lines) {
         try {
             for (String line : lines) {
-                List<String> words = List.of(line.split("\t", -1));
-                Set<String> masters = Set.copyOf(words.subList(2, words.size()));
-                held.put(IpAddress.parse(words.getFirst()), new Holding(words.get(1), masters));
+                List<String> fields = List.of(line.split("\t", -1));
+                Set<String> masters = Set.copyOf(fields.subList(2, fields.size()));
+                assigned.put(IpAddress.parse(fields.getFirst()), new Assignment(fields.get(1), masters));
             }
         } catch (IllegalArgumentException | IndexOutOfBoundsException damaged) {
-            held.clear();
+            assigned.clear();
         }
     }
 
     private void store(HostAddresses host) {
         List<String> lines = new ArrayList<>(List.of(VERSION));
-        held.forEach((vip, last) -> {
+        assigned.forEach((vip, last) -> {
             if (host.isOnLink(vip)) { // skip routed VIPs, which work without being assigned to this host
                 lines.add((vip + "\t" + last.interfaceName() + "\t" + String.join("\t", last.masters())).strip());
             }
@@ -116,25 +116,25 @@ public final class MissingVips {
         boolean mayHavePeer = hasSeenVrrp
                 || settings.control().vrrpNotifyFifo().isPresent()
                 || settings.control().cluster().enabled();
-        boolean isAlone = roles.isEmpty() && !mayHavePeer;
-        boolean needsAll = isAlone || (!roles.isEmpty() && masters.size() == roles.size());
+        boolean isStandalone = roles.isEmpty() && !mayHavePeer;
+        boolean needsAll = isStandalone || (!roles.isEmpty() && masters.size() == roles.size());
         Map<IpAddress, String> vips = vips(snapshot);
-        held.keySet().retainAll(vips.keySet());
+        assigned.keySet().retainAll(vips.keySet());
         List<Outage> outages = new ArrayList<>();
-        vips.forEach((vip, listening) -> {
+        vips.forEach((vip, device) -> {
             if (host.has(vip)) {
-                held.remove(vip);
-                host.answering(vip).ifPresent(name -> held.put(vip, new Holding(name, masters)));
+                assigned.remove(vip);
+                host.interfaceOf(vip).ifPresent(name -> assigned.put(vip, new Assignment(name, masters)));
                 return;
             }
-            Holding last = held.get(vip);
-            if (last != null && (isAlone || (!last.masters().isEmpty() && masters.containsAll(last.masters())))) {
-                outages.add(lost(vip, last.interfaceName(), isAlone));
+            Assignment last = assigned.get(vip);
+            if (last != null && (isStandalone || (!last.masters().isEmpty() && masters.containsAll(last.masters())))) {
+                outages.add(lost(vip, last.interfaceName(), isStandalone));
             } else if (needsAll && host.isOnLink(vip)) {
-                outages.add(missing(vip, listening, isAlone));
+                outages.add(missing(vip, device, isStandalone));
             }
         });
-        if (roles.isEmpty() && !isAlone) {
+        if (roles.isEmpty() && !isStandalone) {
             for (IpAddress vip : unanswered.apply(vips.keySet(), host)) {
                 outages.add(new Outage(Kind.VIP_MISSING, vip.toString(), UnansweredAddresses.text(vip)));
             }
@@ -151,7 +151,7 @@ public final class MissingVips {
 
     private static Map<IpAddress, String> vips(Snapshot snapshot) {
         Map<IpAddress, String> vips = new TreeMap<>();
-        HostListeners.resolved(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))
+        HostListeners.expand(snapshot.proxies().stream().map(Snapshot.ProxyStatus::proxy))
                 .map(Proxy::listen)
                 .filter(listen ->
                         listen.address().isPresent() && !listen.interfaces().isEmpty())
@@ -160,17 +160,17 @@ public final class MissingVips {
         return vips;
     }
 
-    private static Outage lost(IpAddress vip, String from, boolean isAlone) {
+    private static Outage lost(IpAddress vip, String device, boolean isStandalone) {
         String text =
-                "the VIP " + vip + " was removed from " + from + ", as systemd-networkd or NetworkManager may do: "
-                        + (isAlone ? addCommand(vip, from) : "systemctl restart keepalived");
+                "the VIP " + vip + " was removed from " + device + ", as systemd-networkd or NetworkManager may do: "
+                        + (isStandalone ? addCommand(vip, device) : "systemctl restart keepalived");
         return new Outage(Kind.VIP_MISSING, vip.toString(), text, true);
     }
 
-    private static Outage missing(IpAddress vip, String listening, boolean isAlone) {
-        String text = isAlone
+    private static Outage missing(IpAddress vip, String device, boolean isStandalone) {
+        String text = isStandalone
                 ? "this host lacks the VIP " + vip + ", so its neighbours get no answer for it: "
-                        + addCommand(vip, listening)
+                        + addCommand(vip, device)
                 : "this host is the master and lacks the VIP " + vip
                         + ": check that keepalived's virtual_ipaddress lists it, then systemctl restart keepalived";
         return new Outage(Kind.VIP_MISSING, vip.toString(), text);

@@ -29,26 +29,26 @@ public final class OutageWatch {
     public static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private final LongSupplier clock;
-    private final LogPause failures;
-    private final Map<Kind, Source> sources = new EnumMap<>(Kind.class);
-    private final List<Map<?, ?>> resultsOfPoll = new ArrayList<>();
-    private volatile List<Seen> ongoing = List.of();
+    private final LogPause errorLog;
+    private final Map<Kind, Detector> detectors = new EnumMap<>(Kind.class);
+    private final List<Map<?, ?>> pollCaches = new ArrayList<>();
+    private volatile List<Tracked> ongoing = List.of();
     private Consumer<List<Outage>> listener = _ -> {};
 
     /** A problem detector and the results of its last poll. The key of {@code tracked} is {@link Outage#subject}. */
-    private record Source(Supplier<List<Outage>> outages, Map<String, Seen> seen) {}
+    private record Detector(Supplier<List<Outage>> outages, Map<String, Tracked> tracked) {}
 
-    private record Seen(Outage outage, long sinceNanos, boolean isReported) {}
+    private record Tracked(Outage outage, long sinceNanos, boolean isReported) {}
 
     /** @param clock the time in nanoseconds */
     public OutageWatch(LongSupplier clock) {
         this.clock = clock;
-        this.failures = new LogPause(Duration.ofMinutes(1), clock);
+        this.errorLog = new LogPause(Duration.ofMinutes(1), clock);
     }
 
     /** Adds a detector that returns all current problems of one kind. It must not block; calls never overlap. */
     public synchronized OutageWatch add(Kind kind, Supplier<List<Outage>> outages) {
-        sources.put(kind, new Source(outages, new LinkedHashMap<>()));
+        detectors.put(kind, new Detector(outages, new LinkedHashMap<>()));
         return this;
     }
 
@@ -60,7 +60,7 @@ public final class OutageWatch {
     /** Caches the result of {@code reader} for one poll, so that detectors can share it. Failures are not cached. */
     public synchronized <T> Supplier<T> oncePerPoll(Supplier<T> reader) {
         Map<Supplier<T>, T> result = new HashMap<>();
-        resultsOfPoll.add(result);
+        pollCaches.add(result);
         return () -> result.computeIfAbsent(reader, Supplier::get);
     }
 
@@ -70,44 +70,44 @@ public final class OutageWatch {
 
     /** Returns the current problems, sorted by kind. Never blocks. */
     public List<Ongoing> all() {
-        List<Seen> present = ongoing;
+        List<Tracked> current = ongoing;
         long now = clock.getAsLong();
-        return present.stream()
-                .map(seen -> new Ongoing(seen.outage(), Duration.ofNanos(now - seen.sinceNanos())))
+        return current.stream()
+                .map(tracked -> new Ongoing(tracked.outage(), Duration.ofNanos(now - tracked.sinceNanos())))
                 .toList();
     }
 
     /** If a detector throws, the problems from its last successful poll are kept. */
     public synchronized void poll() {
-        List<Seen> present = new ArrayList<>();
-        sources.forEach((kind, source) -> {
+        List<Tracked> current = new ArrayList<>();
+        detectors.forEach((kind, detector) -> {
             try {
-                update(source.seen(), source.outages().get());
-            } catch (RuntimeException failed) { // for example, too many open files
-                failures.write(more -> LOG.warn("cannot check for {}: {}{}", kind.word(), failed, more));
+                update(detector.tracked(), detector.outages().get());
+            } catch (RuntimeException e) { // for example, too many open files
+                errorLog.write(suffix -> LOG.warn("cannot check for {}: {}{}", kind.word(), e, suffix));
             }
-            source.seen().values().stream().filter(Seen::isReported).forEach(present::add);
+            detector.tracked().values().stream().filter(Tracked::isReported).forEach(current::add);
         });
-        resultsOfPoll.forEach(Map::clear);
-        ongoing = List.copyOf(present);
-        listener.accept(ongoing.stream().map(Seen::outage).toList());
+        pollCaches.forEach(Map::clear);
+        ongoing = List.copyOf(current);
+        listener.accept(ongoing.stream().map(Tracked::outage).toList());
     }
 
-    private void update(Map<String, Seen> seen, List<Outage> outages) {
+    private void update(Map<String, Tracked> tracked, List<Outage> outages) {
         long now = clock.getAsLong();
-        Map<String, Seen> before = new LinkedHashMap<>(seen);
-        seen.clear();
+        Map<String, Tracked> before = new LinkedHashMap<>(tracked);
+        tracked.clear();
         for (Outage outage : outages) {
-            Seen earlier = before.getOrDefault(outage.subject(), new Seen(outage, now, false));
+            Tracked earlier = before.getOrDefault(outage.subject(), new Tracked(outage, now, false));
             boolean isReported =
                     now - earlier.sinceNanos() >= outage.kind().patience().toNanos();
             if (isReported && !earlier.isReported()) {
                 LOG.warn("outage {}: {}", outage.kind().word(), outage.text());
             }
-            seen.put(outage.subject(), new Seen(outage, earlier.sinceNanos(), isReported));
+            tracked.put(outage.subject(), new Tracked(outage, earlier.sinceNanos(), isReported));
         }
-        before.keySet().removeAll(seen.keySet());
-        for (Seen ended : before.values()) {
+        before.keySet().removeAll(tracked.keySet());
+        for (Tracked ended : before.values()) {
             if (ended.isReported()) {
                 String name =
                         ended.outage().kind().word() + " " + ended.outage().subject();

@@ -14,7 +14,7 @@ public final class PortShortage {
     private static final long REPORT_FOR_MS = 30_000;
 
     private final DataPathCounts counts;
-    private long refused = Long.MAX_VALUE; // the first reading is only a baseline
+    private long lastCount = Long.MAX_VALUE; // the first reading is only a baseline
     private long reportUntil = Long.MIN_VALUE;
 
     public PortShortage(DataPathCounts counts) {
@@ -29,10 +29,10 @@ public final class PortShortage {
                 .filter(verdict -> verdict.reason().equals(Reason.NO_SOURCE_PORT.text()))
                 .mapToLong(DataPathCounts.Verdict::packets)
                 .sum();
-        if (count > refused) {
+        if (count > lastCount) {
             reportUntil = nowMs + REPORT_FOR_MS;
         }
-        refused = count;
+        lastCount = count;
         return nowMs > reportUntil
                 ? Optional.empty()
                 : Optional.of("new connections are refused for lack of source ports" + busiestTarget(snapshot)
@@ -42,11 +42,11 @@ public final class PortShortage {
 
     private String busiestTarget(Snapshot snapshot) {
         return counts.sourcePorts().entrySet().stream()
-                .filter(place -> snapshot.targets().containsKey(place.getKey().target()))
-                .filter(place -> place.getValue() > 0)
+                .filter(entry -> snapshot.targets().containsKey(entry.getKey().target()))
+                .filter(entry -> entry.getValue() > 0)
                 .max(Map.Entry.comparingByValue())
-                .map(place ->
-                        " (" + snapshot.targets().get(place.getKey().target()) + " uses " + place.getValue() + ")")
+                .map(entry ->
+                        " (" + snapshot.targets().get(entry.getKey().target()) + " uses " + entry.getValue() + ")")
                 .orElse("");
     }
 }

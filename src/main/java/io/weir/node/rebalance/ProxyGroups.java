@@ -61,7 +61,7 @@ final class ProxyGroups {
         this.state = state;
         this.loads = loads;
         Proxy proxy = status.proxy();
-        status.allTargets().forEach(target -> target.endpoint().ifPresent(at -> indices.put(at, target.index())));
+        status.allTargets().forEach(target -> target.endpoint().ifPresent(endpoint -> indices.put(endpoint, target.index())));
         defaultGroup =
                 add(new GroupName(proxy.name(), Optional.empty()), proxy.defaultGroup(), proxy.sessionPersistence());
         for (var routed : status.routes()) {
@@ -137,16 +137,16 @@ final class ProxyGroups {
     }
 
     /** Finds each target's longest-idle connections. {@code limits} specifies how many to find per target. */
-    Map<Member, Queue<Flow>> idlest(TrackedFlows flows, Map<Member, Integer> wanted) {
-        Map<Member, Queue<Flow>> found = new HashMap<>();
+    Map<Member, Queue<Flow>> longestIdle(TrackedFlows flows, Map<Member, Integer> limits) {
+        Map<Member, Queue<Flow>> result = new HashMap<>();
         walk(flows, (member, flow) -> {
-            Queue<Flow> queue = found.computeIfAbsent(member, _ -> new PriorityQueue<>(BY_IDLE_TIME));
+            Queue<Flow> queue = result.computeIfAbsent(member, _ -> new PriorityQueue<>(BY_IDLE_TIME));
             queue.add(flow);
-            if (queue.size() > wanted.getOrDefault(member, 0)) {
+            if (queue.size() > limits.getOrDefault(member, 0)) {
                 queue.remove();
             }
         });
-        return found;
+        return result;
     }
 
     private void walk(TrackedFlows flows, BiConsumer<Member, Flow> visitor) {

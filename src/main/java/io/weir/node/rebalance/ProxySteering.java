@@ -46,9 +46,9 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
 
     /** Waits for the next engine update, which may free BPF map space for {@link #install}. False on timeout. */
     private boolean awaitEngine(long deadline) {
-        Duration left = Duration.ofMillis(deadline - engine.now());
-        return left.isPositive()
-                && Interrupts.await(() -> engine.awaitAfter(engine.snapshot().generation(), left));
+        Duration remaining = Duration.ofMillis(deadline - engine.now());
+        return remaining.isPositive()
+                && Interrupts.await(() -> engine.awaitAfter(engine.snapshot().generation(), remaining));
     }
 
     private Optional<String> install(Steering steering) {
@@ -57,8 +57,8 @@ record ProxySteering(Engine engine, String proxy, List<TargetPool> pools, boolea
                 engine.submit(new Event.Steer(proxy, steering)).join();
             }
             return Optional.empty();
-        } catch (CompletionException refused) {
-            Throwable cause = Optional.ofNullable(refused.getCause()).orElse(refused);
+        } catch (CompletionException e) {
+            Throwable cause = Optional.ofNullable(e.getCause()).orElse(e);
             return Optional.of(String.valueOf(cause.getMessage()));
         }
     }

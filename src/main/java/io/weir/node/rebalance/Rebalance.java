@@ -55,7 +55,7 @@ final class Rebalance implements RunningRebalance {
     private long lastResetMs;
 
     /** The token bucket of the rate limit: how many connections may be reset now. */
-    private double credit;
+    private double tokens;
 
     Rebalance(NodeParts node, ProxyGroups groups, List<String> notes, int rate, int maxResets, Runnable onEnd) {
         this.node = node;
@@ -74,7 +74,7 @@ final class Rebalance implements RunningRebalance {
         this.steering =
                 new ProxySteering(node.engine(), name, unbalanced, groups.algorithm() == Algorithm.LEAST_CONNECTIONS);
         unbalanced.forEach(pool -> pool.openAtStart = pool.open());
-        int[] planned = Imbalance.limited(
+        int[] planned = Imbalance.capTotal(
                 unbalanced.stream().flatMapToInt(TargetPool::surplus).toArray(), maxResets);
         for (int i = 0; i < planned.length; i++) {
             members.get(i).planned = planned[i];
@@ -97,7 +97,7 @@ final class Rebalance implements RunningRebalance {
             LOG.info("rebalance of {}: resetting up to {}, {} per second", name, limit, rate);
             lastResetMs = nowMs;
         }
-        credit = Math.min(rate, credit + rate * (nowMs - lastStepMs.orElse(nowMs)) / 1000.0);
+        tokens = Math.min(rate, tokens + rate * (nowMs - lastStepMs.orElse(nowMs)) / 1000.0);
         lastStepMs = OptionalLong.of(nowMs);
         groups.count(node.flows());
         Optional<String> problem = stopConditions.reason();
@@ -105,8 +105,8 @@ final class Rebalance implements RunningRebalance {
             return stop(problem.get());
         }
         int[] surplus = unbalanced.stream().flatMapToInt(TargetPool::resettable).toArray();
-        int left = IntStream.of(surplus).sum();
-        if ((left == 0 && unbalanced.stream().allMatch(TargetPool::isSettled))
+        int remaining = IntStream.of(surplus).sum();
+        if ((remaining == 0 && unbalanced.stream().allMatch(TargetPool::isSettled))
                 || nowMs - lastResetMs > RECONNECT_TIMEOUT.toMillis()) {
             return finish();
         }
@@ -116,29 +116,29 @@ final class Rebalance implements RunningRebalance {
         }
         // Reset at most half of the excess connections per step. This lets us see where the clients reconnect, and
         // correct the weights before the next step.
-        List<String> clients = resetIdlest(Imbalance.limited(surplus, Math.min((int) credit, Math.ceilDiv(left, 2))));
+        List<String> clients = resetLongestIdle(Imbalance.capTotal(surplus, Math.min((int) tokens, Math.ceilDiv(remaining, 2))));
         if (!clients.isEmpty()) {
-            credit -= clients.size();
+            tokens -= clients.size();
             lastResetMs = nowMs;
         }
-        String message = left > 0 ? progress() : "waiting for the clients to reconnect";
+        String message = remaining > 0 ? progress() : "waiting for the clients to reconnect";
         return new RebalanceView(
                 name, RebalanceStatus.RUNNING, message, planned(), resetCount(), List.of(), List.of(), clients);
     }
 
     /** For each target i, resets {@code counts[i]} connections, longest idle first. Returns the affected clients. */
-    private List<String> resetIdlest(int[] counts) {
-        Map<Member, Integer> wanted = new HashMap<>();
+    private List<String> resetLongestIdle(int[] counts) {
+        Map<Member, Integer> limits = new HashMap<>();
         IntStream.range(0, counts.length)
                 .filter(i -> counts[i] > 0)
-                .forEach(i -> wanted.put(members.get(i), counts[i]));
-        if (wanted.isEmpty()) {
+                .forEach(i -> limits.put(members.get(i), counts[i]));
+        if (limits.isEmpty()) {
             return List.of();
         }
-        var found = groups.idlest(node.flows(), wanted);
-        List<Flow> flows = found.values().stream().flatMap(Collection::stream).toList();
+        var selected = groups.longestIdle(node.flows(), limits);
+        List<Flow> flows = selected.values().stream().flatMap(Collection::stream).toList();
         node.flows().end(flows);
-        found.forEach((member, ended) -> member.reset += ended.size());
+        selected.forEach((member, ended) -> member.reset += ended.size());
         return flows.stream().map(flow -> flow.client().toString()).toList();
     }
 
@@ -146,9 +146,9 @@ final class Rebalance implements RunningRebalance {
         if (unbalanced.stream().allMatch(TargetPool::isBalanced)) {
             return end(RebalanceStatus.BALANCED, "the connections are balanced");
         }
-        int absent = unbalanced.stream().mapToInt(TargetPool::absent).sum();
-        String cause = absent > 0
-                ? Plural.of(absent, "client") + " did not reconnect to this node in time"
+        int missing = unbalanced.stream().mapToInt(TargetPool::missingClients).sum();
+        String cause = missing > 0
+                ? Plural.of(missing, "client") + " did not reconnect to this node in time"
                 : "that needs more resets than planned, so run the command again";
         return end(RebalanceStatus.INCOMPLETE, "the shares were not reached: " + cause);
     }

@@ -60,14 +60,14 @@ public final class Rebalancer implements Rebalances, AutoCloseable {
         ProxyStatus status =
                 node.engine().snapshot().proxy(proxy).orElseThrow(() -> RefusedException.unknownProxy(proxy));
         ProxyGroups groups = new ProxyGroups(status, node.engine().state(), node.loads());
-        obstacle(groups).ifPresent(reason -> {
+        blocker(groups).ifPresent(reason -> {
             throw new RefusedException(
                     RefusedException.Reason.NOT_NOW, "cannot rebalance proxy '" + proxy + "': " + reason);
         });
         return new Rebalance(node, groups, notes(groups), rate, maxResets, () -> running.remove(proxy));
     }
 
-    private Optional<String> obstacle(ProxyGroups groups) {
+    private Optional<String> blocker(ProxyGroups groups) {
         Proxy proxy = groups.proxy();
         if (closed) {
             return Optional.of("the node is stopping");

@@ -60,7 +60,7 @@ final class TargetPool {
     }
 
     /** Estimates how many clients were reset and have not reconnected. */
-    int absent() {
+    int missingClients() {
         int reset = members.stream().mapToInt(member -> member.reset).sum();
         return Math.clamp(openAtStart - open(), 0, reset);
     }
@@ -70,12 +70,12 @@ final class TargetPool {
     }
 
     boolean isSettled() {
-        return absent() == 0 || imbalance(0).isWithin(0);
+        return missingClients() == 0 || imbalance(0).isWithin(0);
     }
 
     /** Returns each target's excess connections. A target that has 10 but should have 6 gives 4. */
     IntStream surplus() {
-        return IntStream.of(imbalance(absent()).surplus()).map(count -> Math.max(0, count));
+        return IntStream.of(imbalance(missingClients()).surplus()).map(count -> Math.max(0, count));
     }
 
     IntStream resettable() {
@@ -85,7 +85,7 @@ final class TargetPool {
     }
 
     void updatePreferred(boolean isLeastConnections) {
-        int[] steering = imbalance(absent()).steering(isLeastConnections);
+        int[] steering = imbalance(missingClients()).steeringWeights(isLeastConnections);
         Map<Endpoint, Integer> next = IntStream.range(0, steering.length)
                 .filter(i -> steering[i] > 0)
                 .boxed()
@@ -107,13 +107,13 @@ final class TargetPool {
         });
     }
 
-    private Imbalance imbalance(int absent) {
-        return new Imbalance(members.stream().map(this::load).toList(), absent);
+    private Imbalance imbalance(int missing) {
+        return new Imbalance(members.stream().map(this::load).toList(), missing);
     }
 
     private Imbalance.Load load(Member member) {
         int limit = loads.limit(member.index);
-        int room = limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - loads.open(member.index));
-        return new Imbalance.Load(weights.getOrDefault(member.endpoint, 0), member.open, room);
+        int headroom = limit == 0 ? Integer.MAX_VALUE : Math.max(0, limit - loads.open(member.index));
+        return new Imbalance.Load(weights.getOrDefault(member.endpoint, 0), member.open, headroom);
     }
 }

@@ -16,12 +16,12 @@ import java.util.function.UnaryOperator;
  * A node's configuration file, which is read again at each reload.
  *
  * @param statistics whether the command line enables statistics, regardless of what the file says
- * @param completion a function that merges the cluster-wide configuration into the configuration from the file
+ * @param merger a function that merges the cluster-wide configuration into the configuration from the file
  */
-public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> completion) {
+public record ConfigSource(Path file, boolean statistics, UnaryOperator<Proposal> merger) {
 
     /** The configuration for a reload. If {@code installer} is present, the reload must use it to apply the change. */
-    public record Wanted(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
+    public record Proposal(ConfigFile file, Desired desired, Optional<Consumer<Desired>> installer) {
 
         /** Throws a {@link ConfigException} if there are errors. Each error's key is a path in the configuration. */
         void requireNoErrors(Map<String, String> errors) {
@@ -31,12 +31,12 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
         }
 
         /** @throws io.weir.config.ConfigException listing every setting that this version does not support */
-        static Wanted of(ConfigFile file) {
-            return new Wanted(file, file.runnable(), Optional.empty());
+        static Proposal of(ConfigFile file) {
+            return new Proposal(file, file.runnable(), Optional.empty());
         }
     }
 
-    public Wanted read() {
+    public Proposal read() {
         // Refuse special files such as pipes, because a read could block forever and delay every later reload.
         if (Files.exists(file) && !Files.isRegularFile(file) && !Files.isDirectory(file)) {
             String message = "is not a regular file, so weir cannot read it again for a reload: use a regular file";
@@ -47,6 +47,6 @@ public record ConfigSource(Path file, boolean statistics, UnaryOperator<Wanted> 
         if (statistics) {
             desired = new Desired(desired.proxies(), desired.settings().withStatsEnabled(true));
         }
-        return completion.apply(new Wanted(content, desired, Optional.empty()));
+        return merger.apply(new Proposal(content, desired, Optional.empty()));
     }
 }

@@ -26,24 +26,24 @@ import java.util.stream.Collectors;
 public final class ConfigWatch implements AutoCloseable {
 
     private final Path file;
-    private final Runnable changed;
+    private final Runnable onChange;
     private final FileChanges changes = new FileChanges();
     private final Scheduler scheduler = new Scheduler();
 
     // After start(), only the background task uses these fields.
-    private Set<DirectoryEntry> path = Set.of();
-    private Optional<ByteBuffer> last = Optional.empty();
+    private Set<DirectoryEntry> pathEntries = Set.of();
+    private Optional<ByteBuffer> lastContent = Optional.empty();
     private boolean mustReadAgain;
 
-    /** @param changed called after each change; must not block */
-    public ConfigWatch(Path file, Runnable changed) {
+    /** @param onChange called after each change; must not block */
+    public ConfigWatch(Path file, Runnable onChange) {
         this.file = file;
-        this.changed = changed;
+        this.onChange = onChange;
     }
 
     public ConfigWatch start() {
         watchPath();
-        last = content();
+        lastContent = content();
         scheduler.loop("watch", this::awaitChange);
         return this;
     }
@@ -51,9 +51,9 @@ public final class ConfigWatch implements AutoCloseable {
     /** Watches every directory on the file's path. Starts over if a symlink on the path changed in the meantime. */
     private void watchPath() {
         do {
-            path = resolvePath();
-            changes.watch(path.stream().map(DirectoryEntry::directory).collect(Collectors.toSet()), file);
-        } while (!resolvePath().equals(path));
+            pathEntries = resolvePath();
+            changes.watch(pathEntries.stream().map(DirectoryEntry::directory).collect(Collectors.toSet()), file);
+        } while (!resolvePath().equals(pathEntries));
     }
 
     /**
@@ -97,7 +97,7 @@ public final class ConfigWatch implements AutoCloseable {
     }
 
     private boolean affectsPath(DirectoryEntry entry) {
-        return entry.name().isEmpty() || path.contains(entry);
+        return entry.name().isEmpty() || pathEntries.contains(entry);
     }
 
     private void awaitChange() {
@@ -113,13 +113,13 @@ public final class ConfigWatch implements AutoCloseable {
      * false if the file changed during the read.
      */
     private boolean checkContent() {
-        Optional<ByteBuffer> now = content();
+        Optional<ByteBuffer> current = content();
         if (changes.hasMore()) {
             return false;
         }
-        if (now.isPresent() && !now.equals(last)) {
-            last = now;
-            changed.run();
+        if (current.isPresent() && !current.equals(lastContent)) {
+            lastContent = current;
+            onChange.run();
         }
         return true;
     }

@@ -30,15 +30,15 @@ public final class ManagementServers implements AutoCloseable {
     public void start(ControlPlane settings) {
         try {
             admin = Optional.of(settings.adminApi()).filter(AdminApi::enabled).map(startAdmin);
-            metrics = listener(settings.metrics());
+            metrics = openMetrics(settings.metrics());
             metricsSettings = settings.metrics();
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
-    private Optional<MetricsServer> listener(Metrics settings) {
+    private Optional<MetricsServer> openMetrics(Metrics settings) {
         return Optional.of(settings).filter(Metrics::enabled).map(startMetrics);
     }
 
@@ -48,7 +48,7 @@ public final class ManagementServers implements AutoCloseable {
      * @throws IllegalStateException if a file or port cannot be used; the old settings then stay in force
      */
     PreparedChange prepare(ControlPlane settings) {
-        Optional<Runnable> adminChange = admin.map(server -> server.prepare(settings.adminApi()));
+        Optional<Runnable> adminChange = admin.map(server -> server.prepareReload(settings.adminApi()));
         PreparedChange metricsChange = changeMetrics(settings.metrics());
         Runnable commit = () -> {
             metricsChange.commit().run();
@@ -57,33 +57,33 @@ public final class ManagementServers implements AutoCloseable {
         return new PreparedChange(commit, metricsChange.undo());
     }
 
-    private PreparedChange changeMetrics(Metrics wanted) {
+    private PreparedChange changeMetrics(Metrics next) {
         Metrics before = metricsSettings;
-        if (wanted.equals(before)) {
+        if (next.equals(before)) {
             return new PreparedChange(() -> {}, () -> {});
         }
-        if (wanted.enabled() && before.enabled() && wanted.port() == before.port()) {
-            reopen(wanted);
+        if (next.enabled() && before.enabled() && next.port() == before.port()) {
+            reopen(next);
             return new PreparedChange(() -> {}, () -> reopen(before));
         }
-        Optional<MetricsServer> opened = listener(wanted);
+        Optional<MetricsServer> opened = openMetrics(next);
         Runnable commit = () -> {
             metrics.ifPresent(MetricsServer::close);
             metrics = opened;
-            metricsSettings = wanted;
+            metricsSettings = next;
         };
         return new PreparedChange(commit, () -> opened.ifPresent(MetricsServer::close));
     }
 
     /** Closes the old server first, because two servers cannot share a port if their addresses overlap. */
-    private void reopen(Metrics wanted) {
+    private void reopen(Metrics next) {
         metrics.ifPresent(MetricsServer::close);
         try {
-            metrics = listener(wanted);
-            metricsSettings = wanted;
-        } catch (RuntimeException failed) {
-            metrics = listener(metricsSettings);
-            throw failed;
+            metrics = openMetrics(next);
+            metricsSettings = next;
+        } catch (RuntimeException e) {
+            metrics = openMetrics(metricsSettings);
+            throw e;
         }
     }
 

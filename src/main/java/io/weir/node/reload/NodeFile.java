@@ -34,11 +34,11 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
     public static ConfigFile read(Path file) {
         try {
             return ConfigFile.read(file);
-        } catch (ConfigException invalid) {
+        } catch (ConfigException e) {
             return withoutLists(file)
-                    .filter(read -> read.desired().settings().revisions()
-                            && StoredRevisions.exist(read.desired().settings().pinPath()))
-                    .orElseThrow(() -> invalid);
+                    .filter(parsed -> parsed.desired().settings().revisions()
+                            && StoredRevisions.exist(parsed.desired().settings().pinPath()))
+                    .orElseThrow(() -> e);
         }
     }
 
@@ -46,8 +46,8 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
         try {
             return Optional.of(file)
                     .filter(Files::isRegularFile)
-                    .map(_ -> PrefixFiles.unread(() -> ConfigFile.read(file)));
-        } catch (ConfigException invalid) {
+                    .map(_ -> PrefixFiles.withoutReading(() -> ConfigFile.read(file)));
+        } catch (ConfigException e) {
             return Optional.empty();
         }
     }
@@ -57,40 +57,40 @@ public record NodeFile(ConfigFile content, List<String> listWarnings) {
     }
 
     /** Reads the file at startup. If an allow or deny list is invalid or empty, uses a backup from {@code backups}. */
-    static NodeFile atStart(Path file, Function<Path, StoredClientLists> copies) {
-        ConfigFile read;
+    static NodeFile atStart(Path file, Function<Path, StoredClientLists> backups) {
+        ConfigFile parsed;
         try {
-            read = read(file);
-            if (read.desired().settings().revisions()
+            parsed = read(file);
+            if (parsed.desired().settings().revisions()
                     || !Files.isRegularFile(file)
-                    || StoredList.usedBy(read.desired()).values().stream()
+                    || StoredList.usedBy(parsed.desired()).values().stream()
                             .noneMatch(list -> list.all().isEmpty())) {
-                return new NodeFile(read, List.of());
+                return new NodeFile(parsed, List.of());
             }
-        } catch (ConfigException invalid) {
-            read = withoutLists(file).orElseThrow(() -> invalid);
+        } catch (ConfigException e) {
+            parsed = withoutLists(file).orElseThrow(() -> e);
         }
-        Settings settings = read.desired().settings();
-        Map<Path, Prefixes> kept = copies.apply(settings.pinPath()).read();
+        Settings settings = parsed.desired().settings();
+        Map<Path, Prefixes> saved = backups.apply(settings.pinPath()).read();
         List<String> warnings = new ArrayList<>();
         return new NodeFile(
-                PrefixFiles.from(list -> content(list, kept, warnings), () -> ConfigFile.read(file)), warnings);
+                PrefixFiles.withSource(list -> readList(list, saved, warnings), () -> ConfigFile.read(file)), warnings);
     }
 
-    private static Prefixes content(Path file, Map<Path, Prefixes> kept, List<String> warnings) {
-        Prefixes before = kept.get(file);
+    private static Prefixes readList(Path file, Map<Path, Prefixes> saved, List<String> warnings) {
+        Prefixes before = saved.get(file);
         if (before == null) {
             return PrefixFiles.read(file);
         }
         String problem;
         try {
-            Prefixes read = PrefixFiles.read(file);
-            if (!read.all().isEmpty() || before.all().isEmpty()) {
-                return read;
+            Prefixes parsed = PrefixFiles.read(file);
+            if (!parsed.all().isEmpty() || before.all().isEmpty()) {
+                return parsed;
             }
             problem = file + " is empty";
-        } catch (IllegalArgumentException invalid) {
-            problem = String.valueOf(invalid.getMessage());
+        } catch (IllegalArgumentException e) {
+            problem = String.valueOf(e.getMessage());
         }
         warnings.add(problem + "; the previous list is used at startup, until a reload reads the file");
         return before;

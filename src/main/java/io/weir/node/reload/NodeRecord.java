@@ -73,19 +73,19 @@ public final class NodeRecord {
      * takes both settings from the file itself, even if the file has errors.
      */
     public static Optional<NodeLocation> find(Path source) {
-        Optional<NodeLocation> written = DamagedFile.location(source);
-        return running(source, written.flatMap(node -> node.adminApi().apiKey()))
-                .or(() -> written);
+        Optional<NodeLocation> configured = DamagedFile.location(source);
+        return findRunning(source, configured.flatMap(node -> node.adminApi().apiKey()))
+                .or(() -> configured);
     }
 
-    static Optional<NodeLocation> running(Path source, Optional<String> key) {
-        try (Stream<Path> files = Files.list(OwnFiles.RUN)) {
+    static Optional<NodeLocation> findRunning(Path source, Optional<String> key) {
+        try (Stream<Path> files = Files.list(OwnFiles.RUN_DIR)) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))
                     .flatMap(file -> read(file, source, key).stream())
-                    .filter(node -> PinLock.holder(node.pinPath()).isPresent())
+                    .filter(node -> PinLock.holderPid(node.pinPath()).isPresent())
                     .findFirst()
                     .map(NodeRecord::withApiKeys);
-        } catch (IOException noneHasRun) {
+        } catch (IOException noDirectory) {
             return Optional.empty();
         }
     }
@@ -104,9 +104,9 @@ public final class NodeRecord {
                     path(values, "tls-cert")
                             .flatMap(cert -> path(values, "tls-key").map(secret -> new AdminApi.Tls(cert, secret))),
                     Optional.empty());
-            Optional<Path> started = path(values, "source");
-            boolean isSame = started.isPresent()
-                    && Files.isSameFile(started.get(), source.toAbsolutePath().normalize());
+            Optional<Path> recorded = path(values, "source");
+            boolean isSame = recorded.isPresent()
+                    && Files.isSameFile(recorded.get(), source.toAbsolutePath().normalize());
             return isSame ? path(values, "pin-path").map(pins -> new NodeLocation(pins, admin)) : Optional.empty();
         } catch (IOException | IllegalArgumentException damaged) {
             return Optional.empty();

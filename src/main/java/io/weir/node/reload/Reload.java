@@ -18,7 +18,7 @@ import io.weir.model.Plural;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
 import io.weir.node.peers.ClusterService.ClusterReload;
-import io.weir.node.reload.ConfigSource.Wanted;
+import io.weir.node.reload.ConfigSource.Proposal;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,33 +49,33 @@ public final class Reload {
 
     private final Operations operations;
     private final UnaryOperator<Set<String>> unresolved;
-    private final Function<Cluster, ClusterReload> clusters;
+    private final Function<Cluster, ClusterReload> prepareCluster;
     private final ManagementServers servers;
     private final ReloadCounts counts;
     private final ReloadRecord record;
-    private final Runnable ended;
+    private final Runnable afterReload;
     private final UnsavedChanges unsaved = new UnsavedChanges();
 
     /**
      * @param unresolved a function that takes host names, and returns those without a known address
-     * @param clusters a function that rereads the keyring and prepares the new cluster settings
-     * @param ended a callback that runs after each reload, before the result is published; it must not throw
+     * @param prepareCluster a function that rereads the keyring and prepares the new cluster settings
+     * @param afterReload a callback that runs after each reload, before the result is published; it must not throw
      */
     public Reload(
             Operations operations,
             UnaryOperator<Set<String>> unresolved,
-            Function<Cluster, ClusterReload> clusters,
+            Function<Cluster, ClusterReload> prepareCluster,
             ManagementServers servers,
             ReloadCounts counts,
             ReloadRecord record,
-            Runnable ended) {
+            Runnable afterReload) {
         this.operations = operations;
         this.unresolved = unresolved;
-        this.clusters = clusters;
+        this.prepareCluster = prepareCluster;
         this.servers = servers;
         this.counts = counts;
         this.record = record;
-        this.ended = ended;
+        this.afterReload = afterReload;
     }
 
     /**
@@ -88,61 +88,61 @@ public final class Reload {
      * @throws DataplaneException if the data path refused the change; the previous configuration is then restored
      * @throws IllegalStateException if a port or a file cannot be used
      */
-    public List<Change> run(String trigger, Supplier<Wanted> reading) {
-        return run(trigger, reading, counts::failed);
+    public List<Change> run(String trigger, Supplier<Proposal> loader) {
+        return run(trigger, loader, counts::failed);
     }
 
     /**
      * Applies a configuration that was sent to the admin API. A failure does not raise the {@code reload_failed} alert,
      * because the API caller gets the error and the configuration file is not at fault.
      */
-    List<Change> runSent(Supplier<Wanted> reading) {
-        return run("sent to the admin API", reading, (result, _) -> counts.failedForCaller(result));
+    List<Change> runFromApi(Supplier<Proposal> loader) {
+        return run("sent to the admin API", loader, (result, _) -> counts.failedForCaller(result));
     }
 
     private synchronized List<Change> run(
-            String trigger, Supplier<Wanted> reading, BiConsumer<Result, List<String>> count) {
+            String trigger, Supplier<Proposal> loader, BiConsumer<Result, List<String>> onFailure) {
         record.begin();
         // Use one executor per reload, so that no background task outlives a failed reload and holds on to memory.
-        try (ExecutorService describer = Executors.newSingleThreadExecutor(
+        try (ExecutorService executor = Executors.newSingleThreadExecutor(
                 Thread.ofPlatform().name("weir-reload-description").daemon().factory())) {
-            Wanted wanted = reading.get();
-            unsaved.reloading(true);
+            Proposal proposal = loader.get();
+            unsaved.setReloading(true);
             Desired running = running();
-            requireNoRestart(wanted, running);
-            if (wanted.installer().isEmpty()) {
-                requireNewHostsResolve(wanted, running);
+            requireNoRestart(proposal, running);
+            if (proposal.installer().isEmpty()) {
+                requireNewHostsResolve(proposal, running);
             }
             // Diff and format the configuration in the background, because that can take as long as applying it.
             var differences =
-                    CompletableFuture.supplyAsync(() -> Changes.between(running, wanted.desired()), describer);
-            var text = CompletableFuture.supplyAsync(() -> ConfigText.compact(wanted.desired()), describer);
-            var warnings = CompletableFuture.supplyAsync(wanted.file()::warnings, describer);
-            Optional<Change> keyring = apply(wanted);
+                    CompletableFuture.supplyAsync(() -> Changes.between(running, proposal.desired()), executor);
+            var text = CompletableFuture.supplyAsync(() -> ConfigText.compact(proposal.desired()), executor);
+            var warnings = CompletableFuture.supplyAsync(proposal.file()::warnings, executor);
+            Optional<Change> keyring = apply(proposal);
             List<Change> changes =
                     Stream.concat(differences.join().stream(), keyring.stream()).toList();
             record.recordConfiguration(text.join());
-            wanted.file().path().ifPresent(_ -> {
-                unsaved.read(wanted.desired());
-                record.recordOwnFile(wanted.file().desired());
+            proposal.file().path().ifPresent(_ -> {
+                unsaved.setBaseline(proposal.desired());
+                record.recordNodeFile(proposal.file().desired());
             });
             reportSuccess(trigger, changes);
             warnings.join().forEach(LOG::warn); // logged last, because collecting the warnings may be slow
             return changes;
-        } catch (ConfigException | RefusedException refused) {
-            reportFailure(count, Result.REFUSED, trigger, refused);
-            throw refused;
-        } catch (RuntimeException failed) {
-            reportFailure(count, Result.FAILED, trigger, failed);
-            throw failed;
+        } catch (ConfigException | RefusedException e) {
+            reportFailure(onFailure, Result.REFUSED, trigger, e);
+            throw e;
+        } catch (RuntimeException e) {
+            reportFailure(onFailure, Result.FAILED, trigger, e);
+            throw e;
         }
     }
 
     private void reportSuccess(String trigger, List<Change> changes) {
-        unsaved.reloading(false);
+        unsaved.setReloading(false);
         Result result = changes.isEmpty() ? Result.UNCHANGED : Result.APPLIED;
         counts.succeeded(result, System.currentTimeMillis() / 1e3);
-        ended.run();
+        afterReload.run();
         record.succeed(result, changes);
         LOG.info("reload ({}): {}", trigger, summary(changes));
         changes.stream().limit(MAX_LISTED).forEach(change -> LOG.info("  {}", change.detailedLine()));
@@ -152,15 +152,15 @@ public final class Reload {
     }
 
     private void reportFailure(
-            BiConsumer<Result, List<String>> count, Result result, String trigger, RuntimeException cause) {
+            BiConsumer<Result, List<String>> onFailure, Result result, String trigger, RuntimeException cause) {
         List<String> reasons = cause instanceof ConfigException invalid
                 ? invalid.lines()
                 : List.of(String.valueOf(cause.getMessage()));
-        unsaved.reloading(false);
-        count.accept(result, cause instanceof ConfigException invalid ? ErrorRanking.of(invalid) : reasons);
-        ended.run();
+        unsaved.setReloading(false);
+        onFailure.accept(result, cause instanceof ConfigException invalid ? ErrorRanking.of(invalid) : reasons);
+        afterReload.run();
         record.fail(result, reasons);
-        LOG.error("reload ({}): {}; the previous configuration stays in effect", trigger, result.word());
+        LOG.error("reload ({}): {}; the previous configuration stays in effect", trigger, result.label());
         reasons.forEach(line -> LOG.error("  {}", line));
     }
 
@@ -169,20 +169,20 @@ public final class Reload {
     }
 
     /** Returns the changes that a reload would make, without testing whether they can be applied. */
-    public List<Change> preview(Wanted wanted) {
-        return Changes.between(running(), wanted.desired());
+    public List<Change> preview(Proposal proposal) {
+        return Changes.between(running(), proposal.desired());
     }
 
     /** Applies the configuration. Returns the change of the cluster's keyring, if there is one. */
-    private Optional<Change> apply(Wanted wanted) {
-        ControlPlane control = wanted.desired().settings().control();
-        ClusterReload cluster = clusters.apply(control.cluster());
+    private Optional<Change> apply(Proposal proposal) {
+        ControlPlane control = proposal.desired().settings().control();
+        ClusterReload cluster = prepareCluster.apply(control.cluster());
         ManagementServers.PreparedChange listeners = servers.prepare(control);
         try {
-            wanted.installer().orElse(operations::replace).accept(wanted.desired());
-        } catch (RuntimeException refused) {
+            proposal.installer().orElse(operations::replace).accept(proposal.desired());
+        } catch (RuntimeException e) {
             listeners.undo().run();
-            throw refused;
+            throw e;
         }
         listeners.commit().run();
         cluster.apply().run();
@@ -198,31 +198,31 @@ public final class Reload {
         return operations.status().desired().orElseThrow(() -> new IllegalStateException("nothing is configured yet"));
     }
 
-    private static void requireNoRestart(Wanted wanted, Desired running) {
+    private static void requireNoRestart(Proposal proposal, Desired running) {
         Map<String, String> errors = new LinkedHashMap<>();
-        restartChanges(running.settings(), wanted.desired().settings())
+        restartChanges(running.settings(), proposal.desired().settings())
                 .forEach(change -> errors.put(
                         change.path(),
                         "cannot change while weir runs, from " + change.before().orElse("none") + " to "
                                 + change.after().orElse("none") + ": restart weir, or undo the change"));
-        wanted.requireNoErrors(errors);
+        proposal.requireNoErrors(errors);
     }
 
-    private void requireNewHostsResolve(Wanted wanted, Desired running) {
+    private void requireNewHostsResolve(Proposal proposal, Desired running) {
         Set<String> newHosts = new HashSet<>();
-        wanted.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
+        proposal.desired().proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::add);
         if (newHosts.isEmpty()) {
             return;
         }
         running.proxies().stream().flatMap(Proxy::requiredHosts).forEach(newHosts::remove);
         Set<String> unknown = unresolved.apply(newHosts);
         Map<String, String> errors = new LinkedHashMap<>();
-        wanted.file().hosts().forEach((path, host) -> {
+        proposal.file().hosts().forEach((path, host) -> {
             if (unknown.contains(host)) {
-                errors.put(path, TargetFile.unresolved(host));
+                errors.put(path, TargetFile.unresolvedError(host));
             }
         });
-        wanted.requireNoErrors(errors);
+        proposal.requireNoErrors(errors);
     }
 
     static String summary(List<Change> changes) {
@@ -240,33 +240,33 @@ public final class Reload {
         private List<Change> changes = List.of();
         private boolean isReloading;
 
-        public synchronized void read(Desired desired) {
+        public synchronized void setBaseline(Desired desired) {
             file = Optional.of(desired).filter(_ -> !desired.settings().revisions());
             compared = Optional.empty();
         }
 
         /** Marks the start or end of a reload. This keeps the reload's changes from being reported as API changes. */
-        synchronized void reloading(boolean now) {
-            isReloading = now;
+        synchronized void setReloading(boolean value) {
+            isReloading = value;
         }
 
         /**
          * Returns the differences between the running configuration and the configuration file. Returns empty if the
          * node has no such file, or gets its configuration from the cluster (as revisions).
          */
-        public synchronized Optional<List<Change>> toFile() {
-            Desired present = running();
-            if (!isReloading && file.isPresent() && !compared.equals(Optional.of(present))) {
-                changes = Changes.between(present, file.get());
-                compared = Optional.of(present);
+        public synchronized Optional<List<Change>> diffToFile() {
+            Desired current = running();
+            if (!isReloading && file.isPresent() && !compared.equals(Optional.of(current))) {
+                changes = Changes.between(current, file.get());
+                compared = Optional.of(current);
             }
             return file.map(_ -> changes);
         }
 
         public Optional<String> warning() {
-            return toFile().filter(all -> !all.isEmpty())
+            return diffToFile().filter(diff -> !diff.isEmpty())
                     .map(
-                            all -> "the node's file lacks " + Plural.of(all.size(), "change")
+                            diff -> "the node's file lacks " + Plural.of(diff.size(), "change")
                                     + " made through an API, which a reload or a restart would undo: 'weir cluster diff' shows the differences");
         }
     }

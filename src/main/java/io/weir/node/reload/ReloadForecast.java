@@ -34,16 +34,16 @@ public final class ReloadForecast {
             if (!Files.isRegularFile(file)) {
                 return List.of(); // a pipe cannot be read a second time
             }
-            var node = isReplacement ? NodeRecord.find(file) : NodeRecord.running(file, Optional.empty());
-            if (node.isEmpty() || PinLock.holder(node.get().pinPath()).isEmpty()) {
+            var node = isReplacement ? NodeRecord.find(file) : NodeRecord.findRunning(file, Optional.empty());
+            if (node.isEmpty() || PinLock.holderPid(node.get().pinPath()).isEmpty()) {
                 return List.of();
             }
             Desired edited = NodeFile.read(file).desired();
-            Supplier<Desired> served =
+            Supplier<Desired> active =
                     () -> StoredRevisions.of(edited, Optional.of(file)).desired();
-            return refusals(ReloadRecord.of(node.get().pinPath()), edited, served);
-        } catch (ConfigException | IllegalStateException unreadable) {
-            LOG.debug("cannot determine whether a reload would accept {}", file, unreadable);
+            return refusals(ReloadRecord.of(node.get().pinPath()), edited, active);
+        } catch (ConfigException | IllegalStateException e) {
+            LOG.debug("cannot determine whether a reload would accept {}", file, e);
             return List.of();
         }
     }
@@ -51,18 +51,18 @@ public final class ReloadForecast {
     /**
      * Returns the reasons why a reload would refuse the edited configuration.
      *
-     * @param served supplies the configuration revision that is currently active
+     * @param active supplies the configuration revision that is currently active
      */
-    static List<String> refusals(Path record, Desired edited, Supplier<Desired> served) {
+    static List<String> refusals(Path record, Desired edited, Supplier<Desired> active) {
         Desired running = ConfigFile.loadWritten(ReloadRecord.configuration(record));
         List<String> refusals = new ArrayList<>();
         Reload.restartChanges(running.settings(), edited.settings())
                 .forEach(change -> refusals.add(change.line() + " needs a restart"));
-        Path known = ReloadRecord.ownFile(record);
+        Path savedFile = ReloadRecord.nodeFile(record);
         if (running.settings().revisions()
                 && edited.settings().revisions()
-                && Files.exists(known)
-                && OwnFile.hasSharedEdits(edited, ConfigFile.loadWritten(known), served.get())) {
+                && Files.exists(savedFile)
+                && RevisionMerger.hasSharedEdits(edited, ConfigFile.loadWritten(savedFile), active.get())) {
             refusals.add(
                     "its proxies or shared settings were edited, and with :revisions true a restart ignores them too: make that change with 'weir edit', and undo it in this file");
         }

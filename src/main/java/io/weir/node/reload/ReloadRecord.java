@@ -25,7 +25,7 @@ public final class ReloadRecord {
     public record Entry(long number, Optional<Result> result, List<String> lines) {
 
         public List<Change> changes() {
-            return lines.stream().map(ReloadRecord::change).toList();
+            return lines.stream().map(ReloadRecord::parseChange).toList();
         }
     }
 
@@ -48,20 +48,20 @@ public final class ReloadRecord {
     }
 
     void succeed(Result result, List<Change> changes) {
-        write(result.word(), changes.stream().map(ReloadRecord::text).toList());
+        write(result.label(), changes.stream().map(ReloadRecord::format).toList());
     }
 
     public void fail(Result result, List<String> reasons) {
-        write(result.word(), reasons);
+        write(result.label(), reasons);
     }
 
     /** Formats a change as tab-separated columns. A missing value is an empty column; real values are never empty. */
-    private static String text(Change change) {
+    private static String format(Change change) {
         return change.path() + "\t" + change.before().orElse("") + "\t"
                 + change.after().orElse("") + "\t" + change.needsRestart();
     }
 
-    private static Change change(String text) {
+    private static Change parseChange(String text) {
         String[] columns = text.split("\t", -1);
         Optional<String> before = Optional.of(columns[1]).filter(value -> !value.isEmpty());
         Optional<String> after = Optional.of(columns[2]).filter(value -> !value.isEmpty());
@@ -85,23 +85,23 @@ public final class ReloadRecord {
      * Saves a copy of the node's configuration file, so that later edits can be detected. This is needed only with
      * {@code :revisions}, where the running configuration comes from the cluster and may differ from the file.
      */
-    public void recordOwnFile(Desired content) {
+    public void recordNodeFile(Desired content) {
         if (content.settings().revisions()) {
-            write(ownFile(file), List.of(ConfigText.compact(content)));
+            write(nodeFile(file), List.of(ConfigText.compact(content)));
         }
     }
 
-    static Path ownFile(Path record) {
+    static Path nodeFile(Path record) {
         return record.resolveSibling(record.getFileName() + ".own.edn");
     }
 
     public void remove() {
-        Stream.of(file, configuration(file), ownFile(file), NodeRecord.pathFor(file))
+        Stream.of(file, configuration(file), nodeFile(file), NodeRecord.pathFor(file))
                 .forEach(path -> RuntimeFile.RELOAD.at(path).remove());
     }
 
-    private void write(String word, List<String> lines) {
-        Stream<String> content = Stream.concat(Stream.of(number + " " + word), lines.stream());
+    private void write(String status, List<String> lines) {
+        Stream<String> content = Stream.concat(Stream.of(number + " " + status), lines.stream());
         write(file, content.toList());
     }
 
@@ -115,7 +115,7 @@ public final class ReloadRecord {
             List<String> lines = RuntimeFile.RELOAD.at(file).lines();
             String[] first = lines.getFirst().split(" ", 2);
             Optional<Result> result = Stream.of(Result.values())
-                    .filter(known -> known.word().equals(first[1]))
+                    .filter(value -> value.label().equals(first[1]))
                     .findFirst();
             return Optional.of(new Entry(Long.parseLong(first[0]), result, lines.subList(1, lines.size())));
         } catch (RuntimeException missingOrDamaged) {

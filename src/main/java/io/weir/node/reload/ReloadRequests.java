@@ -19,7 +19,7 @@ public final class ReloadRequests implements AutoCloseable {
 
     private final Consumer<String> reload;
     private final Set<String> reasons = new LinkedHashSet<>();
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(
+    private final ExecutorService executor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("weir-reload").daemon().factory());
 
     /** @param reload performs a reload and must not throw. Its argument is the reason for the reload, for the log */
@@ -28,24 +28,24 @@ public final class ReloadRequests implements AutoCloseable {
     }
 
     public synchronized void request(String reason) {
-        if (reasons.isEmpty() && !thread.isShutdown()) {
-            thread.execute(() -> takeReasons().ifPresent(reload));
+        if (reasons.isEmpty() && !executor.isShutdown()) {
+            executor.execute(() -> takeReasons().ifPresent(reload));
         }
         reasons.add(reason);
     }
 
     private synchronized Optional<String> takeReasons() {
-        String taken = String.join(", ", reasons);
+        String joined = String.join(", ", reasons);
         reasons.clear();
-        return thread.isShutdown() ? Optional.empty() : Optional.of(taken);
+        return executor.isShutdown() ? Optional.empty() : Optional.of(joined);
     }
 
     /** Waits for a running reload, but with a timeout, because reading the file may hang on a faulty disk. */
     @Override
     public void close() {
         synchronized (this) {
-            thread.shutdown();
+            executor.shutdown();
         }
-        Interrupts.await(() -> thread.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS));
+        Interrupts.await(() -> executor.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS));
     }
 }

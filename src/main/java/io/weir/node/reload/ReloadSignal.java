@@ -19,7 +19,7 @@ public final class ReloadSignal {
      * Detects in /proc/PID/status that a process ignores SIGHUP (bit 0 of SigIgn). A JVM that inherits this setting, as
      * under nohup, cannot handle the signal.
      */
-    private static final Pattern IGNORES_HANG_UP = Pattern.compile("SigIgn:.*[13579bdf]");
+    private static final Pattern IGNORES_SIGHUP = Pattern.compile("SigIgn:.*[13579bdf]");
 
     private static final Pattern STOPPED = Pattern.compile("State:\\s+T .*");
 
@@ -33,24 +33,24 @@ public final class ReloadSignal {
      * @throws io.weir.linux.KernelException if this user may not send the signal
      */
     public static Optional<ReloadRecord.Entry> send(Path pinPath) throws InterruptedException {
-        Optional<ProcessHandle> node = PinLock.holder(pinPath).flatMap(ProcessHandle::of);
+        Optional<ProcessHandle> node = PinLock.holderPid(pinPath).flatMap(ProcessHandle::of);
         if (node.isEmpty()) {
             return Optional.empty();
         }
         long pid = node.get().pid();
         String process = "weir (process " + pid + ")";
-        if (hasStatus(pid, IGNORES_HANG_UP)) {
+        if (hasStatus(pid, IGNORES_SIGHUP)) {
             throw new IllegalStateException(process
                     + " ignores SIGHUP, as under nohup: reload by POST /api/v1/reload, or start it with setsid");
         }
         Path file = ReloadRecord.of(pinPath);
         // Wait for a new reload to finish. A reload that is already running may have read the old configuration.
-        long before = ReloadRecord.lastNumber(file);
-        Libc.hangUp(pid);
+        long lastNumber = ReloadRecord.lastNumber(file);
+        Libc.sendSighup(pid);
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)
-                    .filter(found -> found.number() > before && found.result().isPresent());
+                    .filter(found -> found.number() > lastNumber && found.result().isPresent());
             if (entry.isPresent()) {
                 return entry;
             }

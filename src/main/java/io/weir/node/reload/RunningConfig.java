@@ -17,27 +17,27 @@ import java.util.Optional;
 public record RunningConfig(Desired desired, boolean showsSecrets) {
 
     /** Stands in for the secrets that the admin API hides, so that the configuration can still be parsed. */
-    private static final String NOT_SHOWN = "not-shown-by-the-admin-api";
+    private static final String PLACEHOLDER = "not-shown-by-the-admin-api";
 
     public static RunningConfig fromAdminApi(Map<?, ?> tree) {
-        Object whole = HiddenSecrets.complete(tree, _ -> Optional.of(NOT_SHOWN));
-        return new RunningConfig(ConfigParts.file(whole).desired(), false);
+        Object completed = HiddenSecrets.fillIn(tree, _ -> Optional.of(PLACEHOLDER));
+        return new RunningConfig(ConfigParts.file(completed).desired(), false);
     }
 
     public static RunningConfig fromRecord(Path pinPath) {
         return new RunningConfig(ConfigFile.loadWritten(ReloadRecord.configuration(ReloadRecord.of(pinPath))), true);
     }
 
-    public List<Change> changesTo(Desired wanted) {
+    public List<Change> changesTo(Desired next) {
         // The admin API hides command arguments from read-only callers. Do not report hidden arguments as changed.
         Map<String, List<String>> commands =
-                new LinkedHashMap<>(wanted.settings().commands());
-        commands.replaceAll((name, words) -> {
-            List<String> hidden = Secrets.withoutArguments(words);
-            return hidden.equals(desired.settings().commands().get(name)) ? hidden : words;
+                new LinkedHashMap<>(next.settings().commands());
+        commands.replaceAll((name, argv) -> {
+            List<String> hidden = Secrets.withoutArguments(argv);
+            return hidden.equals(desired.settings().commands().get(name)) ? hidden : argv;
         });
-        Desired comparable = new Desired(wanted.proxies(), wanted.settings().withCommands(commands));
-        return Changes.between(desired, showsSecrets ? wanted : comparable).stream()
+        Desired comparable = new Desired(next.proxies(), next.settings().withCommands(commands));
+        return Changes.between(desired, showsSecrets ? next : comparable).stream()
                 .filter(change -> showsSecrets || !Secrets.PATHS.contains(change.path()))
                 .toList();
     }

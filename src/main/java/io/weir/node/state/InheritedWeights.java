@@ -47,7 +47,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
 
     private static final Logger LOG = LoggerFactory.getLogger(InheritedWeights.class);
 
-    void explain(Function<String, List<IpAddress>> addresses) {
+    void inferState(Function<String, List<IpAddress>> addresses) {
         Set<String> checked = State.checkedProxies(desired);
         CompletableFuture<CheckResult> unchecked =
                 CompletableFuture.completedFuture(new CheckResult.Passed(Duration.ZERO, "not checked"));
@@ -86,32 +86,32 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
      * other target, returns a check to run, unless a known drain, override or circuit breaker explains its absence.
      */
     private Map<ProxyTarget, Probe> targetsWithoutSlots(Function<String, List<IpAddress>> addresses) {
-        Observed names = Observed.NOTHING.withNames(desired.proxies().stream()
+        Observed names = Observed.EMPTY.withNames(desired.proxies().stream()
                 .flatMap(Proxy::hosts)
                 .distinct()
                 .collect(Collectors.toMap(host -> host, addresses)));
         Set<Endpoint> known = Set.copyOf(image.targets().values());
         Map<Image.Slice, BitSet> indices = new HashMap<>();
-        Map<ProxyTarget, Probe> out = new HashMap<>();
+        Map<ProxyTarget, Probe> probes = new HashMap<>();
         for (Proxy proxy : desired.proxies()) {
-            Optional<Set<Endpoint>> served = served(proxy, indices);
-            if (served.isEmpty()) {
+            Optional<Set<Endpoint>> withSlots = targetsWithSlots(proxy, indices);
+            if (withSlots.isEmpty()) {
                 continue;
             }
             HealthCheck defaults = proxy.healthDefaults(desired.settings());
             proxy.groups().flatMap(InheritedWeights::primaries).forEach(target -> {
                 for (Endpoint endpoint : names.endpoints(target)) {
                     ProxyTarget key = new ProxyTarget(proxy.name(), endpoint);
-                    if (served.get().contains(endpoint)) {
+                    if (withSlots.get().contains(endpoint)) {
                         state.health().put(key, new HealthStatus(HealthTrack.Status.HEALTHY, "", now));
-                    } else if (known.contains(endpoint) && !state.explains(key)) {
-                        out.putIfAbsent(
+                    } else if (known.contains(endpoint) && !state.explainsExclusion(key)) {
+                        probes.putIfAbsent(
                                 key, Probe.of(target, endpoint, defaults).behind(proxy));
                     }
                 }
             });
         }
-        return out;
+        return probes;
     }
 
     private static Stream<Target> primaries(Group group) {
@@ -124,21 +124,21 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
      *
      * @param indices a cache of the targets in each Maglev table, because proxies may share tables
      */
-    private Optional<Set<Endpoint>> served(Proxy proxy, Map<Image.Slice, BitSet> indices) {
-        Set<Integer> numbers = new HashSet<>();
+    private Optional<Set<Endpoint>> targetsWithSlots(Proxy proxy, Map<Image.Slice, BitSet> indices) {
+        Set<Integer> proxyNumbers = new HashSet<>();
         Set<Integer> groups = new HashSet<>();
         image.services().forEach((key, service) -> {
             if (isListener(key, proxy.listen())) {
-                numbers.add(service.proxy());
+                proxyNumbers.add(service.proxy());
                 groups.add(service.group());
             }
         });
         image.routes().forEach((key, route) -> {
-            if (numbers.contains(key.proxy())) {
+            if (proxyNumbers.contains(key.proxy())) {
                 groups.add(route.group());
             }
         });
-        Set<Endpoint> served = groups.stream()
+        Set<Endpoint> withSlots = groups.stream()
                 .flatMap(group -> Stream.of(IpAddress.Family.values())
                         .map(family -> image.groups().get(new Image.GroupKey(group, family))))
                 .filter(Objects::nonNull)
@@ -146,7 +146,7 @@ record InheritedWeights(Image image, Desired desired, StoredState state, long no
                         indices.computeIfAbsent(slice, this::indices).stream().mapToObj(image.targets()::get))
                 .filter(Objects::nonNull)
                 .collect(Collectors.toSet());
-        return numbers.isEmpty() ? Optional.empty() : Optional.of(served);
+        return proxyNumbers.isEmpty() ? Optional.empty() : Optional.of(withSlots);
     }
 
     private boolean isListener(Image.ServiceKey key, Listen listen) {

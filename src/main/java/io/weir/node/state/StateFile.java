@@ -24,20 +24,20 @@ final class StateFile {
 
     private static final String FIRST_LINE = "weir-state 1";
     private static final String LAST_LINE = "end";
-    private static final int HEAD_LINES = 3;
+    private static final int HEADER_LINES = 3;
     private static final int MAX_BYTES = 256 << 20;
 
     /**
      * Identifies a load balancer instance, so that a process does not restore the state of another instance.
      *
-     * @param boot the kernel's boot id
+     * @param bootId the kernel's boot id
      * @param configuration the path of the configuration file; empty if there is none
      * @param isAdopted whether the process found an existing data path pinned in bpffs
      */
-    record Origin(String boot, String configuration, boolean isAdopted) {
+    record Origin(String bootId, String configuration, boolean isAdopted) {
 
         List<String> lines() {
-            return List.of("boot " + boot, "configuration " + configuration.replaceAll("\\R", " "));
+            return List.of("boot " + bootId, "configuration " + configuration.replaceAll("\\R", " "));
         }
 
         /**
@@ -45,9 +45,9 @@ final class StateFile {
          * {@code weir detach}, so the header must name our configuration file. This check is skipped after a reboot,
          * and when this process has taken over a pinned data path.
          */
-        boolean continues(List<String> earlier) {
-            boolean isRebooted = !earlier.getFirst().equals(lines().getFirst());
-            return isAdopted || isRebooted || !configuration.isEmpty() && earlier.equals(lines());
+        boolean matches(List<String> header) {
+            boolean isRebooted = !header.getFirst().equals(lines().getFirst());
+            return isAdopted || isRebooted || !configuration.isEmpty() && header.equals(lines());
         }
     }
 
@@ -57,9 +57,9 @@ final class StateFile {
     private final StateLines format;
 
     /** The state that this process last wrote; empty before the first write and after a failure. */
-    private Optional<StoredState> written = Optional.empty();
+    private Optional<StoredState> lastWritten = Optional.empty();
 
-    private volatile Optional<String> loss = Optional.empty();
+    private volatile Optional<String> readError = Optional.empty();
     private volatile Optional<String> failure = Optional.empty();
 
     StateFile(Path path, Origin origin, StateLines format) {
@@ -77,9 +77,9 @@ final class StateFile {
     StoredState read() {
         try {
             return file.read().map(text -> parse(text.lines().toList())).orElseGet(StoredState::empty);
-        } catch (IOException | IllegalArgumentException unreadable) {
+        } catch (IOException | IllegalArgumentException e) {
             if (exists()) {
-                loss = Optional.of("nothing was restored from " + path + " (" + reason(unreadable) + ")" + setAside());
+                readError = Optional.of("nothing was restored from " + path + " (" + reason(e) + ")" + moveAside());
             }
             return StoredState.empty();
         }
@@ -90,19 +90,19 @@ final class StateFile {
             throw new IllegalArgumentException(
                     "it does not begin with '" + FIRST_LINE + "': it is damaged, or of a later version");
         }
-        if (lines.size() <= HEAD_LINES || !lines.getLast().equals(LAST_LINE)) {
+        if (lines.size() <= HEADER_LINES || !lines.getLast().equals(LAST_LINE)) {
             throw new IllegalArgumentException("its end is missing");
         }
         StoredState state = StoredState.empty();
-        if (!origin.continues(lines.subList(1, HEAD_LINES))) {
+        if (!origin.matches(lines.subList(1, HEADER_LINES))) {
             LOG.info("{} is not restored: it belongs to another load balancer, whose data path was detached", path);
             return state;
         }
-        for (int i = HEAD_LINES; i < lines.size() - 1; i++) {
+        for (int i = HEADER_LINES; i < lines.size() - 1; i++) {
             try {
                 format.read(lines.get(i), state);
-            } catch (IllegalArgumentException damaged) {
-                throw new IllegalArgumentException("line " + (i + 1) + ": " + damaged.getMessage(), damaged);
+            } catch (IllegalArgumentException e) {
+                throw new IllegalArgumentException("line " + (i + 1) + ": " + e.getMessage(), e);
             }
         }
         return state;
@@ -117,20 +117,20 @@ final class StateFile {
     }
 
     /** Renames an unreadable file so that it is not overwritten, and returns advice for the operator. */
-    private String setAside() {
+    private String moveAside() {
         try {
-            OwnFiles.require(path.resolveSibling("."));
+            OwnFiles.requireSafe(path.resolveSibling("."));
             Files.move(path, unreadPath(), StandardCopyOption.REPLACE_EXISTING);
             return recoveryAdvice();
-        } catch (IOException failed) {
+        } catch (IOException e) {
             return ": repeat the drains and overrides that it lists, and let weir's user write to its directory";
         }
     }
 
     /** Writes the state if it has changed. After a failure the file is unchanged, and the next call retries. */
     void write(StoredState state) {
-        if (written.filter(state::equals).isPresent() && exists()) {
-            written = Optional.of(state); // keep this instance: comparing it with itself next time is fast
+        if (lastWritten.filter(state::equals).isPresent() && exists()) {
+            lastWritten = Optional.of(state); // keep this instance: comparing it with itself next time is fast
             return;
         }
         List<String> lines = new ArrayList<>(List.of(FIRST_LINE));
@@ -139,12 +139,12 @@ final class StateFile {
         lines.add(LAST_LINE);
         try {
             file.write(lines);
-            written = Optional.of(state);
+            lastWritten = Optional.of(state);
             failure = Optional.empty();
-        } catch (IOException failed) {
-            written = Optional.empty();
+        } catch (IOException e) {
+            lastWritten = Optional.empty();
             failure = Optional.of(
-                    "cannot write " + path + " (" + reason(failed)
+                    "cannot write " + path + " (" + reason(e)
                             + "), so a restart would lose recent changes: free some disk space, and let weir's user write to its directory");
         }
     }
@@ -153,9 +153,9 @@ final class StateFile {
         failure = Optional.empty();
     }
 
-    Optional<String> trouble() {
+    Optional<String> problem() {
         return failure.or(() -> Files.exists(unreadPath(), LinkOption.NOFOLLOW_LINKS)
-                ? loss.or(() -> Optional.of("an earlier start could not read " + path + recoveryAdvice()))
+                ? readError.or(() -> Optional.of("an earlier start could not read " + path + recoveryAdvice()))
                 : Optional.empty());
     }
 
@@ -164,7 +164,7 @@ final class StateFile {
     }
 
     boolean wasUnreadable() {
-        return loss.isPresent();
+        return readError.isPresent();
     }
 
     private static String reason(Exception failure) {

@@ -30,7 +30,7 @@ public record StateFiles(List<Path> revisions, List<Path> services, Path roles) 
                         StateDirectory.file("discovered", pinPath),
                         StateDirectory.file("state", pinPath),
                         standby.path(),
-                        standby.untilReboot()),
+                        standby.runtimePath()),
                 RuntimeFile.ROLES.path(pinPath));
     }
 }

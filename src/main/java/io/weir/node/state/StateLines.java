@@ -41,9 +41,9 @@ import java.util.StringJoiner;
  * </pre>
  *
  * @param offset the wall clock minus the engine's clock. It is measured once, so that saved times do not drift
- * @param started the process's start time on the engine's clock. Times read from a file are capped at this value
+ * @param startMs the process's start time on the engine's clock. Times read from a file are capped at this value
  */
-record StateLines(long offset, long started) {
+record StateLines(long offset, long startMs) {
 
     List<String> write(StoredState state) {
         List<String> lines = new ArrayList<>();
@@ -52,48 +52,48 @@ record StateLines(long offset, long started) {
         state.circuits().forEach((target, circuit) -> lines.add(line("circuit", target, circuit(circuit))));
         state.interfaces()
                 .forEach((name, attached) -> lines.add(line("interface", name, attached ? "attached" : "detached")));
-        state.draining().forEach(peer -> lines.add(line("peer", peer)));
+        state.drainPeers().forEach(peer -> lines.add(line("peer", peer)));
         state.inherited().forEach(target -> lines.add(line("inherited", target)));
         state.facts().forEach((key, fact) -> lines.add(fact(key.target(), fact)));
         state.health().forEach((target, health) -> {
             String status = upOrDown(health.status() == HealthTrack.Status.HEALTHY);
             lines.add(line("health", target, health.since() + offset, status, health.error()));
         });
-        state.backSince().forEach((target, since) -> lines.add(line("recovery", target, since + offset)));
+        state.recoveryStart().forEach((target, since) -> lines.add(line("recovery", target, since + offset)));
         return lines;
     }
 
     private String drain(Drain drain) {
-        Drain.Course course = drain.course();
+        Drain.Course progress = drain.course();
         OptionalLong endedAt = drain.endedAt();
         String outcome = drain instanceof Drain.Completed ? "completed" : "timeout";
         String state = endedAt.isEmpty() ? "draining" : line(outcome, endedAt.getAsLong() + offset);
-        return line(course.since() + offset, course.timeout().toMillis(), course.initial(), course.current(), state);
+        return line(progress.since() + offset, progress.timeout().toMillis(), progress.initial(), progress.current(), state);
     }
 
     private String circuit(Circuit circuit) {
         return switch (circuit) {
             case Circuit.Open open ->
                 line(open.since() + offset, open.usual(), open.held() ? "held" : "open", open.why());
-            case Circuit.HalfOpen(Trial trial, long usual) ->
-                line(trial.since() + offset, usual, "half-open", trial.firstShare());
+            case Circuit.HalfOpen(Trial trial, long normalLoad) ->
+                line(trial.since() + offset, normalLoad, "half-open", trial.firstShare());
             case Circuit.Closed _ -> throw new IllegalArgumentException("a closed circuit is not stored");
         };
     }
 
     private static String fact(ProxyTarget target, SharedFact fact) {
         return switch (fact) {
-            case SharedFact.Drain(var began, var timeout, var undone) -> {
-                String cancellation = undone.map(StateLines::stamp).orElse("");
-                yield line("shared-drain", target, stamp(began), timeout.toMillis(), cancellation);
+            case SharedFact.Drain(var start, var timeout, var cancelled) -> {
+                String cancellation = cancelled.map(StateLines::stamp).orElse("");
+                yield line("shared-drain", target, stamp(start), timeout.toMillis(), cancellation);
             }
-            case SharedFact.Forced(var healthy, var at) -> {
+            case SharedFact.Forced(var healthy, var time) -> {
                 String state = healthy.map(StateLines::upOrDown).orElse("auto");
-                yield line("shared-forced", target, stamp(at), state);
+                yield line("shared-forced", target, stamp(time), state);
             }
-            case SharedFact.Circuit(long epoch, boolean open, boolean held, String reason, var at) -> {
+            case SharedFact.Circuit(long epoch, boolean open, boolean held, String reason, var time) -> {
                 String state = open ? "open" : "closed";
-                yield line("shared-circuit", target, stamp(at), epoch, held ? "held" : state, reason);
+                yield line("shared-circuit", target, stamp(time), epoch, held ? "held" : state, reason);
             }
             case SharedFact.Health _ -> throw new IllegalArgumentException("the cluster's health is not stored");
         };
@@ -108,125 +108,125 @@ record StateLines(long offset, long started) {
     }
 
     /** Joins words into a line. Line breaks become spaces, because an error text may quote a target's response. */
-    private static String line(Object... words) {
+    private static String line(Object... tokens) {
         StringJoiner line = new StringJoiner(" ");
-        for (Object word : words) {
-            if (!"".equals(word)) {
-                line.add(word.toString());
+        for (Object token : tokens) {
+            if (!"".equals(token)) {
+                line.add(token.toString());
             }
         }
         return line.toString().replace('\n', ' ').replace('\r', ' ');
     }
 
     /** @throws IllegalArgumentException if the line is malformed */
-    void read(String line, StoredState into) {
-        Words words = new Words(new ArrayDeque<>(List.of(line.split(" ", -1))));
-        switch (words.next()) {
-            case "drain" -> into.drains().put(words.target(), drain(words));
-            case "forced" -> into.forced().put(words.target(), words.isUp());
-            case "circuit" -> into.circuits().put(words.target(), circuit(words));
+    void read(String line, StoredState state) {
+        Tokens tokens = new Tokens(new ArrayDeque<>(List.of(line.split(" ", -1))));
+        switch (tokens.next()) {
+            case "drain" -> state.drains().put(tokens.target(), drain(tokens));
+            case "forced" -> state.forced().put(tokens.target(), tokens.isUp());
+            case "circuit" -> state.circuits().put(tokens.target(), circuit(tokens));
             case "interface" ->
-                into.interfaces()
-                        .put(words.next(), words.oneOf("attached", "detached").equals("attached"));
-            case "peer" -> into.draining().add(new NodeId(words.next()));
-            case "inherited" -> into.inherited().add(words.target());
-            case "shared-drain" -> add(into, words.target(), sharedDrain(words));
-            case "shared-forced" -> add(into, words.target(), sharedForced(words));
-            case "shared-circuit" -> add(into, words.target(), sharedCircuit(words));
-            case "health" -> into.health().put(words.target(), health(words));
-            case "recovery" -> into.backSince().put(words.target(), time(words));
+                state.interfaces()
+                        .put(tokens.next(), tokens.oneOf("attached", "detached").equals("attached"));
+            case "peer" -> state.drainPeers().add(new NodeId(tokens.next()));
+            case "inherited" -> state.inherited().add(tokens.target());
+            case "shared-drain" -> add(state, tokens.target(), sharedDrain(tokens));
+            case "shared-forced" -> add(state, tokens.target(), sharedForced(tokens));
+            case "shared-circuit" -> add(state, tokens.target(), sharedCircuit(tokens));
+            case "health" -> state.health().put(tokens.target(), health(tokens));
+            case "recovery" -> state.recoveryStart().put(tokens.target(), time(tokens));
             default -> throw new IllegalArgumentException("unknown line type");
         }
-        if (words.hasNext()) {
+        if (tokens.hasNext()) {
             throw new IllegalArgumentException("it has too many words");
         }
     }
 
-    private static void add(StoredState into, ProxyTarget target, SharedFact fact) {
-        into.facts().put(new FactKey(target, fact.kind()), fact);
+    private static void add(StoredState state, ProxyTarget target, SharedFact fact) {
+        state.facts().put(new FactKey(target, fact.kind()), fact);
     }
 
-    private Drain drain(Words words) {
-        Drain.Course course = new Drain.Course(
-                time(words), Duration.ofMillis(words.number()), words.number(), words.number(), Set.of());
-        return switch (words.oneOf("draining", "completed", "timeout")) {
-            case "completed" -> new Drain.Completed(course, time(words));
-            case "timeout" -> new Drain.TimedOut(course, time(words));
-            default -> new Drain.Draining(course);
+    private Drain drain(Tokens tokens) {
+        Drain.Course progress = new Drain.Course(
+                time(tokens), Duration.ofMillis(tokens.number()), tokens.number(), tokens.number(), Set.of());
+        return switch (tokens.oneOf("draining", "completed", "timeout")) {
+            case "completed" -> new Drain.Completed(progress, time(tokens));
+            case "timeout" -> new Drain.TimedOut(progress, time(tokens));
+            default -> new Drain.Draining(progress);
         };
     }
 
     /** Parses a circuit breaker's state. Trial results are not saved, so a half-open breaker starts its trial anew. */
-    private Circuit circuit(Words words) {
-        long since = time(words);
-        long usual = words.number();
-        String state = words.oneOf("open", "held", "half-open");
+    private Circuit circuit(Tokens tokens) {
+        long since = time(tokens);
+        long normalLoad = tokens.number();
+        String state = tokens.oneOf("open", "held", "half-open");
         if (!state.equals("half-open")) {
-            return new Circuit.Open(since, state.equals("held"), usual, words.rest());
+            return new Circuit.Open(since, state.equals("held"), normalLoad, tokens.rest());
         }
-        double share = Double.parseDouble(words.next());
+        double share = Double.parseDouble(tokens.next());
         if (!(share > 0 && share <= 1)) {
             throw new IllegalArgumentException("invalid share " + share);
         }
         return new Circuit.HalfOpen(
-                new Trial(started, share, Sample.NONE, OptionalLong.empty(), OptionalLong.empty()), usual);
+                new Trial(startMs, share, Sample.NONE, OptionalLong.empty(), OptionalLong.empty()), normalLoad);
     }
 
-    private HealthStatus health(Words words) {
-        long since = time(words);
+    private HealthStatus health(Tokens tokens) {
+        long since = time(tokens);
         return new HealthStatus(
-                words.isUp() ? HealthTrack.Status.HEALTHY : HealthTrack.Status.UNHEALTHY, words.rest(), since);
+                tokens.isUp() ? HealthTrack.Status.HEALTHY : HealthTrack.Status.UNHEALTHY, tokens.rest(), since);
     }
 
-    private static SharedFact sharedDrain(Words words) {
+    private static SharedFact sharedDrain(Tokens tokens) {
         return new SharedFact.Drain(
-                words.stamp(),
-                Duration.ofMillis(words.number()),
-                words.hasNext() ? Optional.of(words.stamp()) : Optional.empty());
+                tokens.stamp(),
+                Duration.ofMillis(tokens.number()),
+                tokens.hasNext() ? Optional.of(tokens.stamp()) : Optional.empty());
     }
 
-    private static SharedFact sharedForced(Words words) {
-        HybridTime at = words.stamp();
-        String state = words.oneOf("up", "down", "auto");
-        return new SharedFact.Forced(state.equals("auto") ? Optional.empty() : Optional.of(state.equals("up")), at);
+    private static SharedFact sharedForced(Tokens tokens) {
+        HybridTime time = tokens.stamp();
+        String state = tokens.oneOf("up", "down", "auto");
+        return new SharedFact.Forced(state.equals("auto") ? Optional.empty() : Optional.of(state.equals("up")), time);
     }
 
-    private static SharedFact sharedCircuit(Words words) {
-        HybridTime at = words.stamp();
-        long epoch = words.number();
-        String state = words.oneOf("closed", "open", "held");
-        return new SharedFact.Circuit(epoch, !state.equals("closed"), state.equals("held"), words.rest(), at);
+    private static SharedFact sharedCircuit(Tokens tokens) {
+        HybridTime time = tokens.stamp();
+        long epoch = tokens.number();
+        String state = tokens.oneOf("closed", "open", "held");
+        return new SharedFact.Circuit(epoch, !state.equals("closed"), state.equals("held"), tokens.rest(), time);
     }
 
-    private long time(Words words) {
-        return Math.min(Long.parseLong(words.next()) - offset, started);
+    private long time(Tokens tokens) {
+        return Math.min(Long.parseLong(tokens.next()) - offset, startMs);
     }
 
-    private record Words(Deque<String> left) {
+    private record Tokens(Deque<String> remaining) {
 
         boolean hasNext() {
-            return !left.isEmpty();
+            return !remaining.isEmpty();
         }
 
         String next() {
-            if (left.isEmpty()) {
+            if (remaining.isEmpty()) {
                 throw new IllegalArgumentException("it ends too early");
             }
-            return left.remove();
+            return remaining.remove();
         }
 
         String rest() {
-            String rest = String.join(" ", left);
-            left.clear();
+            String rest = String.join(" ", remaining);
+            remaining.clear();
             return rest;
         }
 
         String oneOf(String... allowed) {
-            String word = next();
-            if (!List.of(allowed).contains(word)) {
-                throw new IllegalArgumentException("'" + word + "' is not one of " + String.join(", ", allowed));
+            String token = next();
+            if (!List.of(allowed).contains(token)) {
+                throw new IllegalArgumentException("'" + token + "' is not one of " + String.join(", ", allowed));
             }
-            return word;
+            return token;
         }
 
         boolean isUp() {

@@ -46,51 +46,51 @@ public final class StateStore implements AutoCloseable {
     private final Engine engine;
     private final Optional<SharedFacts> cluster;
     private final boolean isAdopted;
-    private final StateFile decisions;
-    private final StateFile observations;
+    private final StateFile stateFile;
+    private final StateFile healthFile;
     private final boolean hadHealthFile;
     private final CountDownLatch closed = new CountDownLatch(1);
     private final Set<ProxyTarget> inheritedDrains = new HashSet<>();
     private volatile boolean isStarted;
-    private State observedState = State.UNKNOWN;
+    private State observedState = State.INITIAL;
     private StoredState observed = StoredState.empty();
 
     /**
-     * @param configuration the path of the node's configuration file, if there is one
+     * @param configFile the path of the node's configuration file, if there is one
      * @param isAdopted whether this process took over BPF programs and maps that an earlier process had pinned
      */
     public StateStore(
             Path pinPath,
-            Optional<Path> configuration,
+            Optional<Path> configFile,
             boolean isAdopted,
             Engine engine,
             Optional<SharedFacts> cluster) {
         this(
                 StateDirectory.file("state", pinPath),
                 RuntimeFile.HEALTH.path(pinPath),
-                origin(configuration, isAdopted),
+                origin(configFile, isAdopted),
                 engine,
                 cluster);
     }
 
     StateStore(
-            Path decisions, Path observations, StateFile.Origin origin, Engine engine, Optional<SharedFacts> cluster) {
+            Path stateFile, Path healthFile, StateFile.Origin origin, Engine engine, Optional<SharedFacts> cluster) {
         long now = engine.now();
         StateLines format = new StateLines(System.currentTimeMillis() - now, now);
         this.engine = engine;
         this.cluster = cluster;
         this.isAdopted = origin.isAdopted();
-        this.decisions = new StateFile(decisions, origin, format);
-        this.observations = new StateFile(observations, origin, format);
-        this.hadHealthFile = this.observations.exists();
+        this.stateFile = new StateFile(stateFile, origin, format);
+        this.healthFile = new StateFile(healthFile, origin, format);
+        this.hadHealthFile = this.healthFile.exists();
     }
 
-    private static StateFile.Origin origin(Optional<Path> configuration, boolean isAdopted) {
-        String boot = KernelFile.text("/proc/sys/kernel/random/boot_id");
-        String file = configuration
+    private static StateFile.Origin origin(Optional<Path> configFile, boolean isAdopted) {
+        String bootId = KernelFile.text("/proc/sys/kernel/random/boot_id");
+        String file = configFile
                 .map(path -> path.toAbsolutePath().normalize().toString())
                 .orElse("");
-        return new StateFile.Origin(boot.isEmpty() ? "unknown" : boot, file, isAdopted);
+        return new StateFile.Origin(bootId.isEmpty() ? "unknown" : bootId, file, isAdopted);
     }
 
     /** Whether the pinned BPF maps come from an old Weir version that did not write state files. */
@@ -105,26 +105,26 @@ public final class StateStore implements AutoCloseable {
      * @param addresses resolves a host name
      */
     public void restore(Desired desired, Optional<Image> inherited, Function<String, List<IpAddress>> addresses) {
-        StoredState state = decisions.read();
-        state.addAll(observations.read());
-        if (observations.wasUnreadable()) {
-            LOG.warn("{} cannot be read: all targets are checked again", observations.file.path());
+        StoredState state = stateFile.read();
+        state.addAll(healthFile.read());
+        if (healthFile.wasUnreadable()) {
+            LOG.warn("{} cannot be read: all targets are checked again", healthFile.file.path());
         }
         Set<String> checked = State.checkedProxies(desired);
-        inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).explain(addresses));
+        inherited.ifPresent(image -> new InheritedWeights(image, desired, state, engine.now()).inferState(addresses));
         state.health().keySet().removeIf(target -> !checked.contains(target.proxy()));
         // After a cold start, such as a reboot, saved "healthy" results may be stale. Discard them.
         state.health().values().removeIf(health -> !isAdopted && health.status() == HealthTrack.Status.HEALTHY);
         if (cluster.isEmpty()) {
-            state.draining().clear();
+            state.drainPeers().clear();
         }
         inheritedDrains.addAll(state.inherited());
         engine.report(state.event());
-        cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.draining()));
+        cluster.ifPresent(peers -> peers.restore(state.facts(), state.shareable(), state.drainPeers()));
         if (!hadHealthFile) {
             // At startup, a missing health file is taken as a sign of an upgrade from an old version (isInherited()).
             // Create the file at once, so that a restart after a crash is not mistaken for such an upgrade.
-            observations.write(state);
+            healthFile.write(state);
         }
     }
 
@@ -137,12 +137,12 @@ public final class StateStore implements AutoCloseable {
 
     private void storeChanges() throws InterruptedException {
         long pauseNanos;
-        Snapshot seen = engine.snapshot();
+        Snapshot snapshot = engine.snapshot();
         do {
-            long began = System.nanoTime();
+            long startNanos = System.nanoTime();
             store();
-            pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - began), MAX_WAIT.toNanos());
-            seen = engine.awaitAfter(seen.generation(), MAX_WAIT);
+            pauseNanos = Math.min(PAUSE_FACTOR * (System.nanoTime() - startNanos), MAX_WAIT.toNanos());
+            snapshot = engine.awaitAfter(snapshot.generation(), MAX_WAIT);
         } while (!closed.await(pauseNanos, TimeUnit.NANOSECONDS) && !engine.isClosed());
     }
 
@@ -152,22 +152,22 @@ public final class StateStore implements AutoCloseable {
         }
         State state = engine.state();
 
-        StoredState decided = StoredState.decisions(
+        StoredState persistent = StoredState.persistentPart(
                 state, cluster.map(SharedFacts::persistentFacts).orElse(Map.of()));
-        inheritedDrains.retainAll(decided.drains().keySet());
-        decided.inherited().addAll(inheritedDrains);
-        if (decided.equals(StoredState.empty()) && !decisions.exists()) {
-            decisions.clearFailure(); // there is nothing to store, so an earlier write error no longer matters
+        inheritedDrains.retainAll(persistent.drains().keySet());
+        persistent.inherited().addAll(inheritedDrains);
+        if (persistent.equals(StoredState.empty()) && !stateFile.exists()) {
+            stateFile.clearFailure(); // there is nothing to store, so an earlier write error no longer matters
         } else {
-            decisions.write(decided);
+            stateFile.write(persistent);
         }
         if (state != observedState) { // cache the result, because computing it visits every target
-            observed = StoredState.observations(state);
+            observed = StoredState.healthPart(state);
             observedState = state;
         }
         // Write the health file last. Older Weir versions kept the drains in it. If it were overwritten before
         // the drains are saved in the state file, a crash in between would lose them.
-        observations.write(observed);
+        healthFile.write(observed);
     }
 
     public void flush() {
@@ -175,17 +175,17 @@ public final class StateStore implements AutoCloseable {
     }
 
     /** Uses a separate thread, so that interrupting the caller cannot abort a write. */
-    private static void runWithTimeout(Runnable work) {
+    private static void runWithTimeout(Runnable task) {
         Interrupts.await(() -> {
-            if (!Thread.ofVirtual().name("weir-state-flush").start(work).join(FLUSH_TIMEOUT)) {
+            if (!Thread.ofVirtual().name("weir-state-flush").start(task).join(FLUSH_TIMEOUT)) {
                 LOG.warn("the last change is not stored after {} s: check the disk", FLUSH_TIMEOUT.toSeconds());
             }
         });
     }
 
     /** Returns why the state cannot be saved, or why it could not be restored at startup; empty if all is well. */
-    public Optional<String> trouble() {
-        return decisions.trouble().or(observations::failure);
+    public Optional<String> problem() {
+        return stateFile.problem().or(healthFile::failure);
     }
 
     /** Stores the final state. If the node failed to start, leaves the state files as they were. */
@@ -193,7 +193,7 @@ public final class StateStore implements AutoCloseable {
     public void close() {
         closed.countDown();
         if (!isStarted && !hadHealthFile) {
-            observations.file.remove();
+            healthFile.file.remove();
         }
         runWithTimeout(this::storeLast);
     }

@@ -22,10 +22,10 @@ import java.util.stream.Collectors;
  * The state that a node saves for its next start. Times are milliseconds of the engine's clock.
  *
  * @param health the results of this node's own checks
- * @param backSince when each target's recovery began
+ * @param recoveryStart when each target's recovery began
  * @param interfaces the interfaces that the operator has attached (true) or detached (false)
  * @param facts the target state that is shared with the cluster, with timestamps
- * @param draining the peers whose connections a drain must also wait for
+ * @param drainPeers the peers whose connections a drain must also wait for
  * @param inherited the targets that an older Weir version seems to have drained. That version had no state file, so
  *     this is a guess (see {@link InheritedWeights}). These drains are not sent to peers
  */
@@ -35,10 +35,10 @@ record StoredState(
         Map<ProxyTarget, Circuit> circuits,
         Map<String, Boolean> interfaces,
         Map<FactKey, SharedFact> facts,
-        Set<NodeId> draining,
+        Set<NodeId> drainPeers,
         Set<ProxyTarget> inherited,
         Map<ProxyTarget, HealthStatus> health,
-        Map<ProxyTarget, Long> backSince) {
+        Map<ProxyTarget, Long> recoveryStart) {
 
     static StoredState empty() {
         return new StoredState(
@@ -54,7 +54,7 @@ record StoredState(
     }
 
     /** Extracts the state that must survive a reboot: drains, overrides and circuit breakers. */
-    static StoredState decisions(State state, Map<FactKey, SharedFact> facts) {
+    static StoredState persistentPart(State state, Map<FactKey, SharedFact> facts) {
         StoredState stored = empty();
         stored.drains.putAll(state.conditions().drains());
         stored.drains.values().removeIf(drain -> !drain.withholdsWeight());
@@ -67,17 +67,17 @@ record StoredState(
         stored.interfaces.putAll(state.overrides());
         stored.facts.putAll(facts);
         if (stored.drains.values().stream().anyMatch(Drain.Draining.class::isInstance)) {
-            stored.draining.addAll(state.drainingPeers());
+            stored.drainPeers.addAll(state.drainPeers());
         }
         return stored;
     }
 
     /** Extracts the health check results and recovery times. These are valid only until a reboot. */
-    static StoredState observations(State state) {
+    static StoredState healthPart(State state) {
         StoredState stored = empty();
-        stored.health.putAll(state.checks().own());
+        stored.health.putAll(state.checks().local());
         stored.health.values().removeIf(result -> result.status() == HealthTrack.Status.UNKNOWN);
-        stored.backSince.putAll(state.conditions().backSince());
+        stored.recoveryStart.putAll(state.conditions().backSince());
         return stored;
     }
 
@@ -87,28 +87,28 @@ record StoredState(
         circuits.putAll(other.circuits);
         interfaces.putAll(other.interfaces);
         facts.putAll(other.facts);
-        draining.addAll(other.draining);
+        drainPeers.addAll(other.drainPeers);
         inherited.addAll(other.inherited);
         health.putAll(other.health);
-        backSince.putAll(other.backSince);
+        recoveryStart.putAll(other.recoveryStart);
     }
 
-    boolean explains(ProxyTarget target) {
+    boolean explainsExclusion(ProxyTarget target) {
         return drains.containsKey(target) || forced.containsKey(target) || circuits.containsKey(target);
     }
 
     Conditions shareable() {
-        Map<ProxyTarget, Drain> certain = new HashMap<>(drains);
-        certain.keySet()
+        Map<ProxyTarget, Drain> confirmed = new HashMap<>(drains);
+        confirmed.keySet()
                 .removeIf(target ->
                         inherited.contains(target) && !facts.containsKey(new FactKey(target, SharedFact.Kind.DRAIN)));
-        return event().conditions().withDrains(certain);
+        return event().conditions().withDrains(confirmed);
     }
 
     Event.Restored event() {
-        Conditions conditions = new Conditions(health, forced, circuits, drains, backSince, Map.of(), Map.of());
+        Conditions conditions = new Conditions(health, forced, circuits, drains, recoveryStart, Map.of(), Map.of());
         return new Event.Restored(
-                conditions, interfaces, facts(SharedFact.Circuit.class), facts(SharedFact.Drain.class), draining);
+                conditions, interfaces, facts(SharedFact.Circuit.class), facts(SharedFact.Drain.class), drainPeers);
     }
 
     private <F extends SharedFact> Map<ProxyTarget, F> facts(Class<F> kind) {

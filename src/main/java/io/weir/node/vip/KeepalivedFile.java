@@ -36,8 +36,8 @@ public final class KeepalivedFile {
     /** Maps a VRRP instance's name to its keywords and their values. The global_defs block has the name "". */
     private final Map<String, Map<String, String>> keywords = new HashMap<>();
 
-    private boolean isUnderstood = true;
-    private boolean followsWeir;
+    private boolean isFullyParsed = true;
+    private boolean runsWeirVips;
     private boolean tracksReadiness;
 
     /** Throws {@link UncheckedIOException} if the file or an included file cannot be read. */
@@ -45,9 +45,9 @@ public final class KeepalivedFile {
         this.path = path;
         KeepalivedReader.Unexpanded file = KeepalivedReader.unexpanded(path);
         for (List<String> words : file.lines()) {
-            isUnderstood &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
-            isUnderstood &= words.size() <= 2 || !words.getFirst().matches("include[rmwba]?");
-            followsWeir |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
+            isFullyParsed &= words.stream().noneMatch(word -> word.matches("[@~].*|.*\\$.*"));
+            isFullyParsed &= words.size() <= 2 || !words.getFirst().matches("include[rmwba]?");
+            runsWeirVips |= words.stream().anyMatch(word -> word.contains("/weir-vips "));
             words.stream().filter(WEIR_SCRIPT.asPredicate()).forEach(weirScripts::add);
             tracksReadiness |= READINESS.matcher(String.join(" ", words)).find();
         }
@@ -61,7 +61,7 @@ public final class KeepalivedFile {
     }
 
     /** Returns the configuration file that keepalived reads when started with these arguments. */
-    public static Path namedBy(List<String> arguments) {
+    public static Path configPath(List<String> arguments) {
         Matcher option =
                 Pattern.compile("(?m)^(?:--use-file[=\n]|-[nlDdPRG]*f\n?)(.+)").matcher(String.join("\n", arguments));
         return option.find() ? Path.of(option.group(1)) : DEFAULT_PATH;
@@ -87,14 +87,14 @@ public final class KeepalivedFile {
 
     /** Returns the interface of each VIP. Omits the VIPs on keepalived's macvlan devices (use_vmac). */
     public Map<IpAddress, String> devices() {
-        Map<IpAddress, String> found = new LinkedHashMap<>();
+        Map<IpAddress, String> result = new LinkedHashMap<>();
         instances.forEach((address, instance) -> {
             String device = devices.getOrDefault(address, interfaces.get(instance));
             if (device != null && !hasVirtualMac(address, instance)) {
-                found.put(address, device);
+                result.put(address, device);
             }
         });
-        return found;
+        return result;
     }
 
     /** Returns the VRRP instances that need gratuitous ARP but do not enable {@code garp_master_refresh}. */
@@ -115,13 +115,13 @@ public final class KeepalivedFile {
 
     /** Whether keepalived puts this address on the macvlan that it creates for use_vmac. */
     private boolean hasVirtualMac(IpAddress address, String instance) {
-        boolean isOfItsFamily = instances.entrySet().stream()
+        boolean hasSameFamily = instances.entrySet().stream()
                 .filter(entry -> entry.getValue().equals(instance))
                 .limit(1)
                 .allMatch(first -> first.getKey().family() == address.family());
-        boolean isOnItsInterface =
+        boolean hasSameInterface =
                 !devices.containsKey(address) || devices.get(address).equals(interfaces.get(instance));
-        return value(instance, "use_vmac").isPresent() && isOfItsFamily && isOnItsInterface;
+        return value(instance, "use_vmac").isPresent() && hasSameFamily && hasSameInterface;
     }
 
     private Optional<String> value(String instance, String keyword) {
@@ -129,8 +129,8 @@ public final class KeepalivedFile {
     }
 
     /** Whether keepalived is configured to run {@code weir-vips}, a script that gets the list of VIPs from Weir. */
-    public boolean followsWeir() {
-        return followsWeir;
+    public boolean runsWeirVips() {
+        return runsWeirVips;
     }
 
     /** Returns the commands with which keepalived runs Weir's scripts. */
@@ -144,8 +144,8 @@ public final class KeepalivedFile {
     }
 
     /** Returns false if the file has variables, conditions or loops, which this class does not expand. */
-    public boolean isUnderstood() {
-        return isUnderstood;
+    public boolean isFullyParsed() {
+        return isFullyParsed;
     }
 
     private void readGlobal(Directive line) {
@@ -166,9 +166,9 @@ public final class KeepalivedFile {
 
     /** Stores a keyword and its value. Skips keepalived's {@code @host} prefix, which limits a line to one host. */
     private void putKeyword(String instance, List<String> words) {
-        int at = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
+        int index = words.size() > 1 && words.getFirst().startsWith("@") ? 1 : 0;
         keywords.computeIfAbsent(instance, _ -> new HashMap<>())
-                .put(words.get(at), at + 1 < words.size() ? words.get(at + 1) : "");
+                .put(words.get(index), index + 1 < words.size() ? words.get(index + 1) : "");
     }
 
     private void readAddress(String instance, List<String> words) {
@@ -180,7 +180,7 @@ public final class KeepalivedFile {
                 devices.put(address, words.get(device));
             }
         } catch (IllegalArgumentException noAddress) {
-            isUnderstood = false;
+            isFullyParsed = false;
         }
     }
 }

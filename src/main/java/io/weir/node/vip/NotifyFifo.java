@@ -37,24 +37,24 @@ final class NotifyFifo implements AutoCloseable {
     private static final int S_IFIFO = 0010000;
 
     private final Path path;
-    private final Consumer<String> lines;
+    private final Consumer<String> onLine;
     private final Consumer<Boolean> onPoll;
     private final Scheduler scheduler = new Scheduler();
     private boolean isFirstPoll = true;
     private volatile boolean isClosed;
-    private volatile @Nullable Opened opened;
-    private volatile Optional<String> trouble = Optional.empty();
+    private volatile @Nullable OpenFifo opened;
+    private volatile Optional<String> error = Optional.empty();
 
-    private record Opened(FileChannel channel, Object inode) {}
+    private record OpenFifo(FileChannel channel, Object inode) {}
 
     /**
-     * @param lines receives each line, on the reader's thread
+     * @param onLine receives each line, on the reader's thread
      * @param onPoll a callback that runs every second and must not throw. Its argument is true if the FIFO is
      *     unreadable
      */
-    NotifyFifo(Path path, Consumer<String> lines, Consumer<Boolean> onPoll) {
+    NotifyFifo(Path path, Consumer<String> onLine, Consumer<Boolean> onPoll) {
         this.path = path;
-        this.lines = lines;
+        this.onLine = onLine;
         this.onPoll = onPoll;
         scheduler.every("vrrp", POLL_INTERVAL, this::read).every("vrrp-watch", POLL_INTERVAL, this::poll);
     }
@@ -62,12 +62,12 @@ final class NotifyFifo implements AutoCloseable {
     private void read() {
         while (!isClosed) {
             try (FileChannel channel = open()) {
-                trouble = Optional.empty();
+                error = Optional.empty();
                 readLines(channel);
             } catch (ClosedChannelException replaced) {
                 continue;
-            } catch (IOException failed) {
-                recordError(failed);
+            } catch (IOException e) {
+                recordError(e);
             }
             return;
         }
@@ -84,7 +84,7 @@ final class NotifyFifo implements AutoCloseable {
                     line.write(next);
                 }
                 if (line.size() == MAX_LINE_BYTES || (next == '\n' && line.size() > 0)) {
-                    lines.accept(line.toString(StandardCharsets.UTF_8));
+                    onLine.accept(line.toString(StandardCharsets.UTF_8));
                     line.reset();
                 }
             }
@@ -96,8 +96,8 @@ final class NotifyFifo implements AutoCloseable {
             create();
         }
         Object inode = inode().orElseThrow(() -> new IOException("the FIFO disappeared right after it was created"));
-        FileChannel channel = FileChannel.open(OwnFiles.placeFor(path), READ, WRITE, LinkOption.NOFOLLOW_LINKS);
-        opened = new Opened(channel, inode);
+        FileChannel channel = FileChannel.open(OwnFiles.prepare(path), READ, WRITE, LinkOption.NOFOLLOW_LINKS);
+        opened = new OpenFifo(channel, inode);
         if (isClosed) {
             channel.close();
         }
@@ -105,7 +105,7 @@ final class NotifyFifo implements AutoCloseable {
     }
 
     private Optional<Object> inode() throws IOException {
-        Path fifo = OwnFiles.placeFor(path);
+        Path fifo = OwnFiles.prepare(path);
         if (!Files.exists(fifo, LinkOption.NOFOLLOW_LINKS)) {
             return Optional.empty();
         }
@@ -118,7 +118,7 @@ final class NotifyFifo implements AutoCloseable {
 
     /** Runs mkfifo(1), because Java has no API that creates a FIFO. */
     private void create() throws IOException {
-        Path fifo = OwnFiles.placeFor(path);
+        Path fifo = OwnFiles.prepare(path);
         Process process = new ProcessBuilder("mkfifo", "-m", "0660", fifo.toString())
                 .redirectErrorStream(true)
                 .start();
@@ -133,29 +133,29 @@ final class NotifyFifo implements AutoCloseable {
             isFirstPoll = false;
             return;
         }
-        Opened now = opened;
+        OpenFifo current = opened;
         try {
-            if (now != null && !inode().equals(Optional.of(now.inode()))) {
-                now.channel().close();
+            if (current != null && !inode().equals(Optional.of(current.inode()))) {
+                current.channel().close();
             }
-        } catch (IOException failed) {
-            recordError(failed);
+        } catch (IOException e) {
+            recordError(e);
         }
-        onPoll.accept(trouble.isPresent());
+        onPoll.accept(error.isPresent());
     }
 
-    private void recordError(IOException failed) {
+    private void recordError(IOException e) {
         // Java reports "?" for a user without a name.
         String user = System.getProperty("user.name", "?").replace("?", "USER");
-        String cause = failed instanceof AccessDeniedException
+        String cause = e instanceof AccessDeniedException
                 ? "this user may not open it, probably because keepalived created it: chown " + user + " " + path
                         + ", and for its next start name that user after the path in vrrp_notify_fifo"
-                : failed.getMessage();
-        trouble = Optional.of("cannot listen to keepalived at " + path + ": " + cause);
+                : e.getMessage();
+        error = Optional.of("cannot listen to keepalived at " + path + ": " + cause);
     }
 
-    Optional<String> trouble() {
-        return trouble;
+    Optional<String> error() {
+        return error;
     }
 
     /** Closes the FIFO and waits for the tasks. Does not interrupt them, because one may be saving a VRRP role. */
@@ -163,9 +163,9 @@ final class NotifyFifo implements AutoCloseable {
     public void close() {
         isClosed = true;
         try {
-            Opened now = opened;
-            if (now != null) {
-                now.channel().close();
+            OpenFifo current = opened;
+            if (current != null) {
+                current.channel().close();
             }
         } catch (IOException e) {
             LOG.debug("closing {}", path, e);

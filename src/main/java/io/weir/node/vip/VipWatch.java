@@ -40,7 +40,7 @@ public final class VipWatch implements AutoCloseable {
     /** The maximum number of VRRP instances to track. Any writer to keepalived's FIFO could report fake ones. */
     private static final int MAX_INSTANCES = 256;
 
-    private final LineFile record;
+    private final LineFile rolesFile;
     private final Consumer<VipNotice> listener;
     private final Inference inference;
     private volatile Optional<NotifyFifo> fifo = Optional.empty();
@@ -63,23 +63,23 @@ public final class VipWatch implements AutoCloseable {
         Optional<Map<String, Told>> roles(Path fifo);
     }
 
-    public VipWatch(LineFile record, Inference inference, Consumer<VipNotice> listener) {
+    public VipWatch(LineFile rolesFile, Inference inference, Consumer<VipNotice> listener) {
         this.inference = inference;
-        this.record = record;
+        this.rolesFile = rolesFile;
         this.listener = listener;
     }
 
     /** Starts to read keepalived's notify FIFO at this path. Without a path, stops and forgets the VRRP roles. */
-    public synchronized void listen(Optional<Path> wanted) {
-        if (wanted.equals(path)) {
+    public synchronized void listen(Optional<Path> newPath) {
+        if (newPath.equals(path)) {
             return;
         }
         fifo.ifPresent(NotifyFifo::close);
-        path = wanted;
-        setRoles(wanted.isPresent() ? lastKnown(record) : Map.of());
+        path = newPath;
+        setRoles(newPath.isPresent() ? lastKnown(rolesFile) : Map.of());
         isReported = !roles.isEmpty();
         missingReports = Optional.empty();
-        fifo = wanted.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
+        fifo = newPath.map(file -> new NotifyFifo(file, this::onLine, isUnreadable -> infer(file, isUnreadable)));
     }
 
     public static Map<String, VipRole> lastKnown(LineFile file) {
@@ -97,12 +97,12 @@ public final class VipWatch implements AutoCloseable {
 
     static void store(LineFile file, Map<String, VipRole> roles) {
         List<String> lines = roles.entrySet().stream()
-                .map(entry -> entry.getValue().since() + " " + reported(entry.getValue()) + " " + entry.getKey())
+                .map(entry -> entry.getValue().since() + " " + toReport(entry.getValue()) + " " + entry.getKey())
                 .toList();
         file.tryWrite(lines, "the VRRP roles are not kept for the next start");
     }
 
-    private static Told reported(VipRole role) {
+    private static Told toReport(VipRole role) {
         return switch (role) {
             case VipRole.Master _ -> Told.MASTER;
             case VipRole.Backup _ -> Told.BACKUP;
@@ -117,15 +117,15 @@ public final class VipWatch implements AutoCloseable {
     }
 
     /** Returns an error message if this node is not receiving keepalived's role reports. */
-    public Optional<String> trouble() {
-        return fifo.flatMap(NotifyFifo::trouble).or(() -> missingReports.filter(_ -> !isReported));
+    public Optional<String> problem() {
+        return fifo.flatMap(NotifyFifo::error).or(() -> missingReports.filter(_ -> !isReported));
     }
 
     private void infer(Path file, boolean isUnreadable) {
         synchronized (lock) {
             if (isUnreadable && isReported) {
                 isReported = false;
-                store(record, Map.of());
+                store(rolesFile, Map.of());
             }
             if (isReported) {
                 return;
@@ -137,20 +137,20 @@ public final class VipWatch implements AutoCloseable {
                 Map<String, Told> inferred = new TreeMap<>(found.orElse(Map.of()));
                 roles.keySet().forEach(instance -> inferred.putIfAbsent(instance, Told.STOP));
                 inferred.forEach((instance, role) -> update(instance, role).ifPresent(listener));
-            } catch (RuntimeException failed) { // for example, too many open files
-                LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", failed);
+            } catch (RuntimeException e) { // for example, too many open files
+                LOG.debug("cannot infer the VRRP roles; the next attempt follows in a second", e);
             }
         }
     }
 
     private void onLine(String line) {
-        Matcher words = REPORT.matcher(line);
-        Optional<Told> reported = words.matches() ? Told.of(words.group(3)) : Optional.empty();
+        Matcher matcher = REPORT.matcher(line);
+        Optional<Told> reported = matcher.matches() ? Told.of(matcher.group(3)) : Optional.empty();
         synchronized (lock) {
             boolean isValid = reported.isPresent();
             Optional<VipNotice> change = Optional.empty();
-            if (isValid && words.group(1).equals("INSTANCE")) { // GROUP lines only duplicate INSTANCE lines
-                String instance = words.group(2);
+            if (isValid && matcher.group(1).equals("INSTANCE")) { // GROUP lines only duplicate INSTANCE lines
+                String instance = matcher.group(2);
                 forgetOthersIfRestarted(instance, reported.get());
                 change = update(instance, reported.get());
                 isValid = roles.containsKey(instance); // false if the MAX_INSTANCES limit was reached
@@ -159,7 +159,7 @@ public final class VipWatch implements AutoCloseable {
                 logFirstBadLine(line);
             } else if (!isReported || change.isPresent()) {
                 isReported = true;
-                store(record, roles);
+                store(rolesFile, roles);
                 change.ifPresent(listener);
             }
         }
@@ -171,8 +171,8 @@ public final class VipWatch implements AutoCloseable {
      */
     private void forgetOthersIfRestarted(String instance, Told reported) {
         if (reported != Told.STOP && roles.values().stream().allMatch(VipRole.Stopped.class::isInstance)) {
-            VipRole known = roles.get(instance);
-            setRoles(known == null ? Map.of() : Map.of(instance, known));
+            VipRole current = roles.get(instance);
+            setRoles(current == null ? Map.of() : Map.of(instance, current));
         }
     }
 

@@ -40,24 +40,24 @@ public record Diagnosis(
         return FailureCount.of(counts, snapshots.get());
     }
 
-    public String meaning(FailedConnection failed) {
-        return meaning(failed, SEE_EXPLAIN);
+    public String describe(FailedConnection failed) {
+        return describe(failed, SEE_EXPLAIN);
     }
 
-    private String meaning(FailedConnection failed, String sourceHint) {
+    private String describe(FailedConnection failed, String sourceHint) {
         return failed.detail()
                 .filter(_ -> failed.failure() == Failure.NO_TARGET)
                 .filter(reason -> reason != Reason.NO_TARGET)
                 .map(Explainer::describeRefusal)
-                .orElseGet(() -> meaning(failed.failure(), failed.proxy(), sourceHint));
+                .orElseGet(() -> describe(failed.failure(), failed.proxy(), sourceHint));
     }
 
-    public String meaning(Failure failure, Optional<String> proxy) {
-        return meaning(failure, proxy, SEE_EXPLAIN);
+    public String describe(Failure failure, Optional<String> proxy) {
+        return describe(failure, proxy, SEE_EXPLAIN);
     }
 
     /** @param sourceHint tells the operator how to find the NAT source address; used only in full NAT mode */
-    private String meaning(Failure failure, Optional<String> proxy, String sourceHint) {
+    private String describe(Failure failure, Optional<String> proxy, String sourceHint) {
         if (failure != Failure.UNANSWERED) {
             return failure.meaning();
         }
@@ -74,19 +74,19 @@ public record Diagnosis(
                 .orElse(failure.meaning());
     }
 
-    private List<String> recentFailures(Question question) {
+    private List<String> recentFailures(ExplainQuery query) {
         Instant since = Instant.now().minus(RECENT);
-        Optional<Cidr> client = Optional.of(Cidr.of(question.client()));
-        Optional<Protocol> protocol = Optional.of(question.protocol());
+        Optional<Cidr> client = Optional.of(Cidr.of(query.client()));
+        Optional<Protocol> protocol = Optional.of(query.protocol());
         var filter = new ConnectionFilter(Optional.empty(), Optional.empty(), client, protocol, Optional.empty());
-        Map<String, Long> counted = new LinkedHashMap<>();
+        Map<String, Long> byMessage = new LinkedHashMap<>();
         for (FailedConnection failed : failures.latest(filter, 100)) {
-            if (failed.vip().equals(question.vip()) && failed.time().isAfter(since)) {
+            if (failed.vip().equals(query.vip()) && failed.time().isAfter(since)) {
                 String target = failed.target().map(peer -> " at " + peer).orElse("");
-                counted.merge(failed.failure().text() + target + ": " + meaning(failed, ""), 1L, Long::sum);
+                byMessage.merge(failed.failure().text() + target + ": " + describe(failed, ""), 1L, Long::sum);
             }
         }
-        return counted.entrySet().stream()
+        return byMessage.entrySet().stream()
                 .map(group -> Plural.of(group.getValue(), "connection") + " of this client " + group.getKey())
                 .toList();
     }
@@ -96,11 +96,11 @@ public record Diagnosis(
      * @param steering describes how a running rebalance affects a target; empty if it does not
      */
     public Explanation explain(
-            Question question,
+            ExplainQuery query,
             Function<NodeId, String> nameOf,
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         Snapshot snapshot = snapshots.get();
-        int routeInterface = inspection.interfaceTo(question.client()).orElse(0);
+        int routeInterface = inspection.interfaceTo(query.client()).orElse(0);
         // A listener without a VIP matches packets by their ingress interface. Assume that the client's packets arrive
         // on the interface that has the route to the client.
         List<HookStatus> hooks = snapshot.hooks().stream()
@@ -119,10 +119,10 @@ public record Diagnosis(
             arrival +=
                     " (uncertain: this host has no route to the client, or the route uses an interface that Weir is not attached to)";
         } else if (hook.interfaceName().equals("lo")
-                && inspection.interfaceTo(question.vip().address()).orElse(0) != routeInterface) {
+                && inspection.interfaceTo(query.vip().address()).orElse(0) != routeInterface) {
             arrival += " (only if this host has the destination address; at present it does not)";
         }
-        return new Explainer(snapshot, question, inspection.predict(question, hook.index()), steering)
-                .explanation(arrival, nameOf, recentFailures(question));
+        return new Explainer(snapshot, query, inspection.predict(query, hook.index()), steering)
+                .explanation(arrival, nameOf, recentFailures(query));
     }
 }

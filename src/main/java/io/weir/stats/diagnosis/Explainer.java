@@ -27,7 +27,7 @@ import io.weir.stats.Failure;
 import io.weir.stats.Reason;
 import io.weir.stats.diagnosis.Explanation.Share;
 import io.weir.stats.diagnosis.Prediction.Choice;
-import io.weir.stats.diagnosis.Prediction.Recorded;
+import io.weir.stats.diagnosis.Prediction.FlowEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -49,7 +49,7 @@ final class Explainer {
     private static final Set<Reason> REFUSALS_FOR_ALL_TARGETS = Set.of(Reason.SOURCE_LIMITED, Reason.HELLO_REJECTED);
 
     private final Snapshot snapshot;
-    private final Question question;
+    private final ExplainQuery query;
     private final Prediction prediction;
     private final Reason reason;
     private final BiFunction<GroupName, Endpoint, Optional<String>> steering;
@@ -57,11 +57,11 @@ final class Explainer {
 
     Explainer(
             Snapshot snapshot,
-            Question question,
+            ExplainQuery query,
             Prediction prediction,
             BiFunction<GroupName, Endpoint, Optional<String>> steering) {
         this.snapshot = snapshot;
-        this.question = question;
+        this.query = query;
         this.prediction = prediction;
         this.reason = prediction.reason().orElse(Reason.NONE);
         this.steering = steering;
@@ -97,25 +97,25 @@ final class Explainer {
         Optional<ProxyStatus> status =
                 prediction.proxy().map(snapshot.proxyNames()::get).flatMap(snapshot::proxy);
         Optional<Proxy> proxy = status.map(ProxyStatus::proxy);
-        Optional<String> node = prediction.record().flatMap(Recorded::owner).map(nameOf);
+        Optional<String> node = prediction.record().flatMap(FlowEntry::owner).map(nameOf);
         Optional<String> target = prediction.target().map(Flow.Peer::toString);
         List<Share> shares = shares();
-        step("arrives", arrival);
+        addStep("arrives", arrival);
         proxy.ifPresent(this::addListener);
         prediction.record().ifPresent(record -> addRecord(record, node));
         status.filter(_ -> prediction.choice() != Choice.RECORD).ifPresent(this::addRoute);
         if (isRefused()) {
-            target.ifPresent(chosen -> step("target", chosen));
+            target.ifPresent(chosen -> addStep("target", chosen));
             String text =
                     Objects.requireNonNullElse(describeRefusal(reason), "see /usr/share/doc/weir/docs/reasons.md");
-            step("refused", reason.text() + ": " + text);
+            addStep("refused", reason.text() + ": " + text);
         } else {
             addTarget(target.orElse(""), shares, proxy);
-            step("source", "the target sees " + describeSource(proxy));
+            addStep("source", "the target sees " + describeSource(proxy));
             addNextHop(target.orElse(""));
             proxy.ifPresent(this::addLaterEvents);
         }
-        failures.forEach(text -> step("lately", text));
+        failures.forEach(text -> addStep("lately", text));
         return new Explanation(
                 proxy.map(Proxy::name),
                 target.filter(_ -> !isRefused() && shares.size() < 2),
@@ -124,7 +124,7 @@ final class Explainer {
                 prediction.source().map(Explainer::text),
                 prediction.hop().map(hop -> hop.address().toString()),
                 prediction.hop().map(Prediction.Hop::interfaceName),
-                prediction.record().map(Recorded::state),
+                prediction.record().map(FlowEntry::state),
                 node,
                 List.copyOf(steps));
     }
@@ -142,28 +142,28 @@ final class Explainer {
         return prediction.choice() == Choice.CLIENT || prediction.choice() == Choice.STORED;
     }
 
-    private void step(String name, String text) {
+    private void addStep(String name, String text) {
         steps.add(new Explanation.Step(name, text));
     }
 
     private String withPort(Endpoint target) {
-        return target.orPort(question.vip().port()).toString();
+        return target.orPort(query.vip().port()).toString();
     }
 
     private List<Share> shares() {
-        if (question.clientPort().isPresent() || isRefused()) {
+        if (query.clientPort().isPresent() || isRefused()) {
             return List.of();
         }
         if (isChosenByClient()) {
             return prediction.target().map(target -> new Share(target.toString(), 100)).stream()
                     .toList();
         }
-        double all = prediction.slots().values().stream().reduce(0, Integer::sum);
+        double totalSlots = prediction.slots().values().stream().reduce(0, Integer::sum);
         List<Share> shares = new ArrayList<>();
         prediction.slots().forEach((index, slots) -> {
             Endpoint target = snapshot.targets().get(index);
             if (target != null) {
-                shares.add(new Share(withPort(target), Math.round(1000 * slots / all) / 10.0));
+                shares.add(new Share(withPort(target), Math.round(1000 * slots / totalSlots) / 10.0));
             }
         });
         return shares.stream().sorted(Comparator.comparing(Share::target)).toList();
@@ -171,17 +171,17 @@ final class Explainer {
 
     private void addListener(Proxy proxy) {
         String mode = proxy.option(ProxyOption.MODE).name();
-        step(
+        addStep(
                 "listener",
                 proxy.name() + ", :mode :" + mode.toLowerCase(Locale.ROOT).replace('_', '-'));
     }
 
-    private void addRecord(Recorded record, Optional<String> owner) {
+    private void addRecord(FlowEntry record, Optional<String> owner) {
         String age = "; it began " + record.age().toSeconds() + " s ago";
         String idle = ", and its last packet came " + record.idle().toSeconds() + " s ago";
         String text = owner.map(peer -> peer + " carries it, and this node has a replica" + age)
                 .orElse(record.state() + " on this node" + age + idle);
-        step("record", text + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
+        addStep("record", text + (record.isClosed() ? ". What follows is for the next connection from this port" : ""));
     }
 
     private void addRoute(ProxyStatus status) {
@@ -190,7 +190,7 @@ final class Explainer {
         if (isDenied) {
             return;
         }
-        Optional<SniRouteStatus> named = status.sniRoutes().stream()
+        Optional<SniRouteStatus> sni = status.sniRoutes().stream()
                 .filter(route ->
                         prediction.sniRoute().equals(Optional.of(route.route().hostname())))
                 .findFirst();
@@ -199,17 +199,17 @@ final class Explainer {
                 .max(Comparator.comparingInt(
                         route -> longestMatch(route.prefixes()).orElseThrow().prefixLength()));
         String proxy = status.proxy().name();
-        if (named.isPresent()) {
-            step("route", "server name " + named.get().route().hostname());
-            addGroup(GroupName.of(proxy, named.get().route()), named.get().targets());
+        if (sni.isPresent()) {
+            addStep("route", "server name " + sni.get().route().hostname());
+            addGroup(GroupName.of(proxy, sni.get().route()), sni.get().targets());
         } else if (source.isPresent()) {
             Source clients = source.get().route().source();
-            step("route", "clients from " + clients.text());
+            addStep("route", "clients from " + clients.text());
             addGroup(new GroupName(proxy, Optional.of(clients)), source.get().targets());
         } else {
             boolean isCertain =
-                    status.sniRoutes().isEmpty() || question.serverName().isPresent();
-            step("route", "the default target" + (isCertain ? "" : "; with --sni NAME it may take another route"));
+                    status.sniRoutes().isEmpty() || query.serverName().isPresent();
+            addStep("route", "the default target" + (isCertain ? "" : "; with --sni NAME it may take another route"));
             addGroup(new GroupName(proxy, Optional.empty()), status.targets());
         }
     }
@@ -220,15 +220,15 @@ final class Explainer {
             Optional<Endpoint> endpoint = target.endpoint();
             Optional<String> origin = TargetSource.of(destination).map(source -> " from " + source.text());
             String name = endpoint.isPresent() ? withPort(endpoint.get()) + origin.orElse("") : destination.text();
-            String cause = endpoint.flatMap(known -> steering.apply(group, known))
+            String cause = endpoint.flatMap(address -> steering.apply(group, address))
                     .orElse(target.reason().text());
-            step("group", name + " has the weight " + target.weight() + ": " + cause);
+            addStep("group", name + " has the weight " + target.weight() + ": " + cause);
         }
     }
 
     private Optional<Cidr> longestMatch(List<Cidr> prefixes) {
         return prefixes.stream()
-                .filter(prefix -> prefix.contains(question.client()))
+                .filter(prefix -> prefix.contains(query.client()))
                 .max(Comparator.comparingInt(Cidr::prefixLength));
     }
 
@@ -239,9 +239,9 @@ final class Explainer {
         Optional<Cidr> match = list.map(Prefixes::all).flatMap(this::longestMatch);
         if (match.isPresent()) {
             Optional<String> file = list.flatMap(Prefixes::file).map(path -> " of " + path);
-            step("rule", (isDenied ? ":deny " : ":allow ") + match.get() + file.orElse(""));
+            addStep("rule", (isDenied ? ":deny " : ":allow ") + match.get() + file.orElse(""));
         } else if (allow.isPresent() || deny.isPresent()) {
-            step("rule", "no prefix of " + (isDenied ? ":allow" : ":deny") + " matches the client");
+            addStep("rule", "no prefix of " + (isDenied ? ":allow" : ":deny") + " matches the client");
         }
     }
 
@@ -254,11 +254,11 @@ final class Explainer {
                             .anyMatch(member -> group.options(member).maxConnections() > 0));
             String limits = hasLimits && !isPerDatagram ? " while no target has reached :max-connections" : "";
             String condition = prediction.choice() == Choice.LOAD ? " at equal loads" : limits;
-            shares.forEach(share -> step("share", share.percent() + " % to " + share.target() + condition));
+            shares.forEach(share -> addStep("share", share.percent() + " % to " + share.target() + condition));
         }
-        boolean isNew = prediction.record().map(Recorded::isClosed).orElse(true);
+        boolean isNew = prediction.record().map(FlowEntry::isClosed).orElse(true);
         String choice = isNew ? ", " + describeChoice(isPerDatagram) : "";
-        step("target", (shares.size() > 1 ? "for example " : "") + target + choice);
+        addStep("target", (shares.size() > 1 ? "for example " : "") + target + choice);
     }
 
     private String describeSource(Optional<Proxy> proxy) {
@@ -267,7 +267,7 @@ final class Explainer {
             return text(source.get()) + translation(source.get());
         }
         if (proxy.flatMap(Proxy::directReturn).isPresent()) {
-            return "the client, and must have " + question.vip().address() + " to reply directly";
+            return "the client, and must have " + query.vip().address() + " to reply directly";
         }
         boolean isLocal = reason == Reason.LOCAL_TARGET;
         return "the client, and " + (isLocal ? "runs on this host" : "must reply through this host");
@@ -280,21 +280,21 @@ final class Explainer {
                 .orElse("by the kernel");
         String refusal = describeRefusal(reason);
         if (refusal != null) {
-            step("next hop", hop);
-            step("refused", "at " + target + " by " + reason.text() + ": " + refusal);
+            addStep("next hop", hop);
+            addStep("refused", "at " + target + " by " + reason.text() + ": " + refusal);
         } else if (reason == Reason.NO_NEIGHBOUR) {
-            step("next hop", hop + "; its MAC address is not known yet, or it does not answer ARP");
+            addStep("next hop", hop + "; its MAC address is not known yet, or it does not answer ARP");
         } else {
-            step("next hop", reason == Reason.NONE ? hop : hop + "; " + reason.text());
+            addStep("next hop", reason == Reason.NONE ? hop : hop + "; " + reason.text());
         }
     }
 
     private boolean isPerDatagram(Proxy proxy) {
-        return question.protocol() == Protocol.UDP && proxy.option(ProxyOption.PER_DATAGRAM);
+        return query.protocol() == Protocol.UDP && proxy.option(ProxyOption.PER_DATAGRAM);
     }
 
     private String translation(Flow.Peer source) {
-        if (source.address().family() == question.client().family()) {
+        if (source.address().family() == query.client().family()) {
             return "";
         }
         return source.address().family() == Family.V4
@@ -304,20 +304,20 @@ final class Explainer {
 
     private void addLaterEvents(Proxy proxy) {
         Settings settings = snapshot.settings().orElseThrow();
-        if (question.protocol() == Protocol.UDP
-                && question.client().family() == Family.V4
+        if (query.protocol() == Protocol.UDP
+                && query.client().family() == Family.V4
                 && proxy.option(ProxyOption.MODE) != Mode.NAT) {
-            step("size", "a datagram without DF that exceeds the next hop's MTU is fragmented");
+            addStep("size", "a datagram without DF that exceeds the next hop's MTU is fragmented");
         }
-        if (question.protocol() == Protocol.TCP && proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET) {
+        if (query.protocol() == Protocol.TCP && proxy.option(ProxyOption.ON_IDLE) == OnIdle.RESET) {
             Duration timeout = proxy.option(ProxyOption.CONNECTION_TIMEOUT)
                     .orElse(settings.timeouts().established());
-            step("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet");
+            addStep("idle", "both ends are reset after " + timeout.toSeconds() + " s without a packet");
         }
         if (settings.bgp().enabled() && settings.control().cluster().enabled() && !isPerDatagram(proxy)) {
             prediction.source().map(Flow.Peer::address).ifPresent(source -> {
                 String safe = " lies in :source-networks, so the other nodes continue the connection if its node dies";
-                step("failover", SourceNetworks.risk(source, proxy, settings).orElse(source + safe));
+                addStep("failover", SourceNetworks.risk(source, proxy, settings).orElse(source + safe));
             });
         }
     }

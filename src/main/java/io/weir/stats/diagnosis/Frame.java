@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 
 public final class Frame {
 
-    private static final int ETHERNET = 14;
+    private static final int ETHERNET_BYTES = 14;
     private static final int IPV4 = 0x0800;
     private static final int IPV6 = 0x86dd;
     private static final int IPV6_FRAGMENT = 44;
@@ -36,39 +36,39 @@ public final class Frame {
     /** A summary of addresses, ports and flags, similar to tcpdump's. */
     public String text() {
         try {
-            int at = ipHeaderOffset();
-            return word(at - 2) == IPV4 || word(at - 2) == IPV6 ? ip(at) : length + " bytes";
-        } catch (IndexOutOfBoundsException cutOff) {
+            int offset = ipHeaderOffset();
+            return word(offset - 2) == IPV4 || word(offset - 2) == IPV6 ? ip(offset) : length + " bytes";
+        } catch (IndexOutOfBoundsException truncated) {
             return length + " bytes";
         }
     }
 
     public boolean isIcmp() {
         try {
-            int at = ipHeaderOffset();
-            return word(at - 2) == IPV4 ? octet(at + 9) == 1 : word(at - 2) == IPV6 && octet(at + 6) == 58;
-        } catch (IndexOutOfBoundsException cutOff) {
+            int offset = ipHeaderOffset();
+            return word(offset - 2) == IPV4 ? octet(offset + 9) == 1 : word(offset - 2) == IPV6 && octet(offset + 6) == 58;
+        } catch (IndexOutOfBoundsException truncated) {
             return false;
         }
     }
 
     private int ipHeaderOffset() {
-        int at = ETHERNET;
-        while (word(at - 2) == 0x8100 || word(at - 2) == 0x88a8) {
-            at += 4;
+        int offset = ETHERNET_BYTES;
+        while (word(offset - 2) == 0x8100 || word(offset - 2) == 0x88a8) {
+            offset += 4;
         }
-        return at;
+        return offset;
     }
 
-    private String ip(int at) {
-        boolean isV4 = octet(at) >> 4 == 4;
-        IpAddress source = address(at + (isV4 ? 12 : 8), isV4);
-        IpAddress destination = address(at + (isV4 ? 16 : 24), isV4);
-        int protocol = octet(at + (isV4 ? 9 : 6));
-        int payload = at + (isV4 ? Math.max(5, octet(at) & 15) * 4 : 40);
-        int end = isV4 ? at + word(at + 2) : payload + word(at + 4);
+    private String ip(int offset) {
+        boolean isV4 = octet(offset) >> 4 == 4;
+        IpAddress source = address(offset + (isV4 ? 12 : 8), isV4);
+        IpAddress destination = address(offset + (isV4 ? 16 : 24), isV4);
+        int protocol = octet(offset + (isV4 ? 9 : 6));
+        int payload = offset + (isV4 ? Math.max(5, octet(offset) & 15) * 4 : 40);
+        int end = isV4 ? offset + word(offset + 2) : payload + word(offset + 4);
         String hosts = source + " > " + destination;
-        int fragmentOffset = isV4 ? word(at + 6) & 0x1fff : 0;
+        int fragmentOffset = isV4 ? word(offset + 6) & 0x1fff : 0;
         if (!isV4 && protocol == IPV6_FRAGMENT) {
             protocol = octet(payload);
             fragmentOffset = word(payload + 2) >> 3;
@@ -103,15 +103,15 @@ public final class Frame {
         return payload > 0 ? " " + payload + " B" : "";
     }
 
-    private IpAddress address(int at, boolean isV4) {
-        return IpAddress.ofBytes(Arrays.copyOfRange(head, Objects.checkIndex(at, head.length), at + (isV4 ? 4 : 16)));
+    private IpAddress address(int offset, boolean isV4) {
+        return IpAddress.ofBytes(Arrays.copyOfRange(head, Objects.checkIndex(offset, head.length), offset + (isV4 ? 4 : 16)));
     }
 
-    private int octet(int at) {
-        return head[at] & 0xff;
+    private int octet(int offset) {
+        return head[offset] & 0xff;
     }
 
-    private int word(int at) {
-        return octet(at) << 8 | octet(at + 1);
+    private int word(int offset) {
+        return octet(offset) << 8 | octet(offset + 1);
     }
 }

@@ -11,7 +11,7 @@ import java.util.OptionalInt;
 /** Asks the data path how it would handle a connection, and traces packets, without affecting traffic. */
 public interface Inspection {
 
-    Prediction predict(Question question, int interfaceIndex);
+    Prediction predict(ExplainQuery query, int interfaceIndex);
 
     /** Returns the index of the outgoing interface for an address. For a local address, that is loopback. */
     OptionalInt interfaceTo(IpAddress address);

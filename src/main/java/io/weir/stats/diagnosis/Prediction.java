@@ -28,7 +28,7 @@ public record Prediction(
         Map<Integer, Integer> slots,
         Optional<Flow.Peer> source,
         Optional<Hop> hop,
-        Optional<Recorded> record) {
+        Optional<FlowEntry> record) {
 
     /** How the target was chosen. The order matches {@code enum choice_by} in the BPF code. */
     public enum Choice {
@@ -44,7 +44,7 @@ public record Prediction(
     public record Hop(IpAddress address, String interfaceName) {}
 
     /** A connection's entry in the flow table. {@code owner} is set only if the flow belongs to a peer. */
-    public record Recorded(String state, Duration age, Duration idle, Optional<NodeId> owner) {
+    public record FlowEntry(String state, Duration age, Duration idle, Optional<NodeId> owner) {
 
         /** The value of {@code state} for a connection that has ended. */
         public static final String CLOSED = "closed";

@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses the Prometheus text format according to its specification, independently of the code that wrote it. */
-public record Exposition(List<Sample> samples, Map<String, String> types, Map<String, String> helps) {
+public record Exposition(List<Sample> samples, Map<String, String> types, Map<String, String> helpTexts) {
 
     private static final Pattern SAMPLE = Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)\\})? (\\S+)");
     private static final Pattern LABEL =
@@ -23,34 +23,34 @@ public record Exposition(List<Sample> samples, Map<String, String> types, Map<St
     public static Exposition parse(String text) {
         List<Sample> samples = new ArrayList<>();
         Map<String, String> types = new HashMap<>();
-        Map<String, String> helps = new HashMap<>();
+        Map<String, String> helpTexts = new HashMap<>();
         assertThat(text).endsWith("\n");
         for (String line : text.split("\n")) {
-            String[] words = line.split(" ", 4);
+            String[] fields = line.split(" ", 4);
             if (line.startsWith("# HELP ")) {
-                assertThat(helps.put(words[2], words[3])).as(line).isNull();
+                assertThat(helpTexts.put(fields[2], fields[3])).as(line).isNull();
             } else if (line.startsWith("# TYPE ")) {
-                assertThat(types.put(words[2], words[3])).as(line).isNull();
+                assertThat(types.put(fields[2], fields[3])).as(line).isNull();
             } else if (!line.equals("# EOF")) {
-                Sample sample = sample(line);
-                assertThat(types.keySet()).as(line).anyMatch(name -> isOf(sample.name(), name));
+                Sample sample = parseSample(line);
+                assertThat(types.keySet()).as(line).anyMatch(name -> belongsToMetric(sample.name(), name));
                 samples.add(sample);
             }
         }
-        assertThat(helps.keySet()).isEqualTo(types.keySet());
+        assertThat(helpTexts.keySet()).isEqualTo(types.keySet());
         assertThat(samples)
                 .extracting(sample -> sample.name() + sample.labels())
                 .doesNotHaveDuplicates();
-        return new Exposition(samples, types, helps);
+        return new Exposition(samples, types, helpTexts);
     }
 
-    private static boolean isOf(String sample, String metric) {
+    private static boolean belongsToMetric(String sample, String metric) {
         return sample.startsWith(metric)
                 && List.of("", "_total", "_info", "_bucket", "_sum", "_count")
                         .contains(sample.substring(metric.length()));
     }
 
-    private static Sample sample(String line) {
+    private static Sample parseSample(String line) {
         Matcher matcher = SAMPLE.matcher(line);
         assertThat(matcher.matches()).as(line).isTrue();
         Map<String, String> labels = new TreeMap<>();
@@ -59,7 +59,7 @@ public record Exposition(List<Sample> samples, Map<String, String> types, Map<St
             int end = 0;
             while (label.find() && label.start() == end) {
                 end = label.end();
-                assertThat(labels.put(label.group(1), unescaped(label.group(2))))
+                assertThat(labels.put(label.group(1), unescape(label.group(2))))
                         .as(line)
                         .isNull();
             }
@@ -70,30 +70,30 @@ public record Exposition(List<Sample> samples, Map<String, String> types, Map<St
                 matcher.group(1), labels, value.equals("+Inf") ? Double.POSITIVE_INFINITY : Double.parseDouble(value));
     }
 
-    private static String unescaped(String value) {
-        StringBuilder plain = new StringBuilder();
+    private static String unescape(String value) {
+        StringBuilder result = new StringBuilder();
         for (int i = 0; i < value.length(); i++) {
             char c = value.charAt(i);
             if (c == '\\') {
                 c = value.charAt(++i);
-                plain.append(c == 'n' ? '\n' : c);
+                result.append(c == 'n' ? '\n' : c);
             } else {
-                plain.append(c);
+                result.append(c);
             }
         }
-        return plain.toString();
+        return result.toString();
     }
 
     /** @param labels alternating label names and values */
     public double value(String name, String... labels) {
-        Map<String, String> wanted = new TreeMap<>();
+        Map<String, String> expectedLabels = new TreeMap<>();
         for (int i = 0; i < labels.length; i += 2) {
-            wanted.put(labels[i], labels[i + 1]);
+            expectedLabels.put(labels[i], labels[i + 1]);
         }
         return samples.stream()
-                .filter(sample -> sample.name().equals(name) && sample.labels().equals(wanted))
+                .filter(sample -> sample.name().equals(name) && sample.labels().equals(expectedLabels))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("no " + name + wanted + " in " + samples))
+                .orElseThrow(() -> new AssertionError("no " + name + expectedLabels + " in " + samples))
                 .value();
     }
 

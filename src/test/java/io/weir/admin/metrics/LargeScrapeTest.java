@@ -29,7 +29,7 @@ class LargeScrapeTest {
         Endpoint[] targets = IntStream.rangeClosed(1, 1000)
                 .mapToObj(port -> Endpoint.of("10.0.0.1", port))
                 .toArray(Endpoint[]::new);
-        Snapshot snapshot = new Snapshots().proxy(1, "web", 1, targets).done();
+        Snapshot snapshot = new Snapshots().proxy(1, "web", 1, targets).build();
         Metrics metrics = new Metrics(
                 () -> snapshot,
                 new FakeCounts(),
@@ -43,21 +43,21 @@ class LargeScrapeTest {
             HttpRequest scrape = HttpRequest.newBuilder(URI.create(server.url()))
                     .header("Accept", "application/openmetrics-text")
                     .build();
-            List<CompletableFuture<HttpResponse<String>>> answers = Stream.generate(
+            List<CompletableFuture<HttpResponse<String>>> responses = Stream.generate(
                             () -> client.sendAsync(scrape, BodyHandlers.ofString()))
                     .limit(8)
                     .toList();
-            for (CompletableFuture<HttpResponse<String>> future : answers) {
-                HttpResponse<String> answer = future.join();
-                assertThat(answer.headers().firstValue("Transfer-Encoding")).contains("chunked");
-                assertThat(answer.headers().firstValue("Content-Type"))
+            for (CompletableFuture<HttpResponse<String>> future : responses) {
+                HttpResponse<String> response = future.join();
+                assertThat(response.headers().firstValue("Transfer-Encoding")).contains("chunked");
+                assertThat(response.headers().firstValue("Content-Type"))
                         .contains(Metrics.Format.OPEN_METRICS.contentType);
-                assertThat(answer.body()
+                assertThat(response.body()
                                 .lines()
                                 .filter(line -> line.startsWith("lb_backend_health{"))
                                 .distinct())
                         .hasSize(1000);
-                assertThat(answer.body())
+                assertThat(response.body())
                         .contains(
                                 "\nlb_heap_limit_bytes " + Runtime.getRuntime().maxMemory() + "\n")
                         .endsWith("# EOF\n");

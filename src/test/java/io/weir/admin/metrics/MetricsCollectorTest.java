@@ -13,7 +13,7 @@ import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.VipRole;
 import io.weir.stats.CannedLatencies;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import io.weir.testing.FakeCounts;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -31,20 +31,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests that a Prometheus client registry exports the same metrics as the /metrics endpoint. */
 class MetricsCollectorTest {
 
-    private static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
+    private static final Endpoint TARGET = Endpoint.of("10.0.0.1", 8080);
 
-    private final FakeCounts counted = new FakeCounts();
-    private final CheckLatencies checks = new CheckLatencies();
+    private final FakeCounts counts = new FakeCounts();
+    private final CheckLatencies checkLatencies = new CheckLatencies();
     private final Snapshot snapshot = new Snapshots()
-            .proxy(1, "web", 1, ONE)
-            .proxyByName(2, "named", Snapshots.HOSTILE)
-            .done();
-    private ClusterStatus cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+            .proxy(1, "web", 1, TARGET)
+            .proxyWithHostname(2, "named", Snapshots.NAME_NEEDING_ESCAPES)
+            .build();
+    private ClusterStatus cluster = FakeCluster.threeNodeStatus(ClusterNode.State.ALIVE);
     private final Metrics metrics = new Metrics(
             () -> snapshot,
-            counted,
-            checks,
-            CannedLatencies.of(ONE, Duration.ofMillis(3), Duration.ofSeconds(2)),
+            counts,
+            checkLatencies,
+            CannedLatencies.of(TARGET, Duration.ofMillis(3), Duration.ofSeconds(2)),
             () -> cluster,
             new NodeMetrics(
                     "1.2.3",
@@ -56,25 +56,25 @@ class MetricsCollectorTest {
     private final CollectorRegistry registry = new CollectorRegistry();
 
     @BeforeEach
-    void count() {
-        counted.put(1, 3, 10);
-        counted.connect(1, 1, 8, 2);
-        checks.add(new ProxyTarget("web", ONE), Duration.ofMillis(7));
+    void setUpCounters() {
+        counts.put(1, 3, 10);
+        counts.putConnections(1, 1, 8, 2);
+        checkLatencies.add(new ProxyTarget("web", TARGET), Duration.ofMillis(7));
     }
 
     @ParameterizedTest
     @EnumSource
     void a_prometheus_registry_exports_the_same_metrics_as_the_metrics_page(Format format) throws IOException {
         registry.register(metrics.collector());
-        StringWriter written = new StringWriter();
-        TextFormat.writeFormat(format.contentType, written, registry.metricFamilySamples());
-        Exposition text = steady(metrics.text(format));
-        assertThat(text.types().values()).contains("gauge", "counter", "histogram");
-        assertThat(steady(written.toString())).isEqualTo(text);
+        StringWriter registryOutput = new StringWriter();
+        TextFormat.writeFormat(format.contentType, registryOutput, registry.metricFamilySamples());
+        Exposition expected = parseIgnoringHeap(metrics.text(format));
+        assertThat(expected.types().values()).contains("gauge", "counter", "histogram");
+        assertThat(parseIgnoringHeap(registryOutput.toString())).isEqualTo(expected);
     }
 
     /** Parses a metrics page and sets the JVM heap metrics to zero, because they change between scrapes. */
-    private static Exposition steady(String page) {
+    private static Exposition parseIgnoringHeap(String page) {
         return Exposition.parse(page.replaceAll("(?m)^(lb_heap_\\w+) .*", "$1 0"));
     }
 
@@ -87,7 +87,7 @@ class MetricsCollectorTest {
                 .contains("lb_up")
                 .doesNotContain("lb_cluster_in_sync");
 
-        cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+        cluster = FakeCluster.threeNodeStatus(ClusterNode.State.ALIVE);
         assertThat(Collections.list(registry.filteredMetricFamilySamples(Set.of("lb_cluster_in_sync"))))
                 .hasSize(1);
     }

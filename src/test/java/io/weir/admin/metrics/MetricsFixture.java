@@ -26,28 +26,28 @@ import org.junit.jupiter.api.BeforeEach;
  */
 abstract class MetricsFixture {
 
-    static final Endpoint ONE = Endpoint.of("10.0.0.1", 8080);
-    static final Endpoint TWO = Endpoint.of("fe80::2%eth0", 8080);
-    static final String[] ONE_FORWARD = {"target_ip", "10.0.0.1", "target_port", "8080", "direction", "forward"};
+    static final Endpoint TARGET_1 = Endpoint.of("10.0.0.1", 8080);
+    static final Endpoint TARGET_2 = Endpoint.of("fe80::2%eth0", 8080);
+    static final String[] TARGET_1_FORWARD_LABELS = {"target_ip", "10.0.0.1", "target_port", "8080", "direction", "forward"};
 
-    final FakeCounts counted = new FakeCounts();
-    private final CheckLatencies checks = new CheckLatencies();
+    final FakeCounts counts = new FakeCounts();
+    private final CheckLatencies checkLatencies = new CheckLatencies();
     Snapshot snapshot = new Snapshots()
-            .proxy(1, "web", 1, ONE, TWO)
+            .proxy(1, "web", 1, TARGET_1, TARGET_2)
             .sniRoute("api.example.com")
-            .proxy(2, "guarded", 1, ONE)
-            .proxyByName(3, "named", Snapshots.HOSTILE)
+            .proxy(2, "guarded", 1, TARGET_1)
+            .proxyWithHostname(3, "named", Snapshots.NAME_NEEDING_ESCAPES)
             .circuits(
-                    Map.of(of("guarded", ONE), new Circuit.Open(0, true, 0, "opened"), of("web", ONE), Circuit.CLOSED))
-            .conditions(Map.of(of("web", ONE), Status.UNHEALTHY, of("web", TWO), Status.UNKNOWN), Map.of())
-            .done();
+                    Map.of(proxyTarget("guarded", TARGET_1), new Circuit.Open(0, true, 0, "opened"), proxyTarget("web", TARGET_1), Circuit.CLOSED))
+            .conditions(Map.of(proxyTarget("web", TARGET_1), Status.UNHEALTHY, proxyTarget("web", TARGET_2), Status.UNKNOWN), Map.of())
+            .build();
     final ReloadCounts reloads = new ReloadCounts(1_000.5);
     ClusterStatus cluster = Cluster.NONE.status();
     final Metrics metrics = new Metrics(
             () -> snapshot,
-            counted,
-            checks,
-            CannedLatencies.of(ONE, Duration.ofMillis(3), Duration.ofSeconds(2)),
+            counts,
+            checkLatencies,
+            CannedLatencies.of(TARGET_1, Duration.ofMillis(3), Duration.ofSeconds(2)),
             () -> cluster,
             new NodeMetrics(
                     "1.2.3-\"x\\y\"",
@@ -59,26 +59,26 @@ abstract class MetricsFixture {
                             new Outage.Ongoing(new Outage(Outage.Kind.PEER_DEAD, "lb-2", "dead"), Duration.ZERO))));
 
     @BeforeEach
-    void count() {
+    void setUpCounters() {
         metrics.addBgp(() -> new BgpStatus(
                 List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty())),
                 List.of(new BgpStatus.Session("router1", "192.0.2.1", "established", List.of("192.0.2.10"), "")),
                 Optional.empty()));
-        counted.put(1, 3, 10);
-        counted.put(2, 0, 0);
-        counted.connect(1, 1, 8, 2);
-        counted.connect(2, 1, 4, 1);
-        counted.put(1, 1, 2, 6);
-        counted.put(2, 1, 1, 4);
-        checks.add(of("web", ONE), Duration.ofMillis(7));
-        checks.add(of("web", ONE), Duration.ofSeconds(20));
+        counts.put(1, 3, 10);
+        counts.put(2, 0, 0);
+        counts.putConnections(1, 1, 8, 2);
+        counts.putConnections(2, 1, 4, 1);
+        counts.put(1, 1, 2, 6);
+        counts.put(2, 1, 1, 4);
+        checkLatencies.add(proxyTarget("web", TARGET_1), Duration.ofMillis(7));
+        checkLatencies.add(proxyTarget("web", TARGET_1), Duration.ofSeconds(20));
     }
 
-    Exposition read() {
+    Exposition scrape() {
         return Exposition.parse(metrics.text(Format.PROMETHEUS));
     }
 
-    static ProxyTarget of(String proxy, Endpoint endpoint) {
+    static ProxyTarget proxyTarget(String proxy, Endpoint endpoint) {
         return new ProxyTarget(proxy, endpoint);
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 class MetricsServerTest {
 
     private static final Snapshot SNAPSHOT =
-            new Snapshots().proxy(1, "web", 1, Endpoint.of("10.0.0.1", 80)).done();
+            new Snapshots().proxy(1, "web", 1, Endpoint.of("10.0.0.1", 80)).build();
 
     private Supplier<Snapshot> snapshots = () -> SNAPSHOT;
     private final MetricsServer server = start(0, Duration.ofSeconds(60));
@@ -56,13 +56,13 @@ class MetricsServerTest {
         server.close();
     }
 
-    private HttpResponse<String> ask(String method, String path, String... headers) throws Exception {
-        return ask(server, method, path, headers);
+    private HttpResponse<String> send(String method, String path, String... headers) throws Exception {
+        return send(server, method, path, headers);
     }
 
-    private HttpResponse<String> ask(MetricsServer of, String method, String path, String... headers) throws Exception {
+    private HttpResponse<String> send(MetricsServer metricsServer, String method, String path, String... headers) throws Exception {
         HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create(of.url()).resolve(path)).method(method, BodyPublishers.noBody());
+                HttpRequest.newBuilder(URI.create(metricsServer.url()).resolve(path)).method(method, BodyPublishers.noBody());
         if (headers.length > 0) {
             request.headers(headers);
         }
@@ -71,43 +71,43 @@ class MetricsServerTest {
 
     @Test
     void get_returns_the_prometheus_text_format_by_default() throws Exception {
-        HttpResponse<String> answer = ask("GET", "/metrics?name=x");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
-        assertThat(Exposition.parse(answer.body()).value("lb_up")).isEqualTo(1);
-        assertThat(answer.headers().map()).doesNotContainKey("server");
+        HttpResponse<String> response = send("GET", "/metrics?name=x");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.headers().firstValue("Content-Type")).contains("text/plain; version=0.0.4; charset=utf-8");
+        assertThat(Exposition.parse(response.body()).value("lb_up")).isEqualTo(1);
+        assertThat(response.headers().map()).doesNotContainKey("server");
     }
 
     @Test
     void the_openmetrics_format_is_returned_if_the_client_accepts_it() throws Exception {
-        HttpResponse<String> answer = ask(
+        HttpResponse<String> response = send(
                 "GET",
                 "/metrics",
                 "Accept",
                 "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5,*/*;q=0.1");
-        assertThat(answer.headers().firstValue("Content-Type"))
+        assertThat(response.headers().firstValue("Content-Type"))
                 .contains("application/openmetrics-text; version=1.0.0; charset=utf-8");
-        assertThat(answer.body()).endsWith("# EOF\n");
+        assertThat(response.body()).endsWith("# EOF\n");
     }
 
     @Test
     void head_returns_the_content_length_without_a_body() throws Exception {
-        HttpResponse<String> answer = ask("HEAD", "/metrics");
-        assertThat(answer.statusCode()).isEqualTo(200);
-        assertThat(answer.headers().firstValue("Content-Length"))
-                .contains(String.valueOf(ask("GET", "/metrics").body().length()));
-        assertThat(answer.body()).isEmpty();
+        HttpResponse<String> response = send("HEAD", "/metrics");
+        assertThat(response.statusCode()).isEqualTo(200);
+        assertThat(response.headers().firstValue("Content-Length"))
+                .contains(String.valueOf(send("GET", "/metrics").body().length()));
+        assertThat(response.body()).isEmpty();
     }
 
     @Test
     void unsupported_http_methods_and_unknown_paths_are_refused() throws Exception {
         for (String method : List.of("POST", "PUT", "DELETE", "OPTIONS", "TRACE", "NONSENSE")) {
-            HttpResponse<String> answer = ask(method, "/metrics");
-            assertThat(answer.statusCode()).as(method).isEqualTo(405);
-            assertThat(answer.headers().firstValue("Allow")).contains("GET, HEAD");
+            HttpResponse<String> response = send(method, "/metrics");
+            assertThat(response.statusCode()).as(method).isEqualTo(405);
+            assertThat(response.headers().firstValue("Allow")).contains("GET, HEAD");
         }
         for (String path : List.of("/", "/metrics/", "/metricsx", "/metrics/..")) {
-            assertThat(ask("GET", path).statusCode()).as(path).isIn(400, 404);
+            assertThat(send("GET", path).statusCode()).as(path).isIn(400, 404);
         }
     }
 
@@ -116,52 +116,52 @@ class MetricsServerTest {
         snapshots = () -> {
             throw new IllegalStateException("the maps are gone");
         };
-        assertThat(ask("GET", "/metrics").statusCode()).isEqualTo(503);
-        assertThat(ask("GET", "/metrics").body()).isEqualTo("the maps are gone\n");
+        assertThat(send("GET", "/metrics").statusCode()).isEqualTo(503);
+        assertThat(send("GET", "/metrics").body()).isEqualTo("the maps are gone\n");
         snapshots = () -> SNAPSHOT;
-        assertThat(ask("GET", "/metrics").statusCode()).isEqualTo(200);
+        assertThat(send("GET", "/metrics").statusCode()).isEqualTo(200);
     }
 
     /** The test opens more connections than the server allows, and never completes their requests. */
     @Test
     void unfinished_requests_time_out_and_do_not_block_other_clients() throws Exception {
-        List<Socket> dripping = new ArrayList<>();
-        try (MetricsServer impatient = start(0, Duration.ofSeconds(1))) {
-            URI url = URI.create(impatient.url());
+        List<Socket> stalledSockets = new ArrayList<>();
+        try (MetricsServer shortTimeoutServer = start(0, Duration.ofSeconds(1))) {
+            URI url = URI.create(shortTimeoutServer.url());
             for (int i = 0; i < 80; i++) {
                 Socket socket = new Socket(url.getHost(), url.getPort());
-                dripping.add(socket);
+                stalledSockets.add(socket);
                 socket.getOutputStream().write("GET /metrics HTTP/1.1\r\nX: ".getBytes(StandardCharsets.US_ASCII));
             }
-            for (Socket socket : dripping) {
+            for (Socket socket : stalledSockets) {
                 socket.setSoTimeout(60_000);
-                assertThat(isEnded(socket)).isTrue();
+                assertThat(isClosedByServer(socket)).isTrue();
             }
             // On a busy machine a response can take longer than this server's timeout, so retry.
-            Await.until("a scrape succeeds", () -> isAnswered(impatient));
+            Await.until("a scrape succeeds", () -> scrapeSucceeds(shortTimeoutServer));
         } finally {
-            for (Socket socket : dripping) {
+            for (Socket socket : stalledSockets) {
                 socket.close();
             }
         }
     }
 
-    private boolean isAnswered(MetricsServer of) {
+    private boolean scrapeSucceeds(MetricsServer metricsServer) {
         try {
-            return ask(of, "GET", "/metrics").statusCode() == 200;
-        } catch (IOException cutOff) {
+            return send(metricsServer, "GET", "/metrics").statusCode() == 200;
+        } catch (IOException e) {
             return false;
-        } catch (Exception failed) {
-            throw new AssertionError(failed);
+        } catch (Exception e) {
+            throw new AssertionError(e);
         }
     }
 
-    private static boolean isEnded(Socket socket) {
+    private static boolean isClosedByServer(Socket socket) {
         try {
-            byte[] answer = socket.getInputStream().readAllBytes();
-            return answer.length == 0 || new String(answer, StandardCharsets.US_ASCII).startsWith("HTTP/1.1 4");
-        } catch (IOException reset) {
-            return !(reset instanceof java.net.SocketTimeoutException);
+            byte[] response = socket.getInputStream().readAllBytes();
+            return response.length == 0 || new String(response, StandardCharsets.US_ASCII).startsWith("HTTP/1.1 4");
+        } catch (IOException e) {
+            return !(e instanceof java.net.SocketTimeoutException);
         }
     }
 

@@ -7,7 +7,7 @@ import io.weir.api.ClusterNode;
 import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.stats.HelloOutcome;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import io.weir.testing.Run;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,9 +29,9 @@ class MetricsTest extends MetricsFixture {
 
     @Test
     void every_metric_has_the_expected_name_type_and_labels() {
-        counted.failures.add(DENIED);
-        Exposition text = read();
-        assertThat(text.types())
+        counts.failures.add(DENIED);
+        Exposition page = scrape();
+        assertThat(page.types())
                 .containsExactlyInAnyOrderEntriesOf(Map.ofEntries(
                         Map.entry("lb_up", "gauge"),
                         Map.entry("lb_info", "gauge"),
@@ -70,8 +70,8 @@ class MetricsTest extends MetricsFixture {
                         Map.entry("lb_events_lost_total", "counter"),
                         Map.entry("lb_admin_refused_total", "counter"),
                         Map.entry("lb_cluster_up", "gauge")));
-        assertThat(text.value("lb_up")).isEqualTo(1);
-        assertThat(text.value(
+        assertThat(page.value("lb_up")).isEqualTo(1);
+        assertThat(page.value(
                         "lb_failed_connections_total",
                         "proxy_name",
                         "web",
@@ -82,127 +82,127 @@ class MetricsTest extends MetricsFixture {
                         "failure",
                         "denied"))
                 .isEqualTo(4);
-        assertThat(text.value("lb_algorithm", "algorithm", "weighted-random")).isEqualTo(1);
-        assertThat(text.value("lb_algorithm", "algorithm", "least-connections")).isZero();
-        assertThat(text.value("lb_xdp_mode", "interface", "eth0", "mode", "tc")).isEqualTo(1);
-        assertThat(text.value("lb_xdp_mode", "interface", "eth0", "mode", "native"))
+        assertThat(page.value("lb_algorithm", "algorithm", "weighted-random")).isEqualTo(1);
+        assertThat(page.value("lb_algorithm", "algorithm", "least-connections")).isZero();
+        assertThat(page.value("lb_xdp_mode", "interface", "eth0", "mode", "tc")).isEqualTo(1);
+        assertThat(page.value("lb_xdp_mode", "interface", "eth0", "mode", "native"))
                 .isZero();
-        assertThat(text.value("lb_outages", "kind", "peer_dead")).isEqualTo(1);
-        assertThat(text.value("lb_outages", "kind", "vip_missing")).isEqualTo(0);
-        assertThat(text.value("lb_vip_role", "instance", "clients", "role", "backup"))
+        assertThat(page.value("lb_outages", "kind", "peer_dead")).isEqualTo(1);
+        assertThat(page.value("lb_outages", "kind", "vip_missing")).isEqualTo(0);
+        assertThat(page.value("lb_vip_role", "instance", "clients", "role", "backup"))
                 .isEqualTo(1);
-        assertThat(text.value("lb_vip_role", "instance", "clients", "role", "master"))
+        assertThat(page.value("lb_vip_role", "instance", "clients", "role", "master"))
                 .isZero();
-        assertThat(text.value("lb_verdicts_total", "verdict", "dropped", "reason", "no_target"))
+        assertThat(page.value("lb_verdicts_total", "verdict", "dropped", "reason", "no_target"))
                 .isEqualTo(7);
-        assertThat(text.value("lb_verdicts_total", "verdict", "passed", "reason", "not_ip"))
+        assertThat(page.value("lb_verdicts_total", "verdict", "passed", "reason", "not_ip"))
                 .isZero();
-        assertThat(text.value("lb_table_entries", "table", "flows")).isEqualTo(4);
-        assertThat(text.value("lb_table_capacity", "table", "flows")).isEqualTo(200);
-        assertThat(text.value("lb_events_lost_total")).isEqualTo(3);
+        assertThat(page.value("lb_table_entries", "table", "flows")).isEqualTo(4);
+        assertThat(page.value("lb_table_capacity", "table", "flows")).isEqualTo(200);
+        assertThat(page.value("lb_events_lost_total")).isEqualTo(3);
     }
 
     @Test
     void the_metrics_page_shows_the_results_of_configuration_reloads() {
-        assertThat(read().value("lb_config_last_reload_successful")).isEqualTo(1);
-        assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
+        assertThat(scrape().value("lb_config_last_reload_successful")).isEqualTo(1);
+        assertThat(scrape().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(1_000.5);
 
         reloads.succeeded(ReloadCounts.Result.APPLIED, 2_000);
         reloads.failed(ReloadCounts.Result.REFUSED, List.of("a typo"));
 
-        assertThat(read().value("lb_config_reloads_total", "result", "applied")).isEqualTo(1);
-        assertThat(read().value("lb_config_reloads_total", "result", "refused")).isEqualTo(1);
-        assertThat(read().value("lb_config_reloads_total", "result", "failed")).isZero();
-        assertThat(read().value("lb_config_last_reload_successful")).isZero();
-        assertThat(read().value("lb_config_last_reload_success_timestamp_seconds"))
+        assertThat(scrape().value("lb_config_reloads_total", "result", "applied")).isEqualTo(1);
+        assertThat(scrape().value("lb_config_reloads_total", "result", "refused")).isEqualTo(1);
+        assertThat(scrape().value("lb_config_reloads_total", "result", "failed")).isZero();
+        assertThat(scrape().value("lb_config_last_reload_successful")).isZero();
+        assertThat(scrape().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(2_000);
     }
 
     @Test
     void refused_admin_requests_are_reported_by_reason() {
-        assertThat(read().value("lb_admin_refused_total", "reason", "wrong_key"))
+        assertThat(scrape().value("lb_admin_refused_total", "reason", "wrong_key"))
                 .isEqualTo(3);
-        assertThat(read().value("lb_admin_refused_total", "reason", "foreign_address"))
+        assertThat(scrape().value("lb_admin_refused_total", "reason", "foreign_address"))
                 .isZero();
     }
 
     @Test
     void label_values_with_quotes_backslashes_and_newlines_survive_a_round_trip() {
-        Exposition text = read();
-        assertThat(text.value("lb_info", "version", "1.2.3-\"x\\y\"")).isEqualTo(1);
-        assertThat(text.value("lb_xdp_mode", "interface", Snapshots.HOSTILE, "mode", "native"))
+        Exposition page = scrape();
+        assertThat(page.value("lb_info", "version", "1.2.3-\"x\\y\"")).isEqualTo(1);
+        assertThat(page.value("lb_xdp_mode", "interface", Snapshots.NAME_NEEDING_ESCAPES, "mode", "native"))
                 .isZero();
-        assertThat(text.value("lb_dns_resolution_status", "proxy_name", "named", "hostname", Snapshots.HOSTILE))
+        assertThat(page.value("lb_dns_resolution_status", "proxy_name", "named", "hostname", Snapshots.NAME_NEEDING_ESCAPES))
                 .isZero();
     }
 
     @Test
     void the_metrics_page_in_OpenMetrics_format_ends_with_an_EOF_line() {
-        String text = metrics.text(Format.OPEN_METRICS);
-        assertThat(text).endsWith("# EOF\n");
-        Exposition read = Exposition.parse(text);
-        assertThat(read.types()).containsEntry("lb_packets", "counter");
-        assertThat(read.value("lb_packets_total", ONE_FORWARD)).isEqualTo(10);
+        String page = metrics.text(Format.OPEN_METRICS);
+        assertThat(page).endsWith("# EOF\n");
+        Exposition parsed = Exposition.parse(page);
+        assertThat(parsed.types()).containsEntry("lb_packets", "counter");
+        assertThat(parsed.value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(10);
     }
 
     @Test
     void lb_cluster_up_is_zero_if_no_cluster_is_configured() {
-        assertThat(read().value("lb_cluster_up")).isZero();
+        assertThat(scrape().value("lb_cluster_up")).isZero();
     }
 
     @Test
     void the_metrics_page_shows_the_state_of_the_cluster() {
-        cluster = CannedCluster.of(ClusterNode.State.DEAD);
-        Exposition text = read();
-        assertThat(text.value("lb_cluster_up")).isEqualTo(1);
-        assertThat(text.value("lb_cluster_nodes_total", "state", "alive")).isEqualTo(2);
-        assertThat(text.value("lb_cluster_nodes_total", "state", "suspected")).isZero();
-        assertThat(text.value("lb_cluster_nodes_total", "state", "dead")).isEqualTo(1);
-        assertThat(text.value("lb_cluster_conntrack_sync")).isEqualTo(40);
-        assertThat(text.value("lb_cluster_in_sync")).isEqualTo(1);
-        assertThat(text.value("lb_sync_lag_seconds", "percentile", "50")).isEqualTo(0.002);
-        assertThat(text.value("lb_sync_lag_seconds", "percentile", "99")).isEqualTo(0.007);
-        assertThat(text.value("lb_unprotected_connections")).isEqualTo(3);
-        assertThat(text.value("lb_promoted_connections_total")).isEqualTo(5);
-        assertThat(text.value("lb_cluster_refused_total", "reason", "wrong_key"))
+        cluster = FakeCluster.threeNodeStatus(ClusterNode.State.DEAD);
+        Exposition page = scrape();
+        assertThat(page.value("lb_cluster_up")).isEqualTo(1);
+        assertThat(page.value("lb_cluster_nodes_total", "state", "alive")).isEqualTo(2);
+        assertThat(page.value("lb_cluster_nodes_total", "state", "suspected")).isZero();
+        assertThat(page.value("lb_cluster_nodes_total", "state", "dead")).isEqualTo(1);
+        assertThat(page.value("lb_cluster_conntrack_sync")).isEqualTo(40);
+        assertThat(page.value("lb_cluster_in_sync")).isEqualTo(1);
+        assertThat(page.value("lb_sync_lag_seconds", "percentile", "50")).isEqualTo(0.002);
+        assertThat(page.value("lb_sync_lag_seconds", "percentile", "99")).isEqualTo(0.007);
+        assertThat(page.value("lb_unprotected_connections")).isEqualTo(3);
+        assertThat(page.value("lb_promoted_connections_total")).isEqualTo(5);
+        assertThat(page.value("lb_cluster_refused_total", "reason", "wrong_key"))
                 .isEqualTo(2);
-        assertThat(text.value("lb_cluster_refused_total", "reason", "replayed")).isZero();
-        assertThat(text.value("lb_cluster_gossip_lost_total")).isEqualTo(10);
+        assertThat(page.value("lb_cluster_refused_total", "reason", "replayed")).isZero();
+        assertThat(page.value("lb_cluster_gossip_lost_total")).isEqualTo(10);
         Map.of("facts malformed", 7, "facts other_version", 8, "flows malformed", 11, "flows other_version", 12)
-                .forEach((about, frames) -> {
-                    String[] labels = about.split(" ");
-                    assertThat(text.value("lb_cluster_dropped_frames_total", "about", labels[0], "reason", labels[1]))
+                .forEach((labelValues, frames) -> {
+                    String[] labels = labelValues.split(" ");
+                    assertThat(page.value("lb_cluster_dropped_frames_total", "about", labels[0], "reason", labels[1]))
                             .isEqualTo(frames.doubleValue());
                 });
-        assertThat(text.types()).containsEntry("lb_cluster_nodes_total", "untyped");
+        assertThat(page.types()).containsEntry("lb_cluster_nodes_total", "untyped");
         assertThat(Exposition.parse(metrics.text(Format.OPEN_METRICS)).types())
                 .containsEntry("lb_cluster_nodes_total", "unknown");
     }
 
     @Test
     void the_manual_lists_exactly_the_published_metrics() throws IOException {
-        counted.failures.add(DENIED);
-        cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+        counts.failures.add(DENIED);
+        cluster = FakeCluster.threeNodeStatus(ClusterNode.State.ALIVE);
         String page = Files.readString(Path.of("docs/metrics.md"));
         List<String> documented = Pattern.compile("`(lb_[a-z_]+)`")
                 .matcher(page.lines().filter(line -> line.startsWith("| `lb_")).collect(Collectors.joining("\n")))
                 .results()
-                .map(found -> found.group(1))
+                .map(match -> match.group(1))
                 .toList();
-        Set<String> present = new HashSet<>(read().types().keySet());
+        Set<String> published = new HashSet<>(scrape().types().keySet());
         snapshot = new Snapshots()
-                .proxy(1, "web", 1, ONE)
+                .proxy(1, "web", 1, TARGET_1)
                 .fullNat()
-                .proxyByName(2, "db", "srv:a")
-                .done();
-        present.addAll(read().types().keySet());
-        assertThat(present).containsExactlyInAnyOrderElementsOf(Set.copyOf(documented));
+                .proxyWithHostname(2, "db", "srv:a")
+                .build();
+        published.addAll(scrape().types().keySet());
+        assertThat(published).containsExactlyInAnyOrderElementsOf(Set.copyOf(documented));
     }
 
     @Test
     void promtool_accepts_the_metrics_page(@TempDir Path directory) throws IOException {
-        cluster = CannedCluster.of(ClusterNode.State.ALIVE);
+        cluster = FakeCluster.threeNodeStatus(ClusterNode.State.ALIVE);
         Path file = Files.writeString(directory.resolve("metrics"), metrics.text(Format.PROMETHEUS));
         assertThat(Run.shell("promtool check metrics < " + file)).isEmpty();
     }
@@ -213,13 +213,13 @@ class MetricsTest extends MetricsFixture {
                 .filteredOn(line -> line.startsWith("lb_tls_hellos_total"))
                 .hasSize(9)
                 .allMatch(line -> line.matches(".*\"web\".* 0(\\.0)?"));
-        counted.hellos.put(1, Map.of(HelloOutcome.NOT_TLS, 5L));
-        assertThat(read().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
+        counts.hellos.put(1, Map.of(HelloOutcome.NOT_TLS, 5L));
+        assertThat(scrape().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
                 .isEqualTo(5);
 
-        snapshot = new Snapshots().proxy(4, "web", 1, ONE).sniRoute("a.example").done();
-        counted.hellos.put(4, Map.of(HelloOutcome.NOT_TLS, 2L));
-        assertThat(read().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
+        snapshot = new Snapshots().proxy(4, "web", 1, TARGET_1).sniRoute("a.example").build();
+        counts.hellos.put(4, Map.of(HelloOutcome.NOT_TLS, 2L));
+        assertThat(scrape().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
                 .isEqualTo(7);
     }
 }

@@ -9,70 +9,70 @@ class MonotonicCountsTest {
 
     private final MonotonicCounts<String, Integer> counts = new MonotonicCounts<>(2);
 
-    private long[] settle(Map<Integer, long[]> rows) {
-        return counts.settle(Map.of("web", rows)).get("web");
+    private long[] publish(Map<Integer, long[]> rows) {
+        return counts.updateAll(Map.of("web", rows)).get("web");
     }
 
     @Test
     void increasing_counts_are_published_unchanged() {
-        assertThat(settle(Map.of(1, row(5, 50)))).containsExactly(5, 50);
-        assertThat(settle(Map.of(1, row(6, 50)))).containsExactly(6, 50);
+        assertThat(publish(Map.of(1, row(5, 50)))).containsExactly(5, 50);
+        assertThat(publish(Map.of(1, row(6, 50)))).containsExactly(6, 50);
     }
 
     @Test
     void several_kernel_counters_for_one_metric_are_summed() {
-        assertThat(settle(Map.of(1, row(5, 50), 2, row(1, 1)))).containsExactly(6, 51);
-        assertThat(settle(Map.of(2, row(2, 2)))).containsExactly(7, 52);
+        assertThat(publish(Map.of(1, row(5, 50), 2, row(1, 1)))).containsExactly(6, 51);
+        assertThat(publish(Map.of(2, row(2, 2)))).containsExactly(7, 52);
     }
 
     @Test
     void an_exported_metric_keeps_increasing_when_the_bpf_counter_behind_it_is_reset() {
-        settle(Map.of(1, row(5, 50)));
-        assertThat(settle(Map.of(1, row(1, 60)))).containsExactly(6, 110);
-        assertThat(settle(Map.of(1, row(2, 70)))).containsExactly(7, 120);
+        publish(Map.of(1, row(5, 50)));
+        assertThat(publish(Map.of(1, row(1, 60)))).containsExactly(6, 110);
+        assertThat(publish(Map.of(1, row(2, 70)))).containsExactly(7, 120);
     }
 
     @Test
     void a_metric_continues_from_its_last_value_when_its_bpf_counter_is_replaced() {
-        settle(Map.of(1, row(5, 50)));
-        assertThat(counts.settle(Map.of())).isEmpty();
-        assertThat(counts.settle(Map.of("other", Map.of(1, row(9, 9)))).get("other"))
+        publish(Map.of(1, row(5, 50)));
+        assertThat(counts.updateAll(Map.of())).isEmpty();
+        assertThat(counts.updateAll(Map.of("other", Map.of(1, row(9, 9)))).get("other"))
                 .containsExactly(9, 9);
-        assertThat(settle(Map.of(2, row(1, 1)))).containsExactly(6, 51);
-        assertThat(settle(Map.of(2, row(2, 2)))).containsExactly(7, 52);
+        assertThat(publish(Map.of(2, row(1, 1)))).containsExactly(6, 51);
+        assertThat(publish(Map.of(2, row(2, 2)))).containsExactly(7, 52);
     }
 
     @Test
     void only_the_last_16384_removed_counters_are_remembered() {
-        settle(Map.of(1, row(5, 50)));
+        publish(Map.of(1, row(5, 50)));
         for (int i = 0; i <= 16_384; i++) {
-            counts.settle(Map.of("other " + i, Map.of(1, row(1, 1))));
+            counts.updateAll(Map.of("other " + i, Map.of(1, row(1, 1))));
         }
-        counts.settle(Map.of());
-        assertThat(settle(Map.of(1, row(1, 1)))).containsExactly(1, 1);
+        counts.updateAll(Map.of());
+        assertThat(publish(Map.of(1, row(1, 1)))).containsExactly(1, 1);
     }
 
     /** Weir keeps the counters of a limited number of removed targets. The test exceeds that limit. */
     @Test
     void counters_of_auto_discovered_targets_are_evicted_before_counters_of_configured_targets() {
-        Map<Integer, long[]> first = Map.of(1, row(5, 50));
-        counts.settle(Map.of("web", first, "discovered", first), "web"::equals);
-        counts.settle(Map.of("web", first), _ -> false); // "web" was removed, but still has connections
+        Map<Integer, long[]> rows = Map.of(1, row(5, 50));
+        counts.updateAll(Map.of("web", rows, "discovered", rows), "web"::equals);
+        counts.updateAll(Map.of("web", rows), _ -> false); // "web" was removed, but still has connections
         for (int i = 0; i <= 16_384; i++) {
-            counts.settle(Map.of("other " + i, first), _ -> false);
+            counts.updateAll(Map.of("other " + i, rows), _ -> false);
         }
 
-        Map<String, long[]> shown = counts.settle(Map.of("web", first, "discovered", first, "other 16000", first));
+        Map<String, long[]> published = counts.updateAll(Map.of("web", rows, "discovered", rows, "other 16000", rows));
 
-        assertThat(shown.get("web")).containsExactly(10, 100);
-        assertThat(shown.get("discovered")).containsExactly(5, 50);
-        assertThat(shown.get("other 16000")).containsExactly(10, 100);
+        assertThat(published.get("web")).containsExactly(10, 100);
+        assertThat(published.get("discovered")).containsExactly(5, 50);
+        assertThat(published.get("other 16000")).containsExactly(10, 100);
     }
 
     @Test
     void a_counter_is_considered_removed_when_a_scrape_ends_without_updating_it() {
         Map<Integer, long[]> rows = Map.of(1, row(5, 50));
-        counts.settle(Map.of("web", rows, "removed", rows));
+        counts.updateAll(Map.of("web", rows, "removed", rows));
 
         counts.update("web", rows, true);
         counts.update("web", rows, true);
@@ -82,7 +82,7 @@ class MonotonicCountsTest {
         assertThat(counts.update("removed", rows, true)).containsExactly(10, 100);
     }
 
-    private static long[] row(long... numbers) {
-        return numbers;
+    private static long[] row(long... values) {
+        return values;
     }
 }

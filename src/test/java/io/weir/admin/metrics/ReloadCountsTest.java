@@ -12,13 +12,13 @@ class ReloadCountsTest {
 
     @Test
     void a_refused_reload_reports_a_misspelt_key_even_if_another_error_comes_first() {
-        ConfigException invalid = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
+        ConfigException error = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse("""
                 {:proxies [{:name "web" :default-target {:ip "10.0.0.1" :port 80}
                             :lisen {:interfaces ["eth0"] :port 80}}]}""", "weir.edn"));
-        assertThat(invalid.lines().getFirst()).doesNotContain(":lisen");
+        assertThat(error.lines().getFirst()).doesNotContain(":lisen");
 
         ReloadCounts counts = new ReloadCounts(0);
-        counts.failed(ReloadCounts.Result.REFUSED, ErrorRanking.of(invalid));
+        counts.failed(ReloadCounts.Result.REFUSED, ErrorRanking.of(error));
 
         assertThat(counts.failure())
                 .get()

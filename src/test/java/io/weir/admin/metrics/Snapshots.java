@@ -38,11 +38,11 @@ import java.util.stream.Stream;
 public final class Snapshots {
 
     /** An interface name with characters that need escaping: a quote, a backslash and a newline. */
-    static final String HOSTILE = "e\"t\\h\n0";
+    static final String NAME_NEEDING_ESCAPES = "e\"t\\h\n0";
 
     private final List<ProxyStatus> proxies = new ArrayList<>();
     private final Map<Integer, Endpoint> targets = new HashMap<>();
-    private final Map<Integer, String> names = new HashMap<>();
+    private final Map<Integer, String> proxyNames = new HashMap<>();
     private Conditions conditions = conditions(Map.of(), Map.of(), Map.of());
 
     /** Adds a proxy whose targets get consecutive indices from {@code firstIndex}. */
@@ -59,7 +59,7 @@ public final class Snapshots {
         return this;
     }
 
-    Snapshots proxyByName(int number, String name, String host) {
+    Snapshots proxyWithHostname(int number, String name, String host) {
         Target target = new Target(new Destination.Named(host, 80, Duration.ofSeconds(30)), 100, Optional.empty());
         add(number, name, new Group(List.of(target)), List.of(status(target, Optional.empty(), 0)));
         return this;
@@ -95,19 +95,19 @@ public final class Snapshots {
         Proxy proxy = new Proxy(
                 name, listen, group, List.of(), List.of(), false, Optional.of(breaker(name.equals("guarded"))));
         proxies.add(new ProxyStatus(proxy, number, statuses, List.of()));
-        names.put(number, name);
+        proxyNames.put(number, name);
     }
 
     private static CircuitBreaker breaker(boolean enabled) {
-        CircuitBreaker all = CircuitBreaker.DEFAULT;
+        CircuitBreaker defaults = CircuitBreaker.DEFAULT;
         return new CircuitBreaker(
                 enabled,
-                all.errorThreshold(),
-                all.errorRateThreshold(),
-                all.halfOpenRequests(),
-                all.resetTimeout(),
-                all.minRequests(),
-                all.window());
+                defaults.errorThreshold(),
+                defaults.errorRateThreshold(),
+                defaults.halfOpenRequests(),
+                defaults.resetTimeout(),
+                defaults.minRequests(),
+                defaults.window());
     }
 
     private static TargetStatus status(Target target, Optional<Endpoint> endpoint, int index) {
@@ -115,7 +115,7 @@ public final class Snapshots {
     }
 
     /** Adds a target that was removed from its proxy but still has connections. */
-    Snapshots left(int index, Endpoint target) {
+    Snapshots removedTarget(int index, Endpoint target) {
         targets.put(index, target);
         return this;
     }
@@ -132,12 +132,12 @@ public final class Snapshots {
 
     private static Conditions conditions(
             Map<ProxyTarget, Status> health, Map<ProxyTarget, Boolean> forced, Map<ProxyTarget, Circuit> circuits) {
-        Map<ProxyTarget, HealthStatus> checked = new HashMap<>();
-        health.forEach((target, status) -> checked.put(target, new HealthStatus(status, "", 0)));
-        return new Conditions(checked, forced, circuits, Map.of(), Map.of(), Map.of(), Map.of());
+        Map<ProxyTarget, HealthStatus> statuses = new HashMap<>();
+        health.forEach((target, status) -> statuses.put(target, new HealthStatus(status, "", 0)));
+        return new Conditions(statuses, forced, circuits, Map.of(), Map.of(), Map.of(), Map.of());
     }
 
-    public Snapshot done() {
+    public Snapshot build() {
         return new Snapshot(
                 1,
                 true,
@@ -145,9 +145,9 @@ public final class Snapshots {
                 proxies,
                 List.of(
                         new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, Optional.of(XdpMode.TC), ""),
-                        new HookStatus(HOSTILE, Set.of(Purpose.REPLY), 3, Optional.empty(), "")),
+                        new HookStatus(NAME_NEEDING_ESCAPES, Set.of(Purpose.REPLY), 3, Optional.empty(), "")),
                 Map.copyOf(targets),
-                names,
+                proxyNames,
                 conditions,
                 Optional.empty(),
                 0,

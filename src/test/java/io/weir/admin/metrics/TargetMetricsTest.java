@@ -14,28 +14,28 @@ import org.junit.jupiter.api.Test;
 /** Tests the metrics that are reported per target. */
 class TargetMetricsTest extends MetricsFixture {
 
-    private static final Endpoint THREE = Endpoint.of("10.0.0.3", 8080);
+    private static final Endpoint TARGET_3 = Endpoint.of("10.0.0.3", 8080);
 
     @Test
     void packets_bytes_and_connections_are_reported_for_each_target() {
-        Exposition text = read();
-        assertThat(text.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
+        Exposition page = scrape();
+        assertThat(page.value("lb_connections_active", "target_ip", "10.0.0.1", "target_port", "8080"))
                 .isEqualTo(3);
-        assertThat(text.value("lb_packets_total", ONE_FORWARD)).isEqualTo(10);
-        assertThat(text.value("lb_bytes_total", ONE_FORWARD)).isEqualTo(1000);
-        assertThat(text.value("lb_bytes_total", "target_ip", "10.0.0.1", "target_port", "8080", "direction", "reverse"))
+        assertThat(page.value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(10);
+        assertThat(page.value("lb_bytes_total", TARGET_1_FORWARD_LABELS)).isEqualTo(1000);
+        assertThat(page.value("lb_bytes_total", "target_ip", "10.0.0.1", "target_port", "8080", "direction", "reverse"))
                 .isEqualTo(500);
-        assertThat(value(text, "lb_new_connections_total", of("web", ONE))).isEqualTo(8);
-        assertThat(value(text, "lb_new_connections_total", of("guarded", ONE))).isEqualTo(4);
-        assertThat(value(text, "lb_new_connections_total", of("web", TWO))).isZero();
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(8);
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("guarded", TARGET_1))).isEqualTo(4);
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_2))).isZero();
     }
 
     @Test
     void open_connections_are_reported_per_proxy_and_target() {
-        Exposition text = read();
-        assertThat(value(text, "lb_backend_connections", of("web", ONE))).isEqualTo(2);
-        assertThat(value(text, "lb_backend_connections", of("guarded", ONE))).isEqualTo(1);
-        assertThat(value(text, "lb_backend_connections", of("web", TWO))).isZero();
+        Exposition page = scrape();
+        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_1))).isEqualTo(2);
+        assertThat(value(page, "lb_backend_connections", proxyTarget("guarded", TARGET_1))).isEqualTo(1);
+        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_2))).isZero();
     }
 
     @Test
@@ -47,7 +47,7 @@ class TargetMetricsTest extends MetricsFixture {
     }
 
     private double traffic(String name, String proxy, String direction) {
-        return read().value(
+        return scrape().value(
                         name,
                         "proxy_name",
                         proxy,
@@ -59,8 +59,8 @@ class TargetMetricsTest extends MetricsFixture {
                         direction);
     }
 
-    private static double value(Exposition text, String name, ProxyTarget target) {
-        return text.value(
+    private static double value(Exposition page, String name, ProxyTarget target) {
+        return page.value(
                 name,
                 "proxy_name",
                 target.proxy(),
@@ -72,25 +72,25 @@ class TargetMetricsTest extends MetricsFixture {
 
     @Test
     void the_health_metric_prefers_a_manual_override_to_the_check_result() {
-        assertThat(value(read(), "lb_backend_health", of("web", ONE))).isZero();
-        assertThat(value(read(), "lb_backend_health", of("web", TWO))).isEqualTo(1);
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1))).isZero();
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2))).isEqualTo(1);
 
         snapshot = new Snapshots()
-                .proxy(1, "web", 1, ONE, TWO)
+                .proxy(1, "web", 1, TARGET_1, TARGET_2)
                 .conditions(
-                        Map.of(of("web", ONE), Status.UNHEALTHY), Map.of(of("web", ONE), true, of("web", TWO), false))
-                .done();
-        assertThat(value(read(), "lb_backend_health", of("web", ONE))).isEqualTo(1);
-        assertThat(value(read(), "lb_backend_health", of("web", TWO))).isZero();
+                        Map.of(proxyTarget("web", TARGET_1), Status.UNHEALTHY), Map.of(proxyTarget("web", TARGET_1), true, proxyTarget("web", TARGET_2), false))
+                .build();
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1))).isEqualTo(1);
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2))).isZero();
     }
 
     @Test
     void circuit_metrics_exist_only_for_targets_with_a_circuit_breaker() {
-        assertThat(value(read(), "lb_circuit_breaker_state", of("guarded", ONE)))
+        assertThat(value(scrape(), "lb_circuit_breaker_state", proxyTarget("guarded", TARGET_1)))
                 .isEqualTo(2);
-        assertThat(value(read(), "lb_circuit_breaker_error_rate", of("guarded", ONE)))
+        assertThat(value(scrape(), "lb_circuit_breaker_error_rate", proxyTarget("guarded", TARGET_1)))
                 .isZero();
-        assertThat(read().samples())
+        assertThat(scrape().samples())
                 .filteredOn(sample -> sample.name().equals("lb_circuit_breaker_state"))
                 .extracting(sample -> sample.labels().get("target_ip"))
                 .doesNotContain("fe80::2%eth0");
@@ -102,8 +102,8 @@ class TargetMetricsTest extends MetricsFixture {
         assertHistogram(
                 name, new String[] {"proxy_name", "web", "target_id", "10.0.0.1:8080"}, "0.005", "0.01", 20.007);
 
-        snapshot = new Snapshots().proxy(1, "web", 2, TWO).done();
-        assertThat(read().types()).doesNotContainKey(name);
+        snapshot = new Snapshots().proxy(1, "web", 2, TARGET_2).build();
+        assertThat(scrape().types()).doesNotContainKey(name);
     }
 
     @Test
@@ -119,29 +119,29 @@ class TargetMetricsTest extends MetricsFixture {
     /**
      * Asserts that a histogram has two samples: one in the bucket {@code (lowerBound, upperBound]}, and one in a higher bucket.
      */
-    private void assertHistogram(String name, String[] labels, String above, String atMost, double sum) {
-        Exposition text = read();
-        Map.of(above, 0, atMost, 1, "+Inf", 2)
-                .forEach((bound, values) -> assertThat(text.value(
+    private void assertHistogram(String name, String[] labels, String lowerBound, String upperBound, double sum) {
+        Exposition page = scrape();
+        Map.of(lowerBound, 0, upperBound, 1, "+Inf", 2)
+                .forEach((bound, count) -> assertThat(page.value(
                                 name + "_bucket",
                                 Stream.concat(Stream.of("le", bound), Arrays.stream(labels))
                                         .toArray(String[]::new)))
-                        .isEqualTo(values.doubleValue()));
-        assertThat(text.value(name + "_count", labels)).isEqualTo(2);
-        assertThat(text.value(name + "_sum", labels)).isEqualTo(sum);
+                        .isEqualTo(count.doubleValue()));
+        assertThat(page.value(name + "_count", labels)).isEqualTo(2);
+        assertThat(page.value(name + "_sum", labels)).isEqualTo(sum);
     }
 
     @Test
     void a_counter_does_not_decrease_when_its_target_gets_a_new_index_in_the_bpf_maps() {
-        read();
-        counted.put(1, 0, 2);
-        counted.connect(1, 1, 1, 0);
-        assertThat(read().value("lb_packets_total", ONE_FORWARD)).isEqualTo(12);
-        assertThat(value(read(), "lb_new_connections_total", of("web", ONE))).isEqualTo(9);
+        scrape();
+        counts.put(1, 0, 2);
+        counts.putConnections(1, 1, 1, 0);
+        assertThat(scrape().value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(12);
+        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(9);
 
-        snapshot = new Snapshots().proxy(1, "web", 1, THREE).done();
-        counted.put(1, 0, 5);
-        assertThat(read().value(
+        snapshot = new Snapshots().proxy(1, "web", 1, TARGET_3).build();
+        counts.put(1, 0, 5);
+        assertThat(scrape().value(
                                 "lb_packets_total",
                                 "target_ip",
                                 "10.0.0.3",
@@ -151,32 +151,32 @@ class TargetMetricsTest extends MetricsFixture {
                                 "forward"))
                 .isEqualTo(5);
 
-        snapshot = new Snapshots().proxy(1, "web", 1, THREE, ONE).done();
-        counted.put(2, 0, 1);
-        assertThat(read().value("lb_packets_total", ONE_FORWARD)).isEqualTo(13);
+        snapshot = new Snapshots().proxy(1, "web", 1, TARGET_3, TARGET_1).build();
+        counts.put(2, 0, 1);
+        assertThat(scrape().value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(13);
     }
 
     @Test
     void a_removed_target_is_reported_while_it_has_connections() {
-        snapshot = new Snapshots().proxy(1, "web", 2, TWO).left(1, ONE).done();
-        assertThat(read().value("lb_packets_total", ONE_FORWARD)).isEqualTo(10);
-        assertThat(value(read(), "lb_new_connections_total", of("web", ONE))).isEqualTo(8);
+        snapshot = new Snapshots().proxy(1, "web", 2, TARGET_2).removedTarget(1, TARGET_1).build();
+        assertThat(scrape().value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(10);
+        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(8);
     }
 
     @Test
     void only_ipv4_nat_addresses_count_towards_the_source_port_limit_of_an_ipv4_target() {
         snapshot = new Snapshots()
-                .proxy(1, "web", 1, ONE)
+                .proxy(1, "web", 1, TARGET_1)
                 .fullNat("10.0.0.81", "10.0.0.82", "fd00::81")
-                .done();
-        assertThat(read().value(
+                .build();
+        assertThat(scrape().value(
                                 "lb_source_ports_limit",
                                 "proxy_name",
                                 "web",
                                 "target_ip",
-                                ONE.address().toString(),
+                                TARGET_1.address().toString(),
                                 "target_port",
-                                String.valueOf(ONE.port())))
+                                String.valueOf(TARGET_1.port())))
                 .isEqualTo(2000);
     }
 }

@@ -18,7 +18,7 @@ final class Contract {
             SchemaRegistry.withDefaultDialect(SpecificationVersion.DRAFT_2020_12);
 
     private final JsonNode document;
-    private final Map<JsonNode, Schema> compiled = new HashMap<>();
+    private final Map<JsonNode, Schema> compiledSchemas = new HashMap<>();
 
     Contract(JsonNode document) {
         this.document = document;
@@ -29,26 +29,26 @@ final class Contract {
         return document.path("paths").path(template).path(method.toLowerCase(Locale.ROOT));
     }
 
-    static JsonNode requestOf(JsonNode operation) {
+    static JsonNode requestSchema(JsonNode operation) {
         return operation.at("/requestBody/content/application~1json/schema");
     }
 
     /** Returns an operation's response schema for an HTTP status. An unlisted status gets the common error schema. */
-    JsonNode answerOf(JsonNode operation, int status) {
+    JsonNode responseSchema(JsonNode operation, int status) {
         JsonNode response = operation.path("responses").path(String.valueOf(status));
         return (response.isMissingNode() ? document.at("/components/responses/Error") : response)
                 .at("/content/application~1json/schema");
     }
 
-    void assertFits(JsonNode schema, JsonNode value, String what) {
-        Schema whole = compiled.computeIfAbsent(schema, this::compile);
-        assertThat(whole.validate(value)).as(() -> what + " " + value).isEmpty();
+    void assertMatchesSchema(JsonNode schema, JsonNode value, String description) {
+        Schema compiledSchema = compiledSchemas.computeIfAbsent(schema, this::compile);
+        assertThat(compiledSchema.validate(value)).as(() -> description + " " + value).isEmpty();
     }
 
     private Schema compile(JsonNode schema) {
         assertThat(schema.isObject()).as("a schema: " + schema).isTrue();
-        ObjectNode whole = schema.deepCopy();
-        whole.set("components", document.path("components"));
-        return REGISTRY.getSchema(whole);
+        ObjectNode withComponents = schema.deepCopy();
+        withComponents.set("components", document.path("components"));
+        return REGISTRY.getSchema(withComponents);
     }
 }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.weir.admin.HiddenSecrets;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
@@ -34,13 +34,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ContractTest {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
-    private final Rig rig = new Rig();
-    private final JsonNode document = Rig.json(rig.get("/api/v1/openapi.json"));
+    private final AdminFixture fixture = new AdminFixture();
+    private final JsonNode document = AdminFixture.json(fixture.get("/api/v1/openapi.json"));
     private final Contract contract = new Contract(document);
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
     /** A request and its expected HTTP status. {@link #CALLS} has at least one request for every API route. */
@@ -241,37 +241,37 @@ class ContractTest {
 
     @Test
     void every_route_is_documented_and_its_response_matches_the_schema() {
-        Set<String> unused = new HashSet<>(described());
-        rig.flows.add(3);
-        rig.failures.add(Failure.REFUSED, 40_000, Instant.now());
-        rig.routeByName();
-        rig.cluster.join();
+        Set<String> untestedRoutes = new HashSet<>(documentedRoutes());
+        fixture.flows.add(3);
+        fixture.failures.add(Failure.REFUSED, 40_000, Instant.now());
+        fixture.addSniRoute();
+        fixture.cluster.join();
         for (Call call : CALLS) {
-            assertThat(unused.remove(call.method() + " " + call.template()))
+            assertThat(untestedRoutes.remove(call.method() + " " + call.template()))
                     .as(call.toString())
                     .isTrue();
             Optional<String> body = Optional.of(call.body()).filter(text -> !text.isEmpty());
-            HttpResponse<String> response = rig.send(call.method(), call.path(), body);
+            HttpResponse<String> response = fixture.send(call.method(), call.path(), body);
             assertThat(response.statusCode()).as(call + response.body()).isEqualTo(call.status());
             JsonNode operation = contract.operation(call.method(), call.template());
-            body.ifPresent(json -> contract.assertFits(Contract.requestOf(operation), parse(json), call.toString()));
-            contract.assertFits(
-                    contract.answerOf(operation, response.statusCode()), Rig.json(response), call.toString());
+            body.ifPresent(json -> contract.assertMatchesSchema(Contract.requestSchema(operation), parse(json), call.toString()));
+            contract.assertMatchesSchema(
+                    contract.responseSchema(operation, response.statusCode()), AdminFixture.json(response), call.toString());
         }
-        assertThat(unused).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
+        assertThat(untestedRoutes).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
     }
 
     @Test
     void the_openapi_document_lists_exactly_the_routes_that_the_server_implements() {
-        List<String> table = rig.table().routes().stream()
+        List<String> implemented = fixture.routeTable().routes().stream()
                 .map(route -> route.method() + " " + route.path())
                 .toList();
-        assertThat(described()).containsExactlyInAnyOrderElementsOf(table);
+        assertThat(documentedRoutes()).containsExactlyInAnyOrderElementsOf(implemented);
     }
 
     @Test
     void no_route_is_hidden_by_an_earlier_route() {
-        RouteTable table = rig.table();
+        RouteTable table = fixture.routeTable();
         for (Route route : table.routes()) {
             assertThat(table.find(route.method().name(), route.path())).containsSame(route);
         }
@@ -293,7 +293,7 @@ class ContractTest {
                                     ? documented.getLast().replaceFirst("/[^/]*$", path.group(1))
                                     : path.group(1)));
         }
-        assertThat(rig.table().routes().stream()
+        assertThat(fixture.routeTable().routes().stream()
                         .map(Route::path)
                         .filter(path -> path.startsWith(Route.API))
                         .map(path -> "/" + path.substring(Route.API.length()))
@@ -303,23 +303,23 @@ class ContractTest {
 
     @Test
     void error_responses_match_the_error_schema() {
-        JsonNode schema = contract.answerOf(contract.operation("GET", "/api/v1/status"), 404);
+        JsonNode schema = contract.responseSchema(contract.operation("GET", "/api/v1/status"), 404);
         for (String path : List.of("/api/v1/none", "/api/v1/proxies/none")) {
-            contract.assertFits(schema, Rig.json(rig.get(path)), path);
+            contract.assertMatchesSchema(schema, AdminFixture.json(fixture.get(path)), path);
         }
-        contract.assertFits(schema, Rig.json(rig.post("/api/v1/proxies", "{}")), "{}");
+        contract.assertMatchesSchema(schema, AdminFixture.json(fixture.post("/api/v1/proxies", "{}")), "{}");
     }
 
     @Test
     void the_openapi_document_passes_lint_rules() {
         assertThat(document.path("openapi").asText()).isEqualTo("3.1.0");
-        Set<String> names = new HashSet<>();
+        Set<String> operationIds = new HashSet<>();
         document.path("paths")
                 .properties()
                 .forEach(path -> path.getValue().properties().forEach(method -> {
                     JsonNode operation = method.getValue();
                     String name = method.getKey() + " " + path.getKey();
-                    assertThat(names.add(operation.path("operationId").asText()))
+                    assertThat(operationIds.add(operation.path("operationId").asText()))
                             .as(name)
                             .isTrue();
                     assertThat(operation.path("summary").asText())
@@ -330,7 +330,7 @@ class ContractTest {
                     assertThat(operation.path("responses").has("default"))
                             .as(name)
                             .isTrue();
-                    List<String> inPath = Stream.of(path.getKey().split("/"))
+                    List<String> pathParameters = Stream.of(path.getKey().split("/"))
                             .filter(segment -> segment.startsWith("{"))
                             .map(segment -> segment.substring(1, segment.length() - 1))
                             .toList();
@@ -339,7 +339,7 @@ class ContractTest {
                                     parameter -> parameter.path("in").asText().equals("path"))
                             .as(name)
                             .extracting(parameter -> parameter.path("name").asText())
-                            .containsExactlyElementsOf(inPath);
+                            .containsExactlyElementsOf(pathParameters);
                 }));
         document.findValuesAsText("$ref")
                 .forEach(reference -> assertThat(
@@ -358,17 +358,17 @@ class ContractTest {
     void the_example_configurations_match_the_configuration_schema(Path file) {
         JsonNode json = ApiJson.node(HiddenSecrets.hide(io.weir.config.ConfigFile.load(file)));
         ObjectNode schema = MAPPER.createObjectNode().put("$ref", "#/components/schemas/Configuration");
-        contract.assertFits(schema, json, file.toString());
+        contract.assertMatchesSchema(schema, json, file.toString());
     }
 
-    private Set<String> described() {
-        Set<String> all = new HashSet<>();
+    private Set<String> documentedRoutes() {
+        Set<String> routes = new HashSet<>();
         document.path("paths")
                 .properties()
                 .forEach(path -> path.getValue()
                         .fieldNames()
-                        .forEachRemaining(method -> all.add(method.toUpperCase(Locale.ROOT) + " " + path.getKey())));
-        return all;
+                        .forEachRemaining(method -> routes.add(method.toUpperCase(Locale.ROOT) + " " + path.getKey())));
+        return routes;
     }
 
     private static JsonNode parse(String json) {

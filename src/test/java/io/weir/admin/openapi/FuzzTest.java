@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.admin.HiddenSecrets;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
@@ -34,7 +34,7 @@ class FuzzTest {
 
     private static final List<String> METHODS = List.of(
             "GET", "GET", "POST", "POST", "POST", "PUT", "PUT", "DELETE", "DELETE", "PATCH", "OPTIONS", "HEAD", "BREW");
-    private static final List<String> NAMES = List.of(
+    private static final List<String> PATH_VALUES = List.of(
             "web",
             "a",
             "api",
@@ -55,7 +55,7 @@ class FuzzTest {
             "x".repeat(300),
             "a%20b",
             "-1");
-    private static final List<String> PIECES = List.of(
+    private static final List<String> JSON_TOKENS = List.of(
             "{",
             "}",
             "[",
@@ -95,59 +95,59 @@ class FuzzTest {
     @Test
     void random_requests_cause_no_internal_error() {
         // sendRandomRequest() also checks that a refused request changes nothing.
-        Seed.times(1, random -> {
-            try (Rig rig = new Rig()) {
-                RouteTable table = rig.table();
-                Contract contract = new Contract(Rig.json(rig.get("/api/v1/openapi.json")));
+        Seed.runCases(1, random -> {
+            try (AdminFixture fixture = new AdminFixture()) {
+                RouteTable table = fixture.routeTable();
+                Contract contract = new Contract(AdminFixture.json(fixture.get("/api/v1/openapi.json")));
                 for (int i = 0; i < REQUESTS; i++) {
                     if (random.nextInt(20) == 0) {
-                        sendGarbage(rig, random);
+                        sendGarbage(fixture, random);
                     } else {
-                        send(rig, contract, table, random);
+                        sendRandomRequest(fixture, contract, table, random);
                     }
                 }
-                assertThat(rig.get("/health").statusCode()).isEqualTo(200);
+                assertThat(fixture.get("/health").statusCode()).isEqualTo(200);
             }
         });
     }
 
-    private static void send(Rig rig, Contract contract, RouteTable table, Random random) {
+    private static void sendRandomRequest(AdminFixture fixture, Contract contract, RouteTable table, Random random) {
         String method = pick(METHODS, random);
-        String path = path(pick(table.routes(), random).path(), random);
-        Optional<String> body = random.nextInt(4) == 0 ? Optional.empty() : Optional.of(body(random));
+        String path = randomPath(pick(table.routes(), random).path(), random);
+        Optional<String> body = random.nextInt(4) == 0 ? Optional.empty() : Optional.of(randomBody(random));
         Optional<Route> route = table.find(method, path.replaceFirst("\\?.*", ""));
-        if (route.filter(found -> found.response() instanceof Shape.Events).isPresent()) {
+        if (route.filter(match -> match.response() instanceof Shape.Events).isPresent()) {
             return; // skip event streams, because their responses never end
         }
-        List<Object> before = state(rig);
-        HttpResponse<String> response = rig.send(method, path, body, headers(random));
-        String what = method + " " + path + " " + body + ": " + response.statusCode() + " " + response.body();
+        List<Object> before = state(fixture);
+        HttpResponse<String> response = fixture.send(method, path, body, randomHeaders(random));
+        String description = method + " " + path + " " + body + ": " + response.statusCode() + " " + response.body();
         assertThat(response.statusCode() < 500 || response.statusCode() == 503)
-                .as(what)
+                .as(description)
                 .isTrue();
         if (response.statusCode() >= 400) {
-            assertThat(state(rig)).as(what).isEqualTo(before);
-            assertThat(response.body()).as(what).doesNotContain("Exception", "\tat ", "io.weir", "java.");
-        } else if (!state(rig).equals(before)) {
-            assertThat(HiddenSecrets.hide(desired(rig.operations.status())))
-                    .as(what)
+            assertThat(state(fixture)).as(description).isEqualTo(before);
+            assertThat(response.body()).as(description).doesNotContain("Exception", "\tat ", "io.weir", "java.");
+        } else if (!state(fixture).equals(before)) {
+            assertThat(HiddenSecrets.hide(desired(fixture.operations.status())))
+                    .as(description)
                     .isNotNull();
         }
         if (!method.equals("HEAD")) {
-            assertFits(contract, route, response, what);
+            assertMatchesSchema(contract, route, response, description);
         }
     }
 
-    private static void assertFits(
-            Contract contract, Optional<Route> route, HttpResponse<String> response, String what) {
+    private static void assertMatchesSchema(
+            Contract contract, Optional<Route> route, HttpResponse<String> response, String description) {
         int status = response.statusCode();
         if (status >= 400 || route.isPresent()) {
             JsonNode operation = route.map(
-                            found -> contract.operation(found.method().name(), found.path()))
+                            match -> contract.operation(match.method().name(), match.path()))
                     .orElseGet(
                             // All routes have the same error schema, so pick any route.
                             () -> contract.operation("GET", "/api/v1/status"));
-            contract.assertFits(contract.answerOf(operation, status), Rig.json(response), what);
+            contract.assertMatchesSchema(contract.responseSchema(operation, status), AdminFixture.json(response), description);
         }
     }
 
@@ -157,8 +157,8 @@ class FuzzTest {
                 snapshot.settings().orElseThrow());
     }
 
-    private static List<Object> state(Rig rig) {
-        Snapshot snapshot = rig.operations.status();
+    private static List<Object> state(AdminFixture fixture) {
+        Snapshot snapshot = fixture.operations.status();
         return List.of(
                 desired(snapshot),
                 snapshot.hooks(),
@@ -167,36 +167,36 @@ class FuzzTest {
                 snapshot.conditions().circuits());
     }
 
-    private static String path(String template, Random random) {
+    private static String randomPath(String template, Random random) {
         String path = template;
         while (path.contains("{")) {
-            path = path.replaceFirst("\\{[^}]*}", pick(NAMES, random));
+            path = path.replaceFirst("\\{[^}]*}", pick(PATH_VALUES, random));
         }
         return switch (random.nextInt(12)) {
-            case 0 -> path + "/" + pick(NAMES, random);
-            case 1 -> path + "?" + pick(NAMES, random) + "=" + pick(NAMES, random);
+            case 0 -> path + "/" + pick(PATH_VALUES, random);
+            case 1 -> path + "?" + pick(PATH_VALUES, random) + "=" + pick(PATH_VALUES, random);
             case 2 -> path.replaceFirst("/[^/]*$", "");
             default -> path;
         };
     }
 
-    private static String body(Random random) {
+    private static String randomBody(Random random) {
         if (random.nextInt(4) == 0) {
-            StringBuilder pieces = new StringBuilder();
+            StringBuilder tokens = new StringBuilder();
             for (int i = random.nextInt(12); i >= 0; i--) {
-                pieces.append(pick(PIECES, random));
+                tokens.append(pick(JSON_TOKENS, random));
             }
-            return pieces.toString();
+            return tokens.toString();
         }
         StringBuilder body = new StringBuilder(pick(BODIES, random));
         for (int i = random.nextInt(3); i > 0; i--) {
-            int at = random.nextInt(body.length());
-            body.replace(at, Math.min(body.length(), at + random.nextInt(5)), pick(PIECES, random));
+            int offset = random.nextInt(body.length());
+            body.replace(offset, Math.min(body.length(), offset + random.nextInt(5)), pick(JSON_TOKENS, random));
         }
         return body.toString();
     }
 
-    private static String[] headers(Random random) {
+    private static String[] randomHeaders(Random random) {
         List<String> headers = new ArrayList<>();
         if (random.nextInt(6) == 0) {
             headers.addAll(List.of(
@@ -212,21 +212,21 @@ class FuzzTest {
     }
 
     /** Sends random bytes that are not HTTP, and does not wait for an answer. */
-    private static void sendGarbage(Rig rig, Random random) {
-        URI url = URI.create(rig.admin.url());
+    private static void sendGarbage(AdminFixture fixture, Random random) {
+        URI url = URI.create(fixture.admin.url());
         byte[] bytes = new byte[random.nextInt(200)];
         random.nextBytes(bytes);
-        String start =
+        String prefix =
                 pick(List.of("", "GET ", "POST /api/v1/proxies HTTP/1.1\r\n", "GET / HTTP/1.1\r\nHost: "), random);
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {
-            socket.getOutputStream().write(start.getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream().write(prefix.getBytes(StandardCharsets.US_ASCII));
             socket.getOutputStream().write(bytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static <T> T pick(List<T> from, Random random) {
-        return from.get(random.nextInt(from.size()));
+    private static <T> T pick(List<T> choices, Random random) {
+        return choices.get(random.nextInt(choices.size()));
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.admin.server.AdminServer;
 import java.net.http.HttpResponse;
 import java.util.Optional;
@@ -21,16 +21,16 @@ class AdminApiTest {
              "default-target": {"ip": "10.0.1.1", "port": 3000}}
             """;
 
-    private final Rig rig = new Rig();
+    private final AdminFixture fixture = new AdminFixture();
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
     @Test
     void the_status_endpoint_reports_the_state_of_the_node() {
-        JsonNode status = Rig.json(rig.get("/api/v1/status"));
+        JsonNode status = AdminFixture.json(fixture.get("/api/v1/status"));
 
         assertThat(status.path("running").asBoolean()).isTrue();
         assertThat(status.path("version").asText()).isEqualTo("1.2.3");
@@ -47,54 +47,54 @@ class AdminApiTest {
 
     @Test
     void a_proxy_is_added_shown_and_removed() {
-        HttpResponse<String> added = rig.post("/api/v1/proxies", API_PROXY);
+        HttpResponse<String> added = fixture.post("/api/v1/proxies", API_PROXY);
 
         assertThat(added.statusCode()).isEqualTo(201);
         assertThat(added.headers().firstValue("Location")).contains("/api/v1/proxies/api");
-        assertThat(Rig.json(rig.get("/api/v1/proxies/api"))).isEqualTo(Rig.json(added));
-        assertThat(rig.operations.proxies().find("api")).isPresent();
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/api"))).isEqualTo(AdminFixture.json(added));
+        assertThat(fixture.operations.proxies().find("api")).isPresent();
 
-        assertThat(rig.delete("/api/v1/proxies/api").statusCode()).isEqualTo(200);
-        assertThat(rig.get("/api/v1/proxies/api").statusCode()).isEqualTo(404);
-        assertThat(rig.operations.proxies().find("api")).isEmpty();
+        assertThat(fixture.delete("/api/v1/proxies/api").statusCode()).isEqualTo(200);
+        assertThat(fixture.get("/api/v1/proxies/api").statusCode()).isEqualTo(404);
+        assertThat(fixture.operations.proxies().find("api")).isEmpty();
     }
 
     @Test
     void a_proxy_can_be_read_from_the_config_endpoint_and_posted_back() {
-        JsonNode printed = Rig.json(rig.get("/api/v1/config")).path("proxies").get(0);
-        assertThat(Rig.json(rig.get("/api/v1/proxies/web")).path("config")).isEqualTo(printed);
+        JsonNode proxyConfig = AdminFixture.json(fixture.get("/api/v1/config")).path("proxies").get(0);
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web")).path("config")).isEqualTo(proxyConfig);
 
-        rig.delete("/api/v1/proxies/web");
-        HttpResponse<String> back = rig.post("/api/v1/proxies", printed.toString());
+        fixture.delete("/api/v1/proxies/web");
+        HttpResponse<String> response = fixture.post("/api/v1/proxies", proxyConfig.toString());
 
-        assertThat(back.statusCode()).isEqualTo(201);
-        assertThat(Rig.json(rig.get("/api/v1/config")).path("proxies").get(0)).isEqualTo(printed);
+        assertThat(response.statusCode()).isEqualTo(201);
+        assertThat(AdminFixture.json(fixture.get("/api/v1/config")).path("proxies").get(0)).isEqualTo(proxyConfig);
     }
 
     @Test
     void source_routes_are_added_changed_and_removed() {
-        HttpResponse<String> added = rig.post(
+        HttpResponse<String> added = fixture.post(
                 "/api/v1/proxies/web/routes",
                 "{\"source\": \"10.20.0.0/16\", \"target\": {\"ip\": \"10.0.0.5\", \"port\": 80}}");
         assertThat(added.statusCode()).isEqualTo(201);
-        assertThat(Rig.json(rig.get("/api/v1/proxies/web/routes")).findValuesAsText("source"))
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web/routes")).findValuesAsText("source"))
                 .contains("192.168.0.0/16", "10.20.0.0/16");
 
-        JsonNode replaced = Rig.json(
-                rig.put("/api/v1/proxies/web/routes/10.20.0.0%2F16/targets", "[{\"ip\": \"10.0.0.6\", \"port\": 80}]"));
+        JsonNode replaced = AdminFixture.json(
+                fixture.put("/api/v1/proxies/web/routes/10.20.0.0%2F16/targets", "[{\"ip\": \"10.0.0.6\", \"port\": 80}]"));
         assertThat(replaced.path("targets").get(0).path("target-id").asText()).isEqualTo("10.0.0.6:80");
 
-        assertThat(rig.delete(added.headers().firstValue("Location").orElseThrow())
+        assertThat(fixture.delete(added.headers().firstValue("Location").orElseThrow())
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(rig.delete("/api/v1/proxies/web/routes/192.168.0.0/16").statusCode())
+        assertThat(fixture.delete("/api/v1/proxies/web/routes/192.168.0.0/16").statusCode())
                 .isEqualTo(200);
-        assertThat(Rig.json(rig.get("/api/v1/proxies/web/routes"))).isEmpty();
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web/routes"))).isEmpty();
     }
 
     @Test
     void targets_of_a_proxy_are_replaced() {
-        JsonNode proxy = Rig.json(rig.put("/api/v1/proxies/web/targets", "{\"ip\": \"10.0.0.9\", \"port\": 80}"));
+        JsonNode proxy = AdminFixture.json(fixture.put("/api/v1/proxies/web/targets", "{\"ip\": \"10.0.0.9\", \"port\": 80}"));
 
         assertThat(proxy.path("targets").findValuesAsText("target-id")).containsExactly("10.0.0.9:80");
         assertThat(proxy.path("targets").get(0).path("effective-weight").asInt())
@@ -104,36 +104,36 @@ class AdminApiTest {
 
     @Test
     void interfaces_are_attached_and_detached() {
-        assertThat(rig.post("/api/v1/interfaces", "{\"interfaces\": [\"eth1\"]}")
+        assertThat(fixture.post("/api/v1/interfaces", "{\"interfaces\": [\"eth1\"]}")
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(Rig.json(rig.get("/api/v1/interfaces")).findValuesAsText("name"))
+        assertThat(AdminFixture.json(fixture.get("/api/v1/interfaces")).findValuesAsText("name"))
                 .containsExactly("eth0", "eth1");
-        assertThat(rig.delete("/api/v1/interfaces/eth1").statusCode()).isEqualTo(200);
-        assertThat(Rig.json(rig.get("/api/v1/interfaces")).findValuesAsText("name"))
+        assertThat(fixture.delete("/api/v1/interfaces/eth1").statusCode()).isEqualTo(200);
+        assertThat(AdminFixture.json(fixture.get("/api/v1/interfaces")).findValuesAsText("name"))
                 .doesNotContain("eth1");
     }
 
     @Test
     void statistics_can_be_enabled_through_the_api() {
-        assertThat(rig.put("/api/v1/statistics", "{\"enabled\": true}").statusCode())
+        assertThat(fixture.put("/api/v1/statistics", "{\"enabled\": true}").statusCode())
                 .isEqualTo(200);
-        assertThat(Rig.json(rig.get("/api/v1/status")).path("stats-enabled").asBoolean())
+        assertThat(AdminFixture.json(fixture.get("/api/v1/status")).path("stats-enabled").asBoolean())
                 .isTrue();
     }
 
     @Test
     void source_and_backend_rate_limits_are_set_separately_but_deleted_together() {
-        rig.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
-        JsonNode both = Rig.json(rig.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
+        fixture.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
+        JsonNode limits = AdminFixture.json(fixture.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
 
-        assertThat(both).isEqualTo(Rig.json(rig.get("/api/v1/rate-limits")));
-        assertThat(both.toString())
+        assertThat(limits).isEqualTo(AdminFixture.json(fixture.get("/api/v1/rate-limits")));
+        assertThat(limits.toString())
                 .isEqualTo("{\"per-source\":{\"requests-per-sec\":100,\"burst\":200,\"count\":\"attempts\"},"
                         + "\"per-backend\":{\"requests-per-sec\":7,\"burst\":9,\"count\":\"attempts\"}}");
-        assertThat(Rig.json(rig.get("/api/v1/config")).at("/settings/rate-limits"))
-                .isEqualTo(both);
-        assertThat(Rig.json(rig.delete("/api/v1/rate-limits")).toString())
+        assertThat(AdminFixture.json(fixture.get("/api/v1/config")).at("/settings/rate-limits"))
+                .isEqualTo(limits);
+        assertThat(AdminFixture.json(fixture.delete("/api/v1/rate-limits")).toString())
                 .isEqualTo("{\"per-source\":null,\"per-backend\":null}");
     }
 
@@ -166,10 +166,10 @@ class AdminApiTest {
             })
     void invalid_requests_get_a_status_and_an_error_code(
             String method, String path, String body, int status, String code) {
-        HttpResponse<String> response = rig.send(method, path, Optional.ofNullable(body));
+        HttpResponse<String> response = fixture.send(method, path, Optional.ofNullable(body));
 
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
-        JsonNode error = Rig.json(response);
+        JsonNode error = AdminFixture.json(response);
         assertThat(error.path("code").asText()).isEqualTo(code);
         assertThat(error.path("error").asText()).isNotBlank();
         assertThat(error.path("details").isArray()).isTrue();
@@ -177,17 +177,17 @@ class AdminApiTest {
 
     @Test
     void a_duplicate_proxy_name_and_a_listener_conflict_have_different_error_codes() {
-        rig.post("/api/v1/proxies", API_PROXY);
-        assertThat(Rig.json(rig.post("/api/v1/proxies", API_PROXY)).path("code").asText())
+        fixture.post("/api/v1/proxies", API_PROXY);
+        assertThat(AdminFixture.json(fixture.post("/api/v1/proxies", API_PROXY)).path("code").asText())
                 .isEqualTo("duplicate-name");
-        HttpResponse<String> taken = rig.post("/api/v1/proxies", API_PROXY.replace("\"api\"", "\"other\""));
-        assertThat(taken.statusCode()).isEqualTo(409);
-        assertThat(Rig.json(taken).path("code").asText()).isEqualTo("listener-conflict");
+        HttpResponse<String> conflict = fixture.post("/api/v1/proxies", API_PROXY.replace("\"api\"", "\"other\""));
+        assertThat(conflict.statusCode()).isEqualTo(409);
+        assertThat(AdminFixture.json(conflict).path("code").asText()).isEqualTo("listener-conflict");
     }
 
     @Test
     void every_error_in_a_body_is_reported_with_its_path() {
-        JsonNode error = Rig.json(rig.post("/api/v1/proxies", """
+        JsonNode error = AdminFixture.json(fixture.post("/api/v1/proxies", """
                 {"name": "api", "listen": {"interfaces": ["eth0"], "port": 0, "protocols": ["sctp"]},
                  "default-target": [{"ip": "10.0.0.1", "port": 80, "weight": 50}, {"ip": "10.0.0.x", "port": 80, "weight": 50}],
                  "sesion-persistence": true}
@@ -199,61 +199,61 @@ class AdminApiTest {
 
     @Test
     void a_kernel_error_returns_503_and_makes_the_node_unready() {
-        assertThat(rig.get("/ready").statusCode()).isEqualTo(200);
-        rig.dataplane.refuses = _ -> true;
-        rig.dataplane.refusal = _ -> "no memory";
+        assertThat(fixture.get("/ready").statusCode()).isEqualTo(200);
+        fixture.dataplane.failsWrite = _ -> true;
+        fixture.dataplane.failureMessage = _ -> "no memory";
 
-        HttpResponse<String> refused = rig.post("/api/v1/proxies", API_PROXY);
+        HttpResponse<String> response = fixture.post("/api/v1/proxies", API_PROXY);
 
-        assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.headers().firstValue("Retry-After")).isPresent();
-        assertThat(Rig.json(refused).path("error").asText()).contains("no memory");
-        assertThat(rig.get("/ready").statusCode()).isEqualTo(503);
-        assertThat(rig.get("/health").statusCode()).isEqualTo(200);
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.headers().firstValue("Retry-After")).isPresent();
+        assertThat(AdminFixture.json(response).path("error").asText()).contains("no memory");
+        assertThat(fixture.get("/ready").statusCode()).isEqualTo(503);
+        assertThat(fixture.get("/health").statusCode()).isEqualTo(200);
     }
 
     @Test
     void a_node_waiting_for_its_first_health_checks_is_alive_but_not_ready() {
-        rig.firstChecks = Optional.of("the first health checks have no results yet");
+        fixture.firstChecks = Optional.of("the first health checks have no results yet");
 
-        HttpResponse<String> ready = rig.get("/ready");
+        HttpResponse<String> ready = fixture.get("/ready");
 
         assertThat(ready.statusCode()).isEqualTo(503);
         assertThat(ready.body()).contains("the first health checks have no results yet");
-        assertThat(rig.get("/health").statusCode()).isEqualTo(200);
+        assertThat(fixture.get("/health").statusCode()).isEqualTo(200);
     }
 
     @Test
     void the_api_supports_the_HEAD_and_OPTIONS_methods() {
-        HttpResponse<String> head = rig.send("HEAD", "/api/v1/status", Optional.empty());
+        HttpResponse<String> head = fixture.send("HEAD", "/api/v1/status", Optional.empty());
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.body()).isEmpty();
-        assertThat(rig.send("HEAD", "/api/v1/proxies/none", Optional.empty()).statusCode())
+        assertThat(fixture.send("HEAD", "/api/v1/proxies/none", Optional.empty()).statusCode())
                 .isEqualTo(404);
 
-        HttpResponse<String> options = rig.send("OPTIONS", "/api/v1/proxies", Optional.empty());
+        HttpResponse<String> options = fixture.send("OPTIONS", "/api/v1/proxies", Optional.empty());
         assertThat(options.statusCode()).isEqualTo(204);
         assertThat(options.headers().firstValue("Allow")).contains("GET, HEAD, OPTIONS, POST");
-        assertThat(rig.put("/api/v1/proxies", "{}").headers().firstValue("Allow"))
+        assertThat(fixture.put("/api/v1/proxies", "{}").headers().firstValue("Allow"))
                 .contains("GET, HEAD, OPTIONS, POST");
     }
 
     @Test
     void the_api_refuses_a_wrong_content_type_and_oversized_or_deeply_nested_bodies() {
-        assertThat(rig.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
+        assertThat(fixture.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);
-        assertThat(rig.post("/api/v1/proxies", "[" + " ".repeat(5 << 20) + "]").statusCode())
+        assertThat(fixture.post("/api/v1/proxies", "[" + " ".repeat(5 << 20) + "]").statusCode())
                 .isEqualTo(413);
-        assertThat(rig.post("/api/v1/proxies", "[".repeat(2000)).statusCode()).isEqualTo(400);
+        assertThat(fixture.post("/api/v1/proxies", "[".repeat(2000)).statusCode()).isEqualTo(400);
     }
 
     @Test
     void the_admin_api_fails_to_start_if_its_port_is_in_use() {
-        int port = Integer.parseInt(rig.admin.url().replaceFirst(".*:", ""));
-        var taken = new io.weir.model.AdminApi(
+        int port = Integer.parseInt(fixture.admin.url().replaceFirst(".*:", ""));
+        var settings = new io.weir.model.AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 port,
                 Optional.empty(),
                 Optional.empty(),
@@ -261,7 +261,7 @@ class AdminApiTest {
                 Optional.empty(),
                 Optional.empty());
 
-        assertThatThrownBy(() -> AdminServer.start(taken, rig.node()))
+        assertThatThrownBy(() -> AdminServer.start(settings, fixture.node()))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith(
                         "the admin API cannot listen on 127.0.0.1:" + port + ": Address already in use");

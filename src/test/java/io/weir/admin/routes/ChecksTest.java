@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.Endpoint;
 import io.weir.stats.Distribution;
 import io.weir.stats.Latencies.TargetLatencies;
@@ -21,10 +21,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the admin API endpoints for on-demand health checks and for target latencies. */
 class ChecksTest {
 
-    private final Rig rig = new Rig();
-    private final HttpServer server = server();
+    private final AdminFixture fixture = new AdminFixture();
+    private final HttpServer server = startServer();
 
-    private static HttpServer server() {
+    private static HttpServer startServer() {
         try {
             HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
             server.createContext("/health", exchange -> {
@@ -32,9 +32,9 @@ class ChecksTest {
                 exchange.close();
             });
             server.createContext("/by-host", exchange -> {
-                boolean isRight =
+                boolean hostMatches =
                         "app.example".equals(exchange.getRequestHeaders().getFirst("Host"));
-                exchange.sendResponseHeaders(isRight ? 204 : 404, -1);
+                exchange.sendResponseHeaders(hostMatches ? 204 : 404, -1);
                 exchange.close();
             });
             server.start();
@@ -47,7 +47,7 @@ class ChecksTest {
     @AfterEach
     void stop() {
         server.stop(0);
-        rig.close();
+        fixture.close();
     }
 
     @ParameterizedTest
@@ -67,11 +67,11 @@ class ChecksTest {
             })
     void an_on_demand_health_check_accepts_any_address_and_custom_options(String options, boolean passes) {
         String target = "127.0.0.1:" + server.getAddress().getPort();
-        var answer = rig.post("/api/v1/checks", "{\"target\": \"" + target + "\"" + options + "}");
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-        JsonNode check = Rig.json(answer);
+        var response = fixture.post("/api/v1/checks", "{\"target\": \"" + target + "\"" + options + "}");
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        JsonNode check = AdminFixture.json(response);
         assertThat(check.path("made").asBoolean()).isTrue();
-        assertThat(check.path("success").asBoolean()).as(answer.body()).isEqualTo(passes);
+        assertThat(check.path("success").asBoolean()).as(response.body()).isEqualTo(passes);
         assertThat(check.path("latency-ms").asDouble()).isPositive();
         assertThat(check.path("message").asText()).isNotBlank();
     }
@@ -93,9 +93,9 @@ class ChecksTest {
                 "{\"target\": \"127.0.0.1:1\", \"prot\": 80}                 | prot"
             })
     void an_invalid_check_is_refused_with_the_json_path_of_the_bad_field(String body, String path) {
-        var answer = rig.post("/api/v1/checks", body);
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(422);
-        assertThat(Rig.json(answer).path("details").findValuesAsText("path")).contains(path);
+        var response = fixture.post("/api/v1/checks", body);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(422);
+        assertThat(AdminFixture.json(response).path("details").findValuesAsText("path")).contains(path);
     }
 
     @Test
@@ -105,21 +105,21 @@ class ChecksTest {
         String proxy = "{\"name\": \"own\", \"listen\": {\"interfaces\": [\"eth0\"], \"port\": 81}, \"default-target\":"
                 + " {\"ip\": \"127.0.0.1\", \"port\": " + server.getAddress().getPort() + ", \"health-check\": " + check
                 + "}}";
-        assertThat(rig.post("/api/v1/proxies", proxy).statusCode()).isEqualTo(201);
+        assertThat(fixture.post("/api/v1/proxies", proxy).statusCode()).isEqualTo(201);
 
-        var asConfigured = rig.post("/api/v1/checks", "{\"proxy\": \"own\", \"target\": \"" + target + "\"}");
-        assertThat(Rig.json(asConfigured).path("message").asText()).isEqualTo("HTTP 204");
-        var other = rig.post(
+        var asConfigured = fixture.post("/api/v1/checks", "{\"proxy\": \"own\", \"target\": \"" + target + "\"}");
+        assertThat(AdminFixture.json(asConfigured).path("message").asText()).isEqualTo("HTTP 204");
+        var withOtherHost = fixture.post(
                 "/api/v1/checks", "{\"proxy\": \"own\", \"target\": \"" + target + "\", \"host\": \"b.example\"}");
-        assertThat(Rig.json(other).path("message").asText()).isEqualTo("HTTP 404");
-        var unknown = rig.post("/api/v1/checks", "{\"proxy\": \"own\", \"target\": \"10.9.9.9:1\"}");
-        assertThat(unknown.statusCode()).as(unknown.body()).isEqualTo(404);
+        assertThat(AdminFixture.json(withOtherHost).path("message").asText()).isEqualTo("HTTP 404");
+        var unknownTarget = fixture.post("/api/v1/checks", "{\"proxy\": \"own\", \"target\": \"10.9.9.9:1\"}");
+        assertThat(unknownTarget.statusCode()).as(unknownTarget.body()).isEqualTo(404);
     }
 
     @Test
     void latencies_are_reported_per_target() {
-        assertThat(Rig.json(rig.get("/api/v1/latencies"))).isEmpty();
-        rig.latencies.put(
+        assertThat(AdminFixture.json(fixture.get("/api/v1/latencies"))).isEmpty();
+        fixture.latencies.put(
                 Endpoint.parse("10.0.0.1:8080"),
                 new TargetLatencies(
                         new Distribution(
@@ -128,7 +128,7 @@ class ChecksTest {
                                 Duration.ofMillis(2)),
                         new Distribution(List.of(), 0, Duration.ZERO)));
 
-        JsonNode latencies = Rig.json(rig.get("/api/v1/latencies")).get(0);
+        JsonNode latencies = AdminFixture.json(fixture.get("/api/v1/latencies")).get(0);
 
         assertThat(latencies.path("target-id").asText()).isEqualTo("10.0.0.1:8080");
         JsonNode handshake = latencies.path("handshake");

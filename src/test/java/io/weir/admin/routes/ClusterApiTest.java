@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.Decision;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.stream.Stream;
@@ -21,15 +21,15 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the cluster endpoints of the admin API. */
 class ClusterApiTest {
 
-    private final Rig rig = new Rig();
+    private final AdminFixture fixture = new AdminFixture();
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
-    private JsonNode get(String what) {
-        return Rig.json(rig.get("/api/v1/cluster/" + what));
+    private JsonNode get(String path) {
+        return AdminFixture.json(fixture.get("/api/v1/cluster/" + path));
     }
 
     @Test
@@ -40,22 +40,22 @@ class ClusterApiTest {
         assertThat(get("nodes")).isEmpty();
         assertThat(get("sync").path("peers")).isEmpty();
 
-        HttpResponse<String> refused = rig.post("/api/v1/cluster/sync", "");
-        assertThat(refused.statusCode()).isEqualTo(409);
-        assertThat(refused.body()).contains("this node is in no cluster: write :cluster {:enabled true}");
+        HttpResponse<String> response = fixture.post("/api/v1/cluster/sync", "");
+        assertThat(response.statusCode()).isEqualTo(409);
+        assertThat(response.body()).contains("this node is in no cluster: write :cluster {:enabled true}");
     }
 
     @Test
     void a_node_is_not_ready_until_it_has_the_connections_of_its_peers() {
-        rig.cluster.waitFor("the connections of lb-2 are not synchronised yet");
-        HttpResponse<String> refused = rig.get("/ready");
-        assertThat(refused.statusCode()).isEqualTo(503);
-        assertThat(refused.body()).contains("not-ready", "the connections of lb-2 are not synchronised yet");
+        fixture.cluster.setNotReadyReason("the connections of lb-2 are not synchronised yet");
+        HttpResponse<String> response = fixture.get("/ready");
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.body()).contains("not-ready", "the connections of lb-2 are not synchronised yet");
     }
 
     @Test
     void the_status_reports_the_node_id_cluster_size_and_counters() {
-        rig.cluster.join();
+        fixture.cluster.join();
         JsonNode status = get("status");
         assertThat(status.path("status").asText()).isEqualTo("running");
         assertThat(status.path("node-id").asText()).isEqualTo("lb-1");
@@ -76,7 +76,7 @@ class ClusterApiTest {
 
     @Test
     void each_node_is_listed_with_its_state_and_replicated_connections() {
-        rig.cluster.join();
+        fixture.cluster.join();
         JsonNode nodes = get("nodes");
         assertThat(nodes.fieldNames()).toIterable().containsExactly("lb-1", "lb-2", "lb-3");
         assertThat(nodes.at("/lb-1/self").asBoolean()).isTrue();
@@ -89,7 +89,7 @@ class ClusterApiTest {
 
     @Test
     void the_sync_state_is_reported_per_peer() {
-        rig.cluster.join();
+        fixture.cluster.join();
         JsonNode sync = get("sync");
         assertThat(sync.path("in-sync").asBoolean()).isFalse();
         assertThat(sync.at("/peers/lb-2/told").asBoolean()).isTrue();
@@ -99,15 +99,15 @@ class ClusterApiTest {
     }
 
     @ParameterizedTest
-    @MethodSource("facts")
+    @MethodSource("targetStates")
     void a_posted_target_state_is_broadcast_to_all_nodes(String body, Decision decision) {
         String target = "\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
-        HttpResponse<String> answer = rig.post("/api/v1/cluster/broadcast", "{" + target + body + "}");
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-        assertThat(rig.cluster.broadcast).containsExactly(decision);
+        HttpResponse<String> response = fixture.post("/api/v1/cluster/broadcast", "{" + target + body + "}");
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+        assertThat(fixture.cluster.broadcasts).containsExactly(decision);
     }
 
-    static Stream<Arguments> facts() {
+    static Stream<Arguments> targetStates() {
         ProxyTarget target = new ProxyTarget("web", Endpoint.of("10.0.0.1", 8080));
         return Stream.of(
                 arguments("\"fact\": \"healthy\"", new Decision.Checked(target, true, "")),
@@ -126,37 +126,37 @@ class ClusterApiTest {
     @Test
     void an_invalid_target_state_is_not_broadcast() {
         String target = "{\"proxy\": \"web\", \"target\": \"10.0.0.1:8080\", ";
-        assertThat(rig.post("/api/v1/cluster/broadcast", target + "\"fact\": \"odd\"}")
+        assertThat(fixture.post("/api/v1/cluster/broadcast", target + "\"fact\": \"odd\"}")
                         .statusCode())
                 .isEqualTo(422);
-        assertThat(rig.post("/api/v1/cluster/broadcast", target.replace("web", "none") + "\"fact\": \"healthy\"}")
+        assertThat(fixture.post("/api/v1/cluster/broadcast", target.replace("web", "none") + "\"fact\": \"healthy\"}")
                         .statusCode())
                 .isEqualTo(404);
-        assertThat(rig.cluster.broadcast).isEmpty();
+        assertThat(fixture.cluster.broadcasts).isEmpty();
     }
 
     @Test
     void a_cluster_sync_request_reports_which_peers_are_still_out_of_sync() {
-        rig.cluster.join();
-        JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));
-        assertThat(done.path("success").asBoolean()).isTrue();
-        assertThat(done.path("message").asText()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3");
+        fixture.cluster.join();
+        JsonNode result = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
+        assertThat(result.path("success").asBoolean()).isTrue();
+        assertThat(result.path("message").asText()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3");
 
-        rig.cluster.fallBehind(CannedCluster.THIRD);
-        JsonNode late = Rig.json(rig.post("/api/v1/cluster/sync", ""));
-        assertThat(late.path("success").asBoolean()).isFalse();
-        assertThat(late.path("message").asText())
+        fixture.cluster.setLaggingPeers(FakeCluster.THIRD);
+        JsonNode timedOutResult = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
+        assertThat(timedOutResult.path("success").asBoolean()).isFalse();
+        assertThat(timedOutResult.path("message").asText())
                 .isEqualTo("facts and connections compared: in sync with lb-2; not in sync after 20 s with lb-3");
     }
 
     @Test
     void a_cluster_sync_request_fails_if_a_peer_dies_during_the_sync() {
-        rig.cluster.join();
-        rig.cluster.lose(CannedCluster.THIRD);
-        JsonNode done = Rig.json(rig.post("/api/v1/cluster/sync", ""));
+        fixture.cluster.join();
+        fixture.cluster.setDeadPeers(FakeCluster.THIRD);
+        JsonNode result = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
 
-        assertThat(done.path("success").asBoolean()).isFalse();
-        assertThat(done.path("message").asText())
+        assertThat(result.path("success").asBoolean()).isFalse();
+        assertThat(result.path("message").asText())
                 .isEqualTo("facts and connections compared: in sync with lb-2; gone meanwhile: lb-3");
     }
 }

@@ -20,28 +20,28 @@ class ConnectionSerializerTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void the_custom_and_default_serializers_write_the_same_json(boolean isFull) throws IOException {
-        Optional<Boolean> full = Optional.of(isFull).filter(present -> present);
+    void the_custom_and_default_serializers_write_the_same_json(boolean hasOptionalFields) throws IOException {
+        Optional<Boolean> optional = Optional.of(hasOptionalFields).filter(present -> present);
         ConnectionView row = new ConnectionView(
                 Protocol.TCP,
                 "client",
                 "vip",
-                full.map(_ -> "proxy"),
-                full.map(_ -> "target"),
-                full.map(_ -> "source"),
+                optional.map(_ -> "proxy"),
+                optional.map(_ -> "target"),
+                optional.map(_ -> "source"),
                 Flow.State.CLOSING,
                 1,
                 2,
-                isFull,
-                full.map(_ -> "a\"b"),
-                full.map(_ -> 3L),
-                full.map(_ -> 4L),
-                full.map(_ -> 5L),
-                full.map(_ -> 1L << 40));
-        ObjectMapper reflective = ViewJson.mapper(new JsonFactory())
+                hasOptionalFields,
+                optional.map(_ -> "a\"b"),
+                optional.map(_ -> 3L),
+                optional.map(_ -> 4L),
+                optional.map(_ -> 5L),
+                optional.map(_ -> 1L << 40));
+        ObjectMapper defaultMapper = ViewJson.mapper(new JsonFactory())
                 .disable(MapperFeature.USE_ANNOTATIONS)
                 .build();
 
-        assertThat(ApiJson.bytes(row)).asString().isEqualTo(reflective.writeValueAsString(row));
+        assertThat(ApiJson.bytes(row)).asString().isEqualTo(defaultMapper.writeValueAsString(row));
     }
 }

@@ -3,8 +3,8 @@ package io.weir.admin.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.CrowdedRig;
-import io.weir.admin.Rig;
+import io.weir.admin.LargeAdminFixture;
+import io.weir.admin.AdminFixture;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import java.io.ByteArrayInputStream;
@@ -22,23 +22,23 @@ import org.junit.jupiter.api.Test;
 /** Tests how the admin API reports the counters of the data path. */
 class CountsTest {
 
-    private final Rig rig = new Rig();
+    private final AdminFixture fixture = new AdminFixture();
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
     @Test
     void the_traffic_of_a_shared_target_is_reported_separately_per_proxy() {
-        Snapshot snapshot = rig.operations.status();
+        Snapshot snapshot = fixture.operations.status();
         int index = indexOf(snapshot, "10.0.0.2:8080");
-        rig.counted.put(index, 83, 5000); // the target's totals over all proxies
-        rig.counted.put(snapshot.proxies().getFirst().number(), index, 3, 200);
-        rig.counted.put(indexOf(snapshot, "10.0.0.1:8080"), 1, 10);
-        rig.counted.connect(snapshot.proxies().getFirst().number(), index, 7, 3);
+        fixture.counts.put(index, 83, 5000); // the target's totals over all proxies
+        fixture.counts.put(snapshot.proxies().getFirst().number(), index, 3, 200);
+        fixture.counts.put(indexOf(snapshot, "10.0.0.1:8080"), 1, 10);
+        fixture.counts.putConnections(snapshot.proxies().getFirst().number(), index, 7, 3);
 
-        JsonNode traffic = Rig.json(rig.get("/api/v1/traffic"));
+        JsonNode traffic = AdminFixture.json(fixture.get("/api/v1/traffic"));
 
         JsonNode target = traffic.path("targets").get(1);
         assertThat(target.path("proxy-name").asText()).isEqualTo("web");
@@ -60,7 +60,7 @@ class CountsTest {
 
     @Test
     void the_status_omits_packet_counters_that_are_zero() {
-        JsonNode verdicts = Rig.json(rig.get("/api/v1/status")).path("verdicts");
+        JsonNode verdicts = AdminFixture.json(fixture.get("/api/v1/status")).path("verdicts");
 
         assertThat(verdicts).hasSize(1);
         assertThat(verdicts.get(0).path("verdict").asText()).isEqualTo("dropped");
@@ -70,28 +70,28 @@ class CountsTest {
 
     @Test
     void large_responses_are_gzipped_if_the_client_accepts_gzip() throws IOException {
-        try (CrowdedRig crowd = new CrowdedRig()) {
-            byte[] plain = bytes(crowd, "/api/v1/health", "identity");
-            byte[] small = bytes(crowd, "/api/v1/health", "br, gzip;q=0.5");
-            assertThat(small.length).isLessThan(plain.length / 5);
-            try (GZIPInputStream in = new GZIPInputStream(new ByteArrayInputStream(small))) {
+        try (LargeAdminFixture largeFixture = new LargeAdminFixture()) {
+            byte[] uncompressed = fetch(largeFixture, "/api/v1/health", "identity");
+            byte[] compressed = fetch(largeFixture, "/api/v1/health", "br, gzip;q=0.5");
+            assertThat(compressed.length).isLessThan(uncompressed.length / 5);
+            try (GZIPInputStream in = new GZIPInputStream(new ByteArrayInputStream(compressed))) {
                 assertThat(Pattern.compile("\"target-id\"")
-                                .matcher(text(in.readAllBytes()))
+                                .matcher(utf8(in.readAllBytes()))
                                 .results())
-                        .hasSize(CrowdedRig.PROXIES * CrowdedRig.EACH);
+                        .hasSize(LargeAdminFixture.PROXIES * LargeAdminFixture.TARGETS_PER_PROXY);
             }
-            assertThat(text(bytes(crowd, "/api/v1/health", "gzip;q=0"))).startsWith("[{");
-            assertThat(text(bytes(crowd, "/api/v1/access", "gzip"))).startsWith("{");
+            assertThat(utf8(fetch(largeFixture, "/api/v1/health", "gzip;q=0"))).startsWith("[{");
+            assertThat(utf8(fetch(largeFixture, "/api/v1/access", "gzip"))).startsWith("{");
         }
     }
 
-    private static String text(byte[] bytes) {
+    private static String utf8(byte[] bytes) {
         return new String(bytes, StandardCharsets.UTF_8);
     }
 
-    private static byte[] bytes(CrowdedRig crowd, String path, String encoding) throws IOException {
+    private static byte[] fetch(LargeAdminFixture largeFixture, String path, String encoding) throws IOException {
         URLConnection connection =
-                URI.create(crowd.rig.admin.url() + path).toURL().openConnection();
+                URI.create(largeFixture.fixture.admin.url() + path).toURL().openConnection();
         connection.setRequestProperty("Accept-Encoding", encoding);
         try (InputStream in = connection.getInputStream()) {
             return in.readAllBytes();

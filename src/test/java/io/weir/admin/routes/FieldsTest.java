@@ -13,7 +13,7 @@ class FieldsTest {
     @ParameterizedTest
     @ValueSource(strings = {"{}", "{\"proxy\": null}"})
     void a_required_string_field_must_be_present_and_not_null(String body) {
-        Fields fields = new Fields(ApiJson.plain(body.getBytes(StandardCharsets.UTF_8)));
+        Fields fields = new Fields(ApiJson.parse(body.getBytes(StandardCharsets.UTF_8)));
         fields.requiredText("proxy", "write a name");
 
         assertThatThrownBy(fields::close).hasMessage("proxy: is missing; write a name");

@@ -3,7 +3,7 @@ package io.weir.admin.routes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Listing;
@@ -17,49 +17,49 @@ import org.junit.jupiter.api.Test;
 
 class OneTargetRoutesTest {
 
-    private static final String TARGETS = "/api/v1/proxies/web/targets/";
-    private final Rig rig = new Rig();
+    private static final String TARGETS_PATH = "/api/v1/proxies/web/targets/";
+    private final AdminFixture fixture = new AdminFixture();
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
     private List<String> targets() {
-        return rig.configurations.changed.proxies().getFirst().defaultGroup().targets().stream()
+        return fixture.configurations.changedConfig.proxies().getFirst().defaultGroup().targets().stream()
                 .map(target -> target.destination().text() + "=" + target.weight())
                 .toList();
     }
 
     @Test
     void a_single_target_can_be_added_changed_and_removed() {
-        rig.post(TARGETS + "10.0.0.7:80?weight=3", "");
+        fixture.post(TARGETS_PATH + "10.0.0.7:80?weight=3", "");
         assertThat(targets()).hasSize(3).endsWith("10.0.0.7:80=3");
-        rig.put(TARGETS + "10.0.0.1:8080?weight=0", "");
+        fixture.put(TARGETS_PATH + "10.0.0.1:8080?weight=0", "");
         assertThat(targets()).hasSize(2).startsWith("10.0.0.1:8080=0");
-        rig.delete(TARGETS + "10.0.0.1:8080");
+        fixture.delete(TARGETS_PATH + "10.0.0.1:8080");
         assertThat(targets()).singleElement().asString().startsWith("10.0.0.2:8080");
-        assertThat(rig.configurations.author).isEqualTo("the admin API from 127.0.0.1");
+        assertThat(fixture.configurations.author).isEqualTo("the admin API from 127.0.0.1");
     }
 
     @Test
     void the_api_refuses_a_target_that_is_a_duplicate_or_unknown_or_malformed() {
-        assertThat(rig.post(TARGETS + "10.0.0.1:8080?weight=1", "").statusCode())
+        assertThat(fixture.post(TARGETS_PATH + "10.0.0.1:8080?weight=1", "").statusCode())
                 .isEqualTo(409);
-        assertThat(rig.delete(TARGETS + "10.0.0.9:80").statusCode()).isEqualTo(404);
-        assertThat(rig.post(TARGETS + "10.0.0.9:99999?weight=1", "").statusCode())
+        assertThat(fixture.delete(TARGETS_PATH + "10.0.0.9:80").statusCode()).isEqualTo(404);
+        assertThat(fixture.post(TARGETS_PATH + "10.0.0.9:99999?weight=1", "").statusCode())
                 .isEqualTo(422);
-        assertThat(rig.put(TARGETS + "10.0.0.1:8080", "").statusCode()).isEqualTo(422);
-        assertThat(rig.configurations.changed).isNull();
+        assertThat(fixture.put(TARGETS_PATH + "10.0.0.1:8080", "").statusCode()).isEqualTo(422);
+        assertThat(fixture.configurations.changedConfig).isNull();
     }
 
     @Test
     void the_api_refuses_to_add_a_target_file_and_names_the_command_to_use_instead() {
-        assertThat(rig.post(TARGETS + "file:new.txt", "").body()).contains("'weir reload'");
+        assertThat(fixture.post(TARGETS_PATH + "file:new.txt", "").body()).contains("'weir reload'");
 
-        rig.operations.replace(
-                ConfigFile.parse(Rig.WEB.replace("{:proxies", "{:settings {:revisions true} :proxies"), "web.edn"));
-        assertThat(rig.post(TARGETS + "file:new.txt", "").body())
+        fixture.operations.replace(
+                ConfigFile.parse(AdminFixture.WEB.replace("{:proxies", "{:settings {:revisions true} :proxies"), "web.edn"));
+        assertThat(fixture.post(TARGETS_PATH + "file:new.txt", "").body())
                 .contains("'weir edit' or 'weir apply'")
                 .doesNotContain("reload");
     }
@@ -67,15 +67,15 @@ class OneTargetRoutesTest {
     @Test
     void changing_a_target_from_an_srv_record_fails_with_an_error_that_names_the_record() {
         var member = new Listing.Member(Endpoint.of("10.0.0.23", 8080), 100, 0, Optional.empty());
-        rig.engine.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
-        rig.operations.replace(
-                ConfigFile.parse(Rig.WEB.replace(":ip \"10.0.0.2\" :port 8080", ":srv \"a\""), "web.edn"));
+        fixture.engine.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(member), Set.of()))));
+        fixture.operations.replace(
+                ConfigFile.parse(AdminFixture.WEB.replace(":ip \"10.0.0.2\" :port 8080", ":srv \"a\""), "web.edn"));
 
-        assertThat(List.of(rig.delete(TARGETS + "10.0.0.23:8080"), rig.put(TARGETS + "10.0.0.23:8080?weight=1", "")))
-                .allSatisfy(refusal -> {
-                    assertThat(refusal.statusCode()).isEqualTo(422);
-                    assertThat(refusal.body()).contains("comes from srv:a", "'weir drain 10.0.0.23:8080'");
+        assertThat(List.of(fixture.delete(TARGETS_PATH + "10.0.0.23:8080"), fixture.put(TARGETS_PATH + "10.0.0.23:8080?weight=1", "")))
+                .allSatisfy(response -> {
+                    assertThat(response.statusCode()).isEqualTo(422);
+                    assertThat(response.body()).contains("comes from srv:a", "'weir drain 10.0.0.23:8080'");
                 });
-        assertThat(rig.delete(TARGETS + "10.0.0.24:8080").statusCode()).isEqualTo(404);
+        assertThat(fixture.delete(TARGETS_PATH + "10.0.0.24:8080").statusCode()).isEqualTo(404);
     }
 }

@@ -17,16 +17,16 @@ class RouteBacklogTest {
     private final Feed<List<RouteChange>> feed = new Feed<>();
     private final RouteBacklog backlog = new RouteBacklog(feed.subscribe(4));
 
-    private void step(int changes, String name) {
+    private void publishBatch(int changeCount, String name) {
         Group group = new Group(List.of(Target.of(Endpoint.parse("10.0.0.1:443"))));
         feed.tell(Collections.nCopies(
-                changes, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
+                changeCount, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
     }
 
     @Test
     void the_backlog_returns_route_changes_in_order_and_in_batches() {
-        step(3, "a");
-        step(2, "b");
+        publishBatch(3, "a");
+        publishBatch(2, "b");
 
         assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("a", "a");
         assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("a", "b");
@@ -37,13 +37,13 @@ class RouteBacklogTest {
 
     @Test
     void one_oversized_batch_of_route_changes_is_kept_until_the_next_batch_arrives() {
-        step(RouteBacklog.MAX_BEHIND + 1, "a");
+        publishBatch(RouteBacklog.MAX_BACKLOG + 1, "a");
         backlog.collect();
-        assertThat(backlog.hasLost()).isFalse();
+        assertThat(backlog.hasLostEvents()).isFalse();
 
-        step(1, "b");
+        publishBatch(1, "b");
         backlog.collect();
-        assertThat(backlog.hasLost()).isTrue();
+        assertThat(backlog.hasLostEvents()).isTrue();
         assertThat(backlog.take(2)).map(RouteChange::route).containsExactly("b");
     }
 }

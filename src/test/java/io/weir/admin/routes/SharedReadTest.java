@@ -3,7 +3,7 @@ package io.weir.admin.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.routes.StatusRoutes.SharedRead;
+import io.weir.admin.routes.StatusRoutes.CachedRead;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -15,48 +15,48 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class SharedReadTest {
 
-    private final AtomicInteger readings = new AtomicInteger();
-    private final AtomicLong now = new AtomicLong(Long.MAX_VALUE - 50);
-    private final SharedRead<Integer> shared =
-            new SharedRead<>(readings::incrementAndGet, Duration.ofNanos(100), now::get);
+    private final AtomicInteger readCount = new AtomicInteger();
+    private final AtomicLong nowNanos = new AtomicLong(Long.MAX_VALUE - 50);
+    private final CachedRead<Integer> sharedRead =
+            new CachedRead<>(readCount::incrementAndGet, Duration.ofNanos(100), nowNanos::get);
 
     @Test
     void a_value_is_cached_until_it_expires() {
-        assertThat(shared.get()).isEqualTo(1);
-        now.addAndGet(99);
-        assertThat(shared.get()).isEqualTo(1);
+        assertThat(sharedRead.get()).isEqualTo(1);
+        nowNanos.addAndGet(99);
+        assertThat(sharedRead.get()).isEqualTo(1);
     }
 
     @Test
     void an_expired_value_is_read_again() {
-        shared.get();
-        now.addAndGet(100);
-        assertThat(shared.get()).isEqualTo(2);
-        now.addAndGet(99);
-        assertThat(shared.get()).isEqualTo(2);
+        sharedRead.get();
+        nowNanos.addAndGet(100);
+        assertThat(sharedRead.get()).isEqualTo(2);
+        nowNanos.addAndGet(99);
+        assertThat(sharedRead.get()).isEqualTo(2);
     }
 
     @Test
     void a_second_caller_waits_for_a_read_that_is_already_in_progress() throws Exception {
-        CountDownLatch begun = new CountDownLatch(1);
-        CountDownLatch allowed = new CountDownLatch(1);
-        SharedRead<Integer> slow = new SharedRead<>(
+        CountDownLatch readStarted = new CountDownLatch(1);
+        CountDownLatch readMayFinish = new CountDownLatch(1);
+        CachedRead<Integer> slowRead = new CachedRead<>(
                 () -> {
-                    begun.countDown();
-                    await(allowed);
-                    return readings.incrementAndGet();
+                    readStarted.countDown();
+                    await(readMayFinish);
+                    return readCount.incrementAndGet();
                 },
                 Duration.ofNanos(100),
-                now::get);
-        CompletableFuture<Integer> first = CompletableFuture.supplyAsync(slow::get, Thread::startVirtualThread);
-        begun.await();
+                nowNanos::get);
+        CompletableFuture<Integer> first = CompletableFuture.supplyAsync(slowRead::get, Thread::startVirtualThread);
+        readStarted.await();
         CompletableFuture<Integer> second = new CompletableFuture<>();
-        Thread waiting = Thread.ofPlatform().start(() -> second.complete(slow.get()));
-        while (waiting.getState() != Thread.State.BLOCKED) {
+        Thread secondCaller = Thread.ofPlatform().start(() -> second.complete(slowRead.get()));
+        while (secondCaller.getState() != Thread.State.BLOCKED) {
             Thread.onSpinWait();
         }
 
-        allowed.countDown();
+        readMayFinish.countDown();
 
         assertThat(first.get()).isEqualTo(1);
         assertThat(second.get()).isEqualTo(1);
@@ -72,17 +72,17 @@ class SharedReadTest {
 
     @Test
     void a_failed_read_is_retried_by_the_next_caller() {
-        SharedRead<Integer> failing = new SharedRead<>(
+        CachedRead<Integer> failingRead = new CachedRead<>(
                 () -> {
-                    if (readings.incrementAndGet() == 1) {
+                    if (readCount.incrementAndGet() == 1) {
                         throw new IllegalStateException("unreadable");
                     }
-                    return readings.get();
+                    return readCount.get();
                 },
                 Duration.ofNanos(100),
-                now::get);
+                nowNanos::get);
 
-        assertThatThrownBy(failing::get).hasMessage("unreadable");
-        assertThat(failing.get()).isEqualTo(2);
+        assertThatThrownBy(failingRead::get).hasMessage("unreadable");
+        assertThat(failingRead.get()).isEqualTo(2);
     }
 }

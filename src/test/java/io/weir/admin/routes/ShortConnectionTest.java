@@ -29,7 +29,7 @@ class ShortConnectionTest {
      * A {@link ShortConnection} saves space by sharing some fields, such as the VIP, with an earlier connection in the
      * same list. This is the number of shared fields. The test tries two values for each.
      */
-    private static final int SHARED = 8;
+    private static final int SHARED_FIELD_COUNT = 8;
 
     private static <T> Optional<T> ifSet(int bits, int bit, T value) {
         return (bits >> bit & 1) == 0 ? Optional.empty() : Optional.of(value);
@@ -44,7 +44,7 @@ class ShortConnectionTest {
                 ifSet(bits, 3, Flow.State.CLOSING).orElse(Flow.State.ESTABLISHED),
                 Duration.ofSeconds(bits),
                 Duration.ofSeconds(2L * bits),
-                ifSet(bits, SHARED, new Flow.Totals(bits, 2L * bits, 3L * bits, (long) bits << 32)),
+                ifSet(bits, SHARED_FIELD_COUNT, new Flow.Totals(bits, 2L * bits, 3L * bits, (long) bits << 32)),
                 ifSet(bits, 4, new Flow.Splice(bits, 1)),
                 ifSet(bits, 5, "*.example.com"));
         return new Entry(flow, ifSet(bits, 6, "web"), ifSet(bits, 7, Endpoint.withoutPort("10.0.0.1")));
@@ -56,15 +56,15 @@ class ShortConnectionTest {
         //
         // A faulty decoder might fill in a missing field from an earlier connection. To catch that, reverse the list,
         // so that the connections that have a field come first.
-        List<Integer> numbers = IntStream.range(0, 8 << SHARED).boxed().toList().reversed();
+        List<Integer> combinations = IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(
-                numbers.stream().map(ShortConnectionTest::entry).toList(),
-                numbers.stream()
+                combinations.stream().map(ShortConnectionTest::entry).toList(),
+                combinations.stream()
                         .map(bits ->
-                                ifSet(bits, SHARED + 1, new TranslatedSource(Events.peer("10.0.0.9", bits), false)))
+                                ifSet(bits, SHARED_FIELD_COUNT + 1, new TranslatedSource(Events.peer("10.0.0.9", bits), false)))
                         .toList(),
                 Optional.empty());
-        List<ConnectionView> expected = IntStream.range(0, numbers.size())
+        List<ConnectionView> expected = IntStream.range(0, combinations.size())
                 .mapToObj(i -> ConnectionRoutes.view(page.connections().get(i), page.source(i)))
                 .toList();
 
@@ -80,7 +80,7 @@ class ShortConnectionTest {
 
         List<Record> compact = ShortConnection.compact(page);
 
-        assertThat(compact).filteredOn(ConnectionView.class::isInstance).hasSize(1 << SHARED);
+        assertThat(compact).filteredOn(ConnectionView.class::isInstance).hasSize(1 << SHARED_FIELD_COUNT);
         assertThat(ConnectionParser.page(ApiJson.bytes(new CompactPageView(compact, Optional.empty()))))
                 .isEqualTo(expected);
     }

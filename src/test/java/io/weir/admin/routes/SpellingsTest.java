@@ -2,7 +2,7 @@ package io.weir.admin.routes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.AdminApi;
 import java.util.List;
 import java.util.Map;
@@ -25,12 +25,12 @@ class SpellingsTest {
                 "/health//", 400,
                 "/api/v1/status/", 404,
                 "/a/../health", 404);
-        try (Rig rig = new Rig(Rig.OPEN)) {
+        try (AdminFixture fixture = new AdminFixture(AdminFixture.NO_AUTH)) {
             statuses.forEach((path, status) ->
-                    assertThat(rig.get(path).statusCode()).as(path).isEqualTo(status));
-            assertThat(rig.send("POST", "/health/", Optional.empty()).statusCode())
+                    assertThat(fixture.get(path).statusCode()).as(path).isEqualTo(status));
+            assertThat(fixture.send("POST", "/health/", Optional.empty()).statusCode())
                     .isEqualTo(405);
-            assertThat(rig.send("DELETE", "/api/v1/connections/", Optional.empty())
+            assertThat(fixture.send("DELETE", "/api/v1/connections/", Optional.empty())
                             .statusCode())
                     .isEqualTo(404);
         }
@@ -38,7 +38,7 @@ class SpellingsTest {
 
     @Test
     void allowed_origins_are_normalized_before_matching() {
-        Map<String, String> sent = Map.of(
+        Map<String, String> normalizedOrigins = Map.of(
                 "https://slash.example/", "https://slash.example",
                 "https://Port.example:443", "https://port.example",
                 "http://plain.example:80/", "http://plain.example",
@@ -47,22 +47,22 @@ class SpellingsTest {
                 "http://[2001:DB8:0:0::1]:3000", "http://[2001:db8::1]:3000");
         AdminApi settings = new AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 0,
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.of(List.copyOf(sent.keySet())));
-        try (Rig rig = new Rig(settings)) {
-            for (String origin : sent.values()) {
-                assertThat(rig.get("/api/v1/status", "Origin", origin)
+                Optional.of(List.copyOf(normalizedOrigins.keySet())));
+        try (AdminFixture fixture = new AdminFixture(settings)) {
+            for (String origin : normalizedOrigins.values()) {
+                assertThat(fixture.get("/api/v1/status", "Origin", origin)
                                 .headers()
                                 .firstValue("Access-Control-Allow-Origin"))
                         .contains(origin);
             }
             for (String origin : List.of("https://other.example", "http://slash.example", "https://plain.example")) {
-                assertThat(rig.get("/api/v1/status", "Origin", origin).statusCode())
+                assertThat(fixture.get("/api/v1/status", "Origin", origin).statusCode())
                         .as(origin)
                         .isEqualTo(403);
             }

@@ -3,7 +3,7 @@ package io.weir.admin.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import io.weir.model.ProxyTarget;
@@ -19,15 +19,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the admin API endpoints for target health, draining and circuit breakers. */
 class TargetsTest {
 
-    private final Rig rig = new Rig();
+    private final AdminFixture fixture = new AdminFixture();
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
-    private List<Integer> weights() {
-        JsonNode health = Rig.json(rig.get("/api/v1/health/web"));
+    private List<Integer> effectiveWeights() {
+        JsonNode health = AdminFixture.json(fixture.get("/api/v1/health/web"));
         return health.path("effective-weights")
                 .valueStream()
                 .map(JsonNode::asInt)
@@ -36,12 +36,12 @@ class TargetsTest {
 
     @Test
     void forcing_a_target_down_removes_its_weight_until_the_override_is_released() {
-        JsonNode down = Rig.json(rig.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"unhealthy\"}"));
+        JsonNode health = AdminFixture.json(fixture.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"unhealthy\"}"));
 
-        assertThat(down.path("original-weights").valueStream().map(JsonNode::asInt))
+        assertThat(health.path("original-weights").valueStream().map(JsonNode::asInt))
                 .containsExactly(70, 30, 100);
-        assertThat(weights()).containsExactly(0, 100, 100);
-        JsonNode target = down.path("targets").get(0);
+        assertThat(effectiveWeights()).containsExactly(0, 100, 100);
+        JsonNode target = health.path("targets").get(0);
         assertThat(target.path("target-id").asText()).isEqualTo("10.0.0.1:8080");
         assertThat(target.path("status").asText()).isEqualTo("unknown");
         assertThat(target.path("forced").asBoolean(true)).isFalse();
@@ -49,49 +49,49 @@ class TargetsTest {
         assertThat(target.path("reason-kind").asText()).isEqualTo("excluded");
         assertThat(target.path("cause").asText()).isEqualTo("administratively-down");
 
-        rig.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"auto\"}");
-        assertThat(weights()).containsExactly(70, 30, 100);
+        fixture.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"auto\"}");
+        assertThat(effectiveWeights()).containsExactly(70, 30, 100);
     }
 
     @Test
     void a_drained_target_has_weight_zero_until_the_drain_is_cancelled() {
-        HttpResponse<String> started =
-                rig.post("/api/v1/drains", "{\"target\": \"10.0.0.2:8080\", \"timeout-ms\": 5000}");
+        HttpResponse<String> response =
+                fixture.post("/api/v1/drains", "{\"target\": \"10.0.0.2:8080\", \"timeout-ms\": 5000}");
 
-        assertThat(started.statusCode()).isEqualTo(201);
-        String location = started.headers().firstValue("Location").orElseThrow();
-        JsonNode drain = Rig.json(rig.get(location)).get(0);
+        assertThat(response.statusCode()).isEqualTo(201);
+        String location = response.headers().firstValue("Location").orElseThrow();
+        JsonNode drain = AdminFixture.json(fixture.get(location)).get(0);
         assertThat(drain.path("target-id").asText()).isEqualTo("10.0.0.2:8080");
         assertThat(drain.path("proxy-name").asText()).isEqualTo("web");
         assertThat(drain.path("status").asText()).isIn("draining", "completed");
         assertThat(drain.path("timeout-ms").asInt()).isEqualTo(5000);
-        assertThat(weights()).containsExactly(100, 0, 100);
+        assertThat(effectiveWeights()).containsExactly(100, 0, 100);
 
-        assertThat(rig.delete(location).statusCode()).isEqualTo(200);
-        assertThat(weights()).containsExactly(70, 30, 100);
+        assertThat(fixture.delete(location).statusCode()).isEqualTo(200);
+        assertThat(effectiveWeights()).containsExactly(70, 30, 100);
     }
 
     @Test
     void a_circuit_breaker_can_be_opened_and_closed_manually() {
-        assertThat(rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty())
+        assertThat(fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty())
                         .statusCode())
                 .isEqualTo(200);
-        assertThat(weights()).containsExactly(0, 100, 100);
-        JsonNode circuit = Rig.json(rig.get("/api/v1/circuits")).get(0);
+        assertThat(effectiveWeights()).containsExactly(0, 100, 100);
+        JsonNode circuit = AdminFixture.json(fixture.get("/api/v1/circuits")).get(0);
         assertThat(circuit.path("state").asText()).isEqualTo("open");
         assertThat(circuit.path("held").asBoolean()).isTrue();
 
-        rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/reset", Optional.empty());
-        assertThat(Rig.json(rig.get("/api/v1/circuits")).get(0).path("state").asText())
+        fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/reset", Optional.empty());
+        assertThat(AdminFixture.json(fixture.get("/api/v1/circuits")).get(0).path("state").asText())
                 .isEqualTo("closed");
     }
 
     @Test
     void the_pools_summary_shows_every_pool_and_only_the_tripped_circuit_breakers() {
-        assertThat(Rig.json(rig.get("/api/v1/pools")).path("circuits")).isEmpty();
-        rig.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());
+        assertThat(AdminFixture.json(fixture.get("/api/v1/pools")).path("circuits")).isEmpty();
+        fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());
 
-        JsonNode summary = Rig.json(rig.get("/api/v1/pools"));
+        JsonNode summary = AdminFixture.json(fixture.get("/api/v1/pools"));
 
         assertThat(summary.path("circuits").findValuesAsText("target-id")).containsExactly("10.0.0.1:8080");
         assertThat(summary.path("pools").findValuesAsText("effective-weight")).containsExactly("0", "100", "100");
@@ -101,10 +101,10 @@ class TargetsTest {
 
     @Test
     void the_health_view_lists_the_peers_that_check_a_target() {
-        rig.elsewhere.put(
+        fixture.checkingPeers.put(
                 new ProxyTarget("web", Endpoint.parse("10.0.0.1:8080")),
                 Set.of(new NodeId("lb-3"), new NodeId("lb-2")));
-        JsonNode targets = Rig.json(rig.get("/api/v1/health/web")).path("targets");
+        JsonNode targets = AdminFixture.json(fixture.get("/api/v1/health/web")).path("targets");
 
         assertThat(targets.get(0).path("checked-here").asBoolean(true)).isFalse();
         assertThat(targets.get(0).path("checked-by").valueStream().map(JsonNode::asText))
@@ -114,13 +114,13 @@ class TargetsTest {
 
     @Test
     void a_health_check_or_dns_lookup_can_be_run_on_demand() {
-        JsonNode check = Rig.json(rig.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
+        JsonNode check = AdminFixture.json(fixture.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
         assertThat(check.path("success").asBoolean()).isTrue();
         assertThat(check.path("latency-ms").asDouble()).isEqualTo(3.0);
-        JsonNode name = Rig.json(rig.send("POST", "/api/v1/dns/app.example/resolve", Optional.empty()));
-        assertThat(name.path("addresses").get(0).asText()).isEqualTo("10.0.0.1");
-        assertThat(name.path("last-error").asText()).isEqualTo("timeout");
-        assertThat(rig.send("POST", "/api/v1/dns/none.example/resolve", Optional.empty())
+        JsonNode lookup = AdminFixture.json(fixture.send("POST", "/api/v1/dns/app.example/resolve", Optional.empty()));
+        assertThat(lookup.path("addresses").get(0).asText()).isEqualTo("10.0.0.1");
+        assertThat(lookup.path("last-error").asText()).isEqualTo("timeout");
+        assertThat(fixture.send("POST", "/api/v1/dns/none.example/resolve", Optional.empty())
                         .statusCode())
                 .isEqualTo(404);
     }
@@ -143,8 +143,8 @@ class TargetsTest {
                 "POST | /api/v1/circuits/10.0.0.1:8080/explode | | 404",
             })
     void invalid_target_requests_are_refused_and_change_no_weight(String method, String path, String body, int status) {
-        HttpResponse<String> response = rig.send(method, path, Optional.ofNullable(body));
+        HttpResponse<String> response = fixture.send(method, path, Optional.ofNullable(body));
         assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
-        assertThat(weights()).containsExactly(70, 30, 100);
+        assertThat(effectiveWeights()).containsExactly(70, 30, 100);
     }
 }

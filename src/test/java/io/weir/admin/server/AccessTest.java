@@ -3,7 +3,7 @@ package io.weir.admin.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.model.AdminApi;
 import io.weir.testing.Run;
 import java.io.BufferedReader;
@@ -34,7 +34,7 @@ class AccessTest {
     @TempDir
     Path directory;
 
-    private Path file(String name, String text) throws IOException {
+    private Path writePrivateFile(String name, String text) throws IOException {
         Path file = directory.resolve(name);
         Files.writeString(file, text);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -42,53 +42,53 @@ class AccessTest {
     }
 
     private AdminApi settings(
-            Optional<String> key, Optional<Path> keyFile, Optional<Path> readOnly, List<String> origins) {
-        return new AdminApi(true, Rig.OPEN.bind(), 0, key, keyFile, readOnly, Optional.empty(), Optional.of(origins));
+            Optional<String> key, Optional<Path> keyFile, Optional<Path> readOnlyKeyFile, List<String> origins) {
+        return new AdminApi(true, AdminFixture.NO_AUTH.bind(), 0, key, keyFile, readOnlyKeyFile, Optional.empty(), Optional.of(origins));
     }
 
     @Test
     void the_key_is_accepted_in_the_x_api_key_header_or_as_a_bearer_token() {
-        try (Rig rig = new Rig(Rig.settings(Optional.of(KEY)))) {
-            assertThat(rig.get("/api/v1/status", "X-API-Key", KEY).statusCode()).isEqualTo(200);
-            assertThat(rig.get("/api/v1/status", "Authorization", "Bearer " + KEY)
+        try (AdminFixture fixture = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", KEY).statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/api/v1/status", "Authorization", "Bearer " + KEY)
                             .statusCode())
                     .isEqualTo(200);
-            assertThat(rig.get("/api/v1/status").statusCode()).isEqualTo(401);
-            assertThat(rig.get("/api/v1/status").headers().firstValue("WWW-Authenticate"))
+            assertThat(fixture.get("/api/v1/status").statusCode()).isEqualTo(401);
+            assertThat(fixture.get("/api/v1/status").headers().firstValue("WWW-Authenticate"))
                     .contains("Bearer");
-            assertThat(rig.get("/api/v1/status", "X-API-Key", KEY + "x").statusCode())
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", KEY + "x").statusCode())
                     .isEqualTo(401);
-            assertThat(rig.get("/api/v1/nothing").statusCode()).isEqualTo(401);
-            assertThat(rig.get("/health").statusCode()).isEqualTo(200);
-            assertThat(rig.get("/ready").statusCode()).isEqualTo(200);
-            assertThat(rig.get("/api/v1/config", "X-API-Key", KEY).body()).doesNotContain(KEY);
+            assertThat(fixture.get("/api/v1/nothing").statusCode()).isEqualTo(401);
+            assertThat(fixture.get("/health").statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/ready").statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/api/v1/config", "X-API-Key", KEY).body()).doesNotContain(KEY);
         }
     }
 
-    private static boolean mayChange(Rig rig, String key) {
-        return Rig.json(rig.get("/api/v1/access", "X-API-Key", key))
+    private static boolean hasWriteAccess(AdminFixture fixture, String key) {
+        return AdminFixture.json(fixture.get("/api/v1/access", "X-API-Key", key))
                 .path("change")
                 .asBoolean();
     }
 
     @Test
     void a_read_only_key_cannot_make_changes() throws IOException {
-        Path readOnly = file("read-only", "only-for-reading\n");
-        try (Rig rig = new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()))) {
-            assertThat(rig.get("/api/v1/status", "X-API-Key", "only-for-reading")
+        Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
+        try (AdminFixture fixture = new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "only-for-reading")
                             .statusCode())
                     .isEqualTo(200);
-            HttpResponse<String> refused =
-                    rig.send("DELETE", "/api/v1/proxies/web", Optional.empty(), "X-API-Key", "only-for-reading");
-            assertThat(refused.statusCode()).isEqualTo(403);
-            assertThat(Rig.json(refused).path("code").asText()).isEqualTo("read-only");
-            assertThat(rig.operations.proxies().find("web")).isPresent();
-            assertThat(mayChange(rig, "only-for-reading")).isFalse();
-            assertThat(rig.send("POST", "/api/v1/trace", Optional.empty(), "X-API-Key", "only-for-reading")
+            HttpResponse<String> response =
+                    fixture.send("DELETE", "/api/v1/proxies/web", Optional.empty(), "X-API-Key", "only-for-reading");
+            assertThat(response.statusCode()).isEqualTo(403);
+            assertThat(AdminFixture.json(response).path("code").asText()).isEqualTo("read-only");
+            assertThat(fixture.operations.proxies().find("web")).isPresent();
+            assertThat(hasWriteAccess(fixture, "only-for-reading")).isFalse();
+            assertThat(fixture.send("POST", "/api/v1/trace", Optional.empty(), "X-API-Key", "only-for-reading")
                             .statusCode())
                     .as("a trace would reveal packet payloads")
                     .isEqualTo(403);
-            assertThat(rig.send(
+            assertThat(fixture.send(
                                     "POST",
                                     "/api/v1/proxies/web/rebalance",
                                     Optional.empty(),
@@ -96,16 +96,16 @@ class AccessTest {
                                     "only-for-reading")
                             .statusCode())
                     .isEqualTo(403);
-            assertThat(mayChange(rig, KEY)).isTrue();
+            assertThat(hasWriteAccess(fixture, KEY)).isTrue();
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"GET", "HEAD", "POST", "OPTIONS"})
     void a_read_only_key_cannot_write_through_the_method_override_header(String method) throws IOException {
-        Path readOnly = file("read-only", "only-for-reading\n");
-        try (Rig rig = new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()))) {
-            HttpResponse<String> refused = rig.send(
+        Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
+        try (AdminFixture fixture = new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
+            HttpResponse<String> response = fixture.send(
                     method,
                     "/api/v1/proxies/web",
                     Optional.empty(),
@@ -113,26 +113,26 @@ class AccessTest {
                     "only-for-reading",
                     "X-HTTP-Method-Override",
                     "DELETE");
-            assertThat(refused.statusCode()).isEqualTo(400);
-            assertThat(rig.operations.proxies().find("web")).isPresent();
+            assertThat(response.statusCode()).isEqualTo(400);
+            assertThat(fixture.operations.proxies().find("web")).isPresent();
         }
     }
 
     @Test
     void a_reload_applies_a_new_api_key_file_only_if_it_is_valid() throws IOException {
-        Path key = file("key", "the-first-key\n");
+        Path key = writePrivateFile("key", "the-first-key\n");
         AdminApi settings = settings(Optional.empty(), Optional.of(key), Optional.empty(), List.of());
-        try (Rig rig = new Rig(settings)) {
+        try (AdminFixture fixture = new AdminFixture(settings)) {
             Files.writeString(key, "the-second-key\n");
-            rig.admin.prepare(settings).run();
-            assertThat(rig.get("/api/v1/status", "X-API-Key", "the-first-key").statusCode())
+            fixture.admin.prepareReload(settings).run();
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-first-key").statusCode())
                     .isEqualTo(401);
-            assertThat(rig.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
                     .isEqualTo(200);
 
             Files.writeString(key, "short\n");
-            assertThatThrownBy(() -> rig.admin.prepare(settings)).isInstanceOf(IllegalStateException.class);
-            assertThat(rig.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
+            assertThatThrownBy(() -> fixture.admin.prepareReload(settings)).isInstanceOf(IllegalStateException.class);
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
                     .isEqualTo(200);
         }
     }
@@ -161,7 +161,7 @@ class AccessTest {
                 "good-enough | rw-r--r-- | can be read by everyone: chmod o=",
             })
     void a_bad_key_file_is_refused_with_path_and_reason(String text, String mode, String reason) throws IOException {
-        Path key = file("key", text);
+        Path key = writePrivateFile("key", text);
         Files.setPosixFilePermissions(key, PosixFilePermissions.fromString(mode));
 
         assertThatThrownBy(() -> AdminServer.requireFiles(
@@ -193,10 +193,10 @@ class AccessTest {
             throws IOException {
         AdminApi settings =
                 settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
-        try (Rig rig = new Rig(settings)) {
+        try (AdminFixture fixture = new AdminFixture(settings)) {
             String request = "GET /api/v1/status HTTP/1.1\r\nHost: " + host + "\r\nConnection: close\r\n"
                     + (origin == null ? "" : "Origin: " + origin + "\r\n") + "\r\n";
-            assertThat(firstLine(rig, request))
+            assertThat(statusLine(fixture, request))
                     .isEqualTo("HTTP/1.1 " + status + " " + (status == 200 ? "OK" : "Forbidden"));
         }
     }
@@ -207,33 +207,33 @@ class AccessTest {
      */
     @Test
     void without_an_api_key_all_requests_from_other_hosts_are_refused() {
-        try (Rig rig = new Rig()) {
-            rig.isOwn = _ -> false;
+        try (AdminFixture fixture = new AdminFixture()) {
+            fixture.isLocalAddress = _ -> false;
             for (String path : List.of("/", "/health", "/ready", "/api/v1/status", "/nothing")) {
-                HttpResponse<String> answer = rig.get(path);
-                assertThat(answer.statusCode()).as(path).isEqualTo(403);
-                assertThat(Rig.json(answer).path("error").asText())
+                HttpResponse<String> response = fixture.get(path);
+                assertThat(response.statusCode()).as(path).isEqualTo(403);
+                assertThat(AdminFixture.json(response).path("error").asText())
                         .contains("127.0.0.1 is another host; set an :api-key-file under :admin-api");
             }
-            assertThat(rig.refused.counts()).containsEntry("foreign_address", 5L);
+            assertThat(fixture.refusedCalls.counts()).containsEntry("foreign_address", 5L);
         }
     }
 
     @Test
     void without_an_api_key_the_cors_wildcard_gives_read_only_access() throws IOException {
         AdminApi settings = settings(Optional.empty(), Optional.empty(), Optional.empty(), List.of("*"));
-        try (Rig rig = new Rig(settings)) {
+        try (AdminFixture fixture = new AdminFixture(settings)) {
             String[] origin = {"Origin", "https://evil.example"};
-            assertThat(rig.get("/api/v1/status", origin).statusCode()).isEqualTo(200);
-            assertThat(rig.get("/api/v1/connections", origin).statusCode()).isEqualTo(403);
-            assertThat(rig.get("/api/v1/connections/compact", origin).statusCode())
+            assertThat(fixture.get("/api/v1/status", origin).statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/api/v1/connections", origin).statusCode()).isEqualTo(403);
+            assertThat(fixture.get("/api/v1/connections/compact", origin).statusCode())
                     .isEqualTo(403);
-            assertThat(rig.get("/api/v1/events?kinds=connections", origin).statusCode())
+            assertThat(fixture.get("/api/v1/events?kinds=connections", origin).statusCode())
                     .isEqualTo(403);
-            assertThat(rig.send("POST", "/api/v1/lb/update", Optional.empty(), origin)
+            assertThat(fixture.send("POST", "/api/v1/lb/update", Optional.empty(), origin)
                             .statusCode())
                     .isEqualTo(403);
-            assertThat(rig.send("OPTIONS", "/api/v1/proxies/web", Optional.empty(), origin)
+            assertThat(fixture.send("OPTIONS", "/api/v1/proxies/web", Optional.empty(), origin)
                             .headers()
                             .firstValue("Access-Control-Allow-Methods")
                             .orElseThrow())
@@ -242,8 +242,8 @@ class AccessTest {
         }
     }
 
-    private static String firstLine(Rig rig, String request) throws IOException {
-        URI url = URI.create(rig.admin.url());
+    private static String statusLine(AdminFixture fixture, String request) throws IOException {
+        URI url = URI.create(fixture.admin.url());
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
@@ -274,24 +274,24 @@ class AccessTest {
                 certificate.toString());
         AdminApi settings = new AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 0,
                 Optional.of(KEY),
                 Optional.empty(),
                 Optional.empty(),
                 Optional.of(new AdminApi.Tls(certificate, key)),
                 Optional.empty());
-        try (Rig rig = new Rig(settings)) {
-            rig.admin.prepare(settings).run(); // reads the files again, as a reload does
-            String answer = Run.command(
+        try (AdminFixture fixture = new AdminFixture(settings)) {
+            fixture.admin.prepareReload(settings).run(); // reads the files again, as a reload does
+            String response = Run.command(
                     "curl",
                     "-s",
                     "--cacert",
                     certificate.toString(),
                     "-H",
                     "X-API-Key: " + KEY,
-                    rig.admin.url() + "/api/v1/status");
-            assertThat(answer).contains("\"running\":true");
+                    fixture.admin.url() + "/api/v1/status");
+            assertThat(response).contains("\"running\":true");
         }
         Files.writeString(key, "no key");
         assertThatThrownBy(() -> AdminServer.requireFiles(settings))
@@ -303,10 +303,10 @@ class AccessTest {
     void an_allowed_origin_gets_cors_headers_and_preflight_responses() {
         AdminApi settings =
                 settings(Optional.of(KEY), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
-        try (Rig rig = new Rig(settings)) {
-            HttpResponse<String> read = rig.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://ops.example");
-            assertThat(read.headers().firstValue("Access-Control-Allow-Origin")).contains("https://ops.example");
-            HttpResponse<String> before = rig.send(
+        try (AdminFixture fixture = new AdminFixture(settings)) {
+            HttpResponse<String> allowedResponse = fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://ops.example");
+            assertThat(allowedResponse.headers().firstValue("Access-Control-Allow-Origin")).contains("https://ops.example");
+            HttpResponse<String> preflight = fixture.send(
                     "OPTIONS",
                     "/api/v1/proxies/web",
                     Optional.empty(),
@@ -314,13 +314,13 @@ class AccessTest {
                     "https://ops.example",
                     "Access-Control-Request-Method",
                     "DELETE");
-            assertThat(before.statusCode()).isEqualTo(204);
-            assertThat(before.headers()
+            assertThat(preflight.statusCode()).isEqualTo(204);
+            assertThat(preflight.headers()
                             .firstValue("Access-Control-Allow-Methods")
                             .orElseThrow())
                     .contains("DELETE");
-            HttpResponse<String> other = rig.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://evil.example");
-            assertThat(other.headers().firstValue("Access-Control-Allow-Origin"))
+            HttpResponse<String> foreignResponse = fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://evil.example");
+            assertThat(foreignResponse.headers().firstValue("Access-Control-Allow-Origin"))
                     .isEmpty();
         }
     }
@@ -329,17 +329,17 @@ class AccessTest {
     @Test
     @Timeout(120) // generous, because it only has to catch a hung test
     void unfinished_requests_do_not_block_other_clients() throws IOException {
-        List<Socket> dripping = new ArrayList<>();
-        try (Rig rig = new Rig()) {
-            URI url = URI.create(rig.admin.url());
+        List<Socket> stalledSockets = new ArrayList<>();
+        try (AdminFixture fixture = new AdminFixture()) {
+            URI url = URI.create(fixture.admin.url());
             for (int i = 0; i < 280; i++) {
                 Socket socket = new Socket(url.getHost(), url.getPort());
-                dripping.add(socket);
+                stalledSockets.add(socket);
                 socket.getOutputStream().write("GET /health HTTP/1.1\r\nX: ".getBytes(StandardCharsets.US_ASCII));
             }
-            assertThat(rig.get("/health").statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/health").statusCode()).isEqualTo(200);
         } finally {
-            for (Socket socket : dripping) {
+            for (Socket socket : stalledSockets) {
                 socket.close();
             }
         }
@@ -347,24 +347,24 @@ class AccessTest {
 
     @Test
     void malformed_http_is_refused_with_400_or_431() throws IOException {
-        try (Rig rig = new Rig()) {
-            assertThat(firstLine(rig, "GET /api/v1/status HTTP/1.1\r\nHost: a b\r\n\r\n"))
+        try (AdminFixture fixture = new AdminFixture()) {
+            assertThat(statusLine(fixture, "GET /api/v1/status HTTP/1.1\r\nHost: a b\r\n\r\n"))
                     .startsWith("HTTP/1.1 400");
-            assertThat(firstLine(rig, "GET / HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(10_000) + "\r\n\r\n"))
+            assertThat(statusLine(fixture, "GET / HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(10_000) + "\r\n\r\n"))
                     .startsWith("HTTP/1.1 431");
         }
     }
 
     @Test
     void a_read_only_key_cannot_see_the_arguments_of_external_health_check_commands() throws IOException {
-        Path readOnly = file("read-only", "only-for-reading\n");
+        Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
         String config = "{:proxies [] :settings {:commands {\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]}}}";
-        try (Rig rig =
-                new Rig(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnly), List.of()), config)) {
-            assertThat(Rig.json(rig.get("/api/v1/config", "X-API-Key", "only-for-reading"))
+        try (AdminFixture fixture =
+                new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()), config)) {
+            assertThat(AdminFixture.json(fixture.get("/api/v1/config", "X-API-Key", "only-for-reading"))
                             .at("/settings/commands/db"))
                     .hasToString("[\"/bin/check\",\"***\"]");
-            assertThat(rig.get("/api/v1/config", "X-API-Key", KEY).body()).contains("s3cret");
+            assertThat(fixture.get("/api/v1/config", "X-API-Key", KEY).body()).contains("s3cret");
         }
     }
 }

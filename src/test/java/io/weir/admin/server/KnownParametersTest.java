@@ -2,7 +2,7 @@ package io.weir.admin.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.Route.Access;
 import io.weir.model.HealthCheck;
@@ -25,58 +25,58 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Unknown parameters and unexpected bodies are refused instead of ignored. */
 class KnownParametersTest {
 
-    private final Rig rig = new Rig();
+    private final AdminFixture fixture = new AdminFixture();
 
     @BeforeEach
-    void connect() {
-        rig.flows.add(10);
+    void addFlows() {
+        fixture.flows.add(10);
     }
 
     @AfterEach
     void stop() {
-        rig.close();
+        fixture.close();
     }
 
     @Test
     void a_delete_request_with_a_misspelt_filter_is_refused_with_a_suggestion() {
-        HttpResponse<String> answer = rig.delete("/api/v1/connections?proxy=web&taget=10.0.0.1:8080");
+        HttpResponse<String> response = fixture.delete("/api/v1/connections?proxy=web&taget=10.0.0.1:8080");
 
-        assertThat(answer.statusCode()).isEqualTo(422);
-        assertThat(Rig.json(answer).path("error").asText())
+        assertThat(response.statusCode()).isEqualTo(422);
+        assertThat(AdminFixture.json(response).path("error").asText())
                 .isEqualTo("?taget: unknown parameter \"taget\"; the nearest known one is \"target\"");
-        assertThat(rig.flows.table).hasSize(10);
+        assertThat(fixture.flows.table).hasSize(10);
     }
 
     @Test
     void every_route_refuses_an_unknown_parameter() {
-        for (Route route : rig.table().routes()) {
+        for (Route route : fixture.routeTable().routes()) {
             String path = route.path().replaceAll("\\{\\w+}", "web");
-            HttpResponse<String> answer = rig.send(route.method().name(), path + "?bogus=1", Optional.empty());
+            HttpResponse<String> response = fixture.send(route.method().name(), path + "?bogus=1", Optional.empty());
 
-            assertThat(answer.statusCode()).as(route.method() + " " + path).isEqualTo(422);
-            assertThat(answer.body()).contains("unknown parameter \\\"bogus\\\"");
+            assertThat(response.statusCode()).as(route.method() + " " + path).isEqualTo(422);
+            assertThat(response.body()).contains("unknown parameter \\\"bogus\\\"");
         }
     }
 
     @Test
     void write_endpoints_refuse_an_unexpected_request_body() {
-        for (Route route : rig.table().routes()) {
+        for (Route route : fixture.routeTable().routes()) {
             if (route.request().isEmpty() && route.access() == Access.WRITE) {
                 String path = route.path().replaceAll("\\{\\w+}", "web");
-                HttpResponse<String> answer =
-                        rig.send(route.method().name(), path, Optional.of("{\"target\": \"10.0.0.1:8080\"}"));
+                HttpResponse<String> response =
+                        fixture.send(route.method().name(), path, Optional.of("{\"target\": \"10.0.0.1:8080\"}"));
 
-                assertThat(answer.statusCode()).as(route.method() + " " + path).isEqualTo(422);
-                assertThat(answer.body()).contains("this path takes no body");
+                assertThat(response.statusCode()).as(route.method() + " " + path).isEqualTo(422);
+                assertThat(response.body()).contains("this path takes no body");
             }
         }
-        assertThat(rig.flows.table).hasSize(10);
+        assertThat(fixture.flows.table).hasSize(10);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "{}", " { }\n", "null"})
     void an_endpoint_that_takes_no_body_accepts_an_empty_json_body(String body) {
-        assertThat(rig.post("/api/v1/reload", body).statusCode()).isEqualTo(200);
+        assertThat(fixture.post("/api/v1/reload", body).statusCode()).isEqualTo(200);
     }
 
     @ParameterizedTest
@@ -91,16 +91,16 @@ class KnownParametersTest {
                 "proxy=wbe                     | 404 | there is no proxy 'wbe'; the nearest known one is web",
             })
     void a_delete_request_ends_no_connections_if_its_filter_is_invalid(String query, int status, String error) {
-        HttpResponse<String> answer = rig.delete("/api/v1/connections?" + query);
+        HttpResponse<String> response = fixture.delete("/api/v1/connections?" + query);
 
-        assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-        assertThat(Rig.json(answer).path("error").asText()).isEqualTo(error);
-        assertThat(rig.flows.table).hasSize(10);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+        assertThat(AdminFixture.json(response).path("error").asText()).isEqualTo(error);
+        assertThat(fixture.flows.table).hasSize(10);
     }
 
     @Test
     void a_query_parameter_is_refused_if_the_endpoint_takes_no_parameters() {
-        assertThat(Rig.json(rig.get("/api/v1/status?verbose=true"))
+        assertThat(AdminFixture.json(fixture.get("/api/v1/status?verbose=true"))
                         .path("error")
                         .asText())
                 .isEqualTo("?verbose: unknown parameter \"verbose\"; this path takes none");
@@ -119,26 +119,26 @@ class KnownParametersTest {
                 "POST   | /api/v1/circuits/10.0.0.1:any/open             | no proxy has the target 10.0.0.1:any; the nearest known one is 10.0.0.1:8080",
             })
     void the_error_for_an_unknown_proxy_or_target_suggests_a_similar_name(String method, String path, String error) {
-        HttpResponse<String> answer = rig.send(method, path, Optional.empty());
+        HttpResponse<String> response = fixture.send(method, path, Optional.empty());
 
-        assertThat(answer.statusCode()).isEqualTo(404);
-        assertThat(Rig.json(answer).path("error").asText()).isEqualTo(error);
+        assertThat(response.statusCode()).isEqualTo(404);
+        assertThat(AdminFixture.json(response).path("error").asText()).isEqualTo(error);
     }
 
     @Test
     void a_json_syntax_error_does_not_echo_an_unquoted_api_key() {
-        HttpResponse<String> answer =
-                rig.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
+        HttpResponse<String> response =
+                fixture.post("/api/v1/config", "{\"settings\": {\"admin-api\": {\"api-key\": s3cret}}}");
 
-        assertThat(answer.statusCode()).isEqualTo(400);
-        assertThat(answer.body()).contains("strings need double quotes").doesNotContain("s3cret");
+        assertThat(response.statusCode()).isEqualTo(400);
+        assertThat(response.body()).contains("strings need double quotes").doesNotContain("s3cret");
     }
 
     @Test
     void error_messages_show_suggested_values_in_json_syntax() {
         String target = "{\"ip\": \"10.0.0.1\", \"port\": 80, \"health-check\": {\"type\": \":http\"}}";
 
-        assertThat(Rig.json(rig.put("/api/v1/proxies/web/targets", target))
+        assertThat(AdminFixture.json(fixture.put("/api/v1/proxies/web/targets", target))
                         .path("error")
                         .asText())
                 .isEqualTo("health-check.type: found the string \":http\"; write "
@@ -158,16 +158,16 @@ class KnownParametersTest {
             })
     void a_url_may_contain_raw_brackets_but_not_invalid_percent_encoding(String request, int status, String error)
             throws IOException {
-        URI url = URI.create(rig.admin.url());
+        URI url = URI.create(fixture.admin.url());
         try (Socket socket = new Socket(url.getHost(), url.getPort())) {
             socket.setSoTimeout(10_000);
             socket.getOutputStream()
                     .write((request + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
-            String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
-            assertThat(answer).startsWith("HTTP/1.1 " + status).contains(error);
+            assertThat(response).startsWith("HTTP/1.1 " + status).contains(error);
         }
-        assertThat(rig.flows.table).hasSize(10);
+        assertThat(fixture.flows.table).hasSize(10);
     }
 }

@@ -24,11 +24,11 @@ class ApiJsonTest {
             {"a": 1, "a": 2} | Duplicate field 'a'
             [[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[ | allowed (32)
             """)
-    void json_errors_are_reported_without_parser_internals(String body, String why) {
-        assertThatThrownBy(() -> ApiJson.plain(body.getBytes(StandardCharsets.UTF_8)))
+    void json_errors_are_reported_without_parser_internals(String body, String expectedMessage) {
+        assertThatThrownBy(() -> ApiJson.parse(body.getBytes(StandardCharsets.UTF_8)))
                 .isInstanceOf(HttpError.class)
                 .message()
-                .contains(why)
+                .contains(expectedMessage)
                 .doesNotContain("Source", "REDACTED", "Feature", "`");
     }
 }

@@ -35,40 +35,40 @@ class RowSerializerTest {
                 VolumeView.class
             })
     void the_row_serializer_and_the_default_serializer_produce_identical_json(Class<?> view) throws Exception {
-        ObjectMapper reflective = ViewJson.mapper(new JsonFactory())
+        ObjectMapper defaultMapper = ViewJson.mapper(new JsonFactory())
                 .disable(MapperFeature.USE_ANNOTATIONS)
                 .build();
         for (int i = 0; i < 50; i++) {
-            Object row = any(view);
-            assertThat(ApiJson.bytes(row)).asString().isEqualTo(reflective.writeValueAsString(row));
+            Object row = randomValue(view);
+            assertThat(ApiJson.bytes(row)).asString().isEqualTo(defaultMapper.writeValueAsString(row));
         }
     }
 
-    private Object any(Type type) throws ReflectiveOperationException {
+    private Object randomValue(Type type) throws ReflectiveOperationException {
         if (type instanceof ParameterizedType generic) {
             Optional<Object> element =
-                    Optional.of(any(generic.getActualTypeArguments()[0])).filter(_ -> random.nextBoolean());
+                    Optional.of(randomValue(generic.getActualTypeArguments()[0])).filter(_ -> random.nextBoolean());
             return generic.getRawType() == List.class ? element.stream().toList() : element;
         }
-        Class<?> plain = (Class<?>) type;
-        if (plain.isRecord()) {
-            RecordComponent[] components = plain.getRecordComponents();
+        Class<?> rawClass = (Class<?>) type;
+        if (rawClass.isRecord()) {
+            RecordComponent[] components = rawClass.getRecordComponents();
             Object[] values = new Object[components.length];
             for (int i = 0; i < values.length; i++) {
-                values[i] = any(components[i].getGenericType());
+                values[i] = randomValue(components[i].getGenericType());
             }
-            return plain.getConstructor(Arrays.stream(components)
+            return rawClass.getConstructor(Arrays.stream(components)
                             .map(RecordComponent::getType)
                             .toArray(Class<?>[]::new))
                     .newInstance(values);
         }
-        return switch (plain.getSimpleName()) {
+        return switch (rawClass.getSimpleName()) {
             case "String" -> "a\"" + random.nextInt();
             case "boolean", "Boolean" -> random.nextBoolean();
             case "int", "Integer" -> random.nextInt();
             case "long", "Long" -> random.nextLong();
             case "double", "Double" -> random.nextDouble();
-            default -> plain.getEnumConstants()[random.nextInt(plain.getEnumConstants().length)];
+            default -> rawClass.getEnumConstants()[random.nextInt(rawClass.getEnumConstants().length)];
         };
     }
 }

@@ -36,7 +36,7 @@ class NodeClientTest {
         server.stop(0);
     }
 
-    private NodeClient clientOf(HttpHandler handler) throws IOException {
+    private NodeClient clientWithServer(HttpHandler handler) throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
             requests.add(exchange.getRequestMethod() + " " + exchange.getRequestURI());
             exchange.getRequestBody().readAllBytes();
@@ -58,23 +58,23 @@ class NodeClientTest {
 
     @Test
     void the_paging_cursor_can_be_read_before_the_whole_response_has_arrived() throws IOException {
-        CompletableFuture<Void> peeked = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
-        NodeClient.Pending page = clientOf(exchange -> {
+        CompletableFuture<Void> cursorRead = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        NodeClient.Pending page = clientWithServer(exchange -> {
                     exchange.sendResponseHeaders(200, 0);
                     send(exchange, "{\"next\":\"there\"," + ROWS);
-                    peeked.join();
+                    cursorRead.join();
                     send(exchange, "}");
                 })
                 .getAsync("connections");
 
         assertThat(page.peek("next")).contains("there");
-        assertThat(peeked.complete(null)).isTrue();
+        assertThat(cursorRead.complete(null)).isTrue();
         assertThat(page.await().json().path("connections")).hasSize(1001);
     }
 
     @Test
     void the_paging_cursor_is_found_even_if_it_is_the_last_field_of_a_response() throws IOException {
-        NodeClient client = clientOf(exchange -> {
+        NodeClient client = clientWithServer(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{" + ROWS + ",\"next\":\"there\"}");
         });
@@ -84,27 +84,27 @@ class NodeClientTest {
 
     @Test
     void a_post_that_gets_no_answer_is_not_sent_again() throws IOException {
-        NodeClient client = clientOf(_ -> {});
+        NodeClient client = clientWithServer(_ -> {});
 
         assertThatThrownBy(() -> client.post("drains", Map.of("target", "10.0.0.1:80")))
-                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable);
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::assertUnreachable);
         assertThat(requests).containsExactly("POST /api/v1/drains");
     }
 
     @Test
     void reading_a_field_from_a_truncated_response_fails() throws IOException {
-        NodeClient client = clientOf(exchange -> {
+        NodeClient client = clientWithServer(exchange -> {
             exchange.sendResponseHeaders(200, 100);
             send(exchange, "{}");
         });
 
         assertThatThrownBy(() -> client.getAsync("connections").peek("next"))
-                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable);
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::assertUnreachable);
     }
 
     @Test
     void redirects_are_not_followed_because_they_could_leak_the_api_key() throws IOException {
-        NodeClient client = clientOf(exchange -> {
+        NodeClient client = clientWithServer(exchange -> {
             exchange.getResponseHeaders().add("Location", "/elsewhere");
             exchange.sendResponseHeaders(302, -1);
         });
@@ -115,7 +115,7 @@ class NodeClientTest {
 
     @Test
     void the_readiness_check_rejects_a_200_response_with_an_empty_json_object() throws IOException {
-        NodeClient client = clientOf(exchange -> {
+        NodeClient client = clientWithServer(exchange -> {
             exchange.sendResponseHeaders(200, 0);
             send(exchange, "{}");
         });
@@ -128,43 +128,43 @@ class NodeClientTest {
     void a_409_response_for_a_full_table_is_an_error() throws IOException {
         // The client may ignore a 409 that means "the change was already made". This 409 means "the table is full", so
         // the client must report it.
-        NodeClient client = clientOf(exchange -> {
+        NodeClient client = clientWithServer(exchange -> {
             exchange.sendResponseHeaders(409, 0);
             send(exchange, "{\"code\": \"no-room\", \"error\": \"the table is full\"}");
         });
 
-        assertThatThrownBy(() -> client.send("POST", "drains", Map.of()).unless("not-now"))
+        assertThatThrownBy(() -> client.send("POST", "drains", Map.of()).jsonUnless("not-now"))
                 .hasMessage("the table is full");
     }
 
-    private static void isUnreachable(CommandFailure failure) {
+    private static void assertUnreachable(CommandFailure failure) {
         assertThat(failure.exitCode()).isEqualTo(ExitCode.UNREACHABLE);
     }
 
     @Test
     void every_kind_of_request_gives_up_on_a_frozen_node() throws IOException {
-        CompletableFuture<Void> thawed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        CompletableFuture<Void> serverResumed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
         NodeClient client = new NodeClient(
-                clientOf(_ -> thawed.join()).address(),
+                clientWithServer(_ -> serverResumed.join()).address(),
                 new FrozenNodeDetector(Duration.ofMillis(20), Duration.ofMillis(50)));
 
         assertThatThrownBy(() -> client.get("status"))
-                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::isUnreachable)
+                .isInstanceOfSatisfying(CommandFailure.class, NodeClientTest::assertUnreachable)
                 .hasMessageEndingWith("its process is stopped or hangs; see its log, or restart it");
         assertThatThrownBy(() -> client.getAsync("status").await().json()).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.stream("trace", _ -> true)).hasMessageContaining("stopped or hangs");
         assertThatThrownBy(() -> client.post("reload")).hasMessageContaining("may still take effect");
-        assertThat(thawed.complete(null)).isTrue();
+        assertThat(serverResumed.complete(null)).isTrue();
     }
 
     @Test
     void the_client_keeps_waiting_for_a_slow_response_as_long_as_the_node_answers_liveness_probes() throws IOException {
-        CompletableFuture<Void> probed = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
-        NodeAddress address = clientOf(exchange -> {
+        CompletableFuture<Void> probesReceived = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        NodeAddress address = clientWithServer(exchange -> {
                     if (exchange.getRequestMethod().equals("POST")) {
-                        probed.join();
+                        probesReceived.join();
                     } else if (Collections.frequency(requests, "GET /health") == 3) {
-                        probed.complete(null);
+                        probesReceived.complete(null);
                     }
                     exchange.sendResponseHeaders(200, 0);
                     send(exchange, "{\"success\": true}");

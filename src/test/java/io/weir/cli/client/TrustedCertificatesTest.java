@@ -2,7 +2,7 @@ package io.weir.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
 import io.weir.cli.commands.Cli;
@@ -40,22 +40,22 @@ class TrustedCertificatesTest {
     }
 
     /** Creates a certificate that is signed by the test's CA. */
-    private void issue(String name, String alternative) {
+    private void issueCertificate(String name, String subjectAltName) {
         if (!Files.exists(file("ca.pem"))) {
-            make("ca", "");
+            createCertificate("ca", "");
         }
-        make(name, "-CA ca.pem -CAkey ca.key -addext subjectAltName=" + alternative);
+        createCertificate(name, "-CA ca.pem -CAkey ca.key -addext subjectAltName=" + subjectAltName);
     }
 
-    private void make(String name, String how) {
+    private void createCertificate(String name, String opensslOptions) {
         Run.shell("cd " + directory + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2"
-                + " -subj /CN=" + name + " -keyout " + name + ".key -out " + name + ".pem " + how);
+                + " -subj /CN=" + name + " -keyout " + name + ".key -out " + name + ".pem " + opensslOptions);
     }
 
-    private Rig serving(String name) {
-        return new Rig(new AdminApi(
+    private AdminFixture startTlsNode(String name) {
+        return new AdminFixture(new AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 0,
                 Optional.of(KEY),
                 Optional.empty(),
@@ -68,7 +68,7 @@ class TrustedCertificatesTest {
         services.files.put(
                 "node.edn",
                 ConfigFile.parse(
-                        Rig.WEB
+                        AdminFixture.WEB
                                 .strip()
                                 .replaceFirst(
                                         "}$",
@@ -79,20 +79,20 @@ class TrustedCertificatesTest {
 
     @Test
     void a_ca_signed_certificate_is_trusted_only_for_the_names_that_it_lists() {
-        issue("node", "IP:127.0.0.1");
-        issue("other", "DNS:elsewhere.example");
+        issueCertificate("node", "IP:127.0.0.1");
+        issueCertificate("other", "DNS:elsewhere.example");
         services.environment.put("WEIR_KEY", KEY);
-        try (Rig node = serving("node");
-                Rig other = serving("other")) {
-            String[] ask = {"status", "--url", node.admin.url()};
-            assertThat(run(ask)).isEqualTo(ExitCode.UNREACHABLE);
+        try (AdminFixture node = startTlsNode("node");
+                AdminFixture otherNode = startTlsNode("other")) {
+            String[] statusCommand = {"status", "--url", node.admin.url()};
+            assertThat(run(statusCommand)).isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
                     .startsWith(
                             "weir: cannot reach the node at " + node.admin.url() + ": its certificate is not trusted (")
                     .endsWith("); pass its CA certificate with --ca-file\n");
             services.environment.put("WEIR_CA_FILE", file("ca.pem").toString());
-            assertThat(run(ask)).as(err.toString()).isEqualTo(ExitCode.DONE);
-            assertThat(run("status", "--url", other.admin.url())).isEqualTo(ExitCode.UNREACHABLE);
+            assertThat(run(statusCommand)).as(err.toString()).isEqualTo(ExitCode.DONE);
+            assertThat(run("status", "--url", otherNode.admin.url())).isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
                     .contains("its certificate is not trusted (")
                     .endsWith("); it must have 127.0.0.1 as a subjectAltName\n");
@@ -101,15 +101,15 @@ class TrustedCertificatesTest {
 
     @Test
     void the_cli_trusts_only_the_certificate_named_in_the_given_configuration_file() {
-        issue("node", "DNS:elsewhere.example");
-        issue("other", "IP:127.0.0.1");
-        try (Rig node = serving("node");
-                Rig other = serving("other")) {
+        issueCertificate("node", "DNS:elsewhere.example");
+        issueCertificate("other", "IP:127.0.0.1");
+        try (AdminFixture node = startTlsNode("node");
+                AdminFixture otherNode = startTlsNode("other")) {
             configure("node");
             assertThat(run("status", "-c", "node.edn", "--url", node.admin.url()))
                     .as(err.toString())
                     .isEqualTo(ExitCode.DONE);
-            assertThat(run("status", "-c", "node.edn", "--url", other.admin.url()))
+            assertThat(run("status", "-c", "node.edn", "--url", otherNode.admin.url()))
                     .isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
                     .contains("it differs from the certificate in the node's configuration")
@@ -128,21 +128,21 @@ class TrustedCertificatesTest {
 
     @Test
     void a_command_that_changes_state_is_refused_if_its_api_key_is_read_only() throws IOException {
-        Path reading = file("reading");
-        Files.writeString(reading, "reading-key\n");
-        Files.setPosixFilePermissions(reading, PosixFilePermissions.fromString("rw-------"));
-        try (Rig node = new Rig(new AdminApi(
+        Path readOnlyKeyFile = file("reading");
+        Files.writeString(readOnlyKeyFile, "reading-key\n");
+        Files.setPosixFilePermissions(readOnlyKeyFile, PosixFilePermissions.fromString("rw-------"));
+        try (AdminFixture node = new AdminFixture(new AdminApi(
                 true,
-                Rig.OPEN.bind(),
+                AdminFixture.NO_AUTH.bind(),
                 0,
                 Optional.of(KEY),
                 Optional.empty(),
-                Optional.of(reading),
+                Optional.of(readOnlyKeyFile),
                 Optional.empty(),
                 Optional.empty()))) {
-            String[] where = {"--url", node.admin.url(), "--key-file", reading.toString()};
-            assertThat(run("status", where[0], where[1], where[2], where[3])).isEqualTo(ExitCode.DONE);
-            assertThat(run("drain", "10.0.0.1:8080", where[0], where[1], where[2], where[3]))
+            String[] nodeOptions = {"--url", node.admin.url(), "--key-file", readOnlyKeyFile.toString()};
+            assertThat(run("status", nodeOptions[0], nodeOptions[1], nodeOptions[2], nodeOptions[3])).isEqualTo(ExitCode.DONE);
+            assertThat(run("drain", "10.0.0.1:8080", nodeOptions[0], nodeOptions[1], nodeOptions[2], nodeOptions[3]))
                     .isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())
                     .isEqualTo("weir: the node at " + node.admin.url()

@@ -87,7 +87,7 @@ class CliTest {
         assertThat(run(arguments.split(" +"))).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).isEqualTo(line + "\n");
         assertThat(out.toString()).isEmpty();
-        assertThat(services.started).isNull();
+        assertThat(services.startedConfig).isNull();
     }
 
     /** Returns every pair of a top-level {@code weir} option and a subcommand. */
@@ -103,13 +103,13 @@ class CliTest {
     @MethodSource("optionsBeforeCommands")
     void an_option_has_the_same_effect_before_and_after_the_command(String option, String command) {
         services.environment.put("WEIR_URL", "nowhere");
-        int behind = run((command + " " + option).split(" "));
-        String message = out + "|" + err;
+        int expectedExitCode = run((command + " " + option).split(" "));
+        String expectedOutput = out + "|" + err;
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
 
-        assertThat(run((option + " " + command).split(" "))).isEqualTo(behind);
-        assertThat(out + "|" + err).isEqualTo(message);
+        assertThat(run((option + " " + command).split(" "))).isEqualTo(expectedExitCode);
+        assertThat(out + "|" + err).isEqualTo(expectedOutput);
     }
 
     @ParameterizedTest
@@ -141,7 +141,7 @@ class CliTest {
         services.environment.put("WEIR_CONFIG", "second.edn");
 
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
-        assertThat(services.detached).isEqualTo(Path.of("/sys/fs/bpf/second"));
+        assertThat(services.detachedPinPath).isEqualTo(Path.of("/sys/fs/bpf/second"));
     }
 
     @ParameterizedTest
@@ -152,9 +152,9 @@ class CliTest {
         "version, weir ",
         "--version, weir "
     })
-    void help_and_version_options_also_work_without_leading_hyphens(String arguments, String beginning) {
+    void help_and_version_options_also_work_without_leading_hyphens(String arguments, String expectedPrefix) {
         assertThat(run(arguments.split(" "))).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString()).startsWith(beginning);
+        assertThat(out.toString()).startsWith(expectedPrefix);
     }
 
     @ParameterizedTest
@@ -184,8 +184,8 @@ class CliTest {
 
     @Test
     void the_check_command_does_not_repeat_an_error_as_a_warning() {
-        services.missing = List.of("no address", "no route");
-        services.stoppers = List.of("no address");
+        services.missingOnHost = List.of("no address", "no route");
+        services.serviceStartErrors = List.of("no address");
         assertThat(run("check", "web.edn")).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString())
                 .startsWith("web.edn is valid")
@@ -198,17 +198,17 @@ class CliTest {
     void detach_refuses_an_invalid_configuration_file_unless_the_file_sets_a_custom_pin_path() {
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.USAGE);
-        assertThat(services.detached).isNull();
+        assertThat(services.detachedPinPath).isNull();
 
         services.location = Optional.of(NodeLocation.of(Settings.DEFAULT.withPinPath(Path.of("/other"))));
         assertThat(run("detach", "-c", "wrong.edn")).isEqualTo(ExitCode.DONE);
-        assertThat(services.detached).isEqualTo(Path.of("/other"));
+        assertThat(services.detachedPinPath).isEqualTo(Path.of("/other"));
         assertThat(err.toString()).endsWith("weir: warning: wrong.edn:1: wrong\n");
     }
 
     @Test
     void the_check_command_warns_of_requirements_that_this_host_does_not_meet() {
-        services.missing = List.of("there is no interface eth9");
+        services.missingOnHost = List.of("there is no interface eth9");
         assertThat(run("check", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).contains("warning: on this host: there is no interface eth9");
     }
@@ -219,13 +219,13 @@ class CliTest {
         assertThat(err.toString())
                 .startsWith("weir: nothing to run: ")
                 .contains("weir demo", "weir check FILE", "weir run FILE", "weir --help");
-        assertThat(services.started).isNull();
+        assertThat(services.startedConfig).isNull();
     }
 
     /** Returns the name of each subcommand, and an empty string for {@code weir} without a subcommand. */
     static Stream<String> commands() {
-        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
-        return new Cli(new FakeCommandServices(), nowhere, nowhere)
+        PrintWriter nullWriter = new PrintWriter(Writer.nullWriter());
+        return new Cli(new FakeCommandServices(), nullWriter, nullWriter)
                 .manualPages().keySet().stream().map(page -> page.replaceFirst("^weir-?", ""));
     }
 
@@ -249,28 +249,28 @@ class CliTest {
         List<String> lines = out.toString().lines().toList();
         assertThat(lines).isNotEmpty().allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
         for (int i = 1; i < lines.size(); i++) {
-            String before = lines.get(i - 1);
-            String first = lines.get(i).split(" ")[0];
-            if (isText(before) && isText(lines.get(i))) {
-                assertThat(before.length() + 1 + first.length())
-                        .as("'" + before + "' is broken before '" + first + "'")
+            String previousLine = lines.get(i - 1);
+            String firstWord = lines.get(i).split(" ")[0];
+            if (isProse(previousLine) && isProse(lines.get(i))) {
+                assertThat(previousLine.length() + 1 + firstWord.length())
+                        .as("'" + previousLine + "' is broken before '" + firstWord + "'")
                         .isGreaterThan(76);
             }
         }
     }
 
-    private static boolean isText(String line) {
+    private static boolean isProse(String line) {
         return line.matches("[A-Za-z].*") && !line.startsWith("Usage:") && !line.endsWith(":");
     }
 
     @Test
     void the_detach_command_uses_the_pin_path_from_its_command_line() {
         assertThat(run("detach", "--pin-path", "/sys/fs/bpf/other")).isEqualTo(ExitCode.DONE);
-        assertThat(services.detached).isEqualTo(Path.of("/sys/fs/bpf/other"));
-        assertThat(services.forced).isFalse();
+        assertThat(services.detachedPinPath).isEqualTo(Path.of("/sys/fs/bpf/other"));
+        assertThat(services.wasDetachForced).isFalse();
         assertThat(out.toString()).isEqualTo("removed 3 pins\n");
         assertThat(run("detach", "--force")).isEqualTo(ExitCode.DONE);
-        assertThat(services.forced).isTrue();
+        assertThat(services.wasDetachForced).isTrue();
     }
 
     @Test
@@ -298,7 +298,7 @@ class CliTest {
 
     @Test
     void the_status_command_reports_that_the_data_path_is_attached_in_another_namespace() {
-        services.elsewhere = Optional.of("is attached in another network namespace: enter that one (nsenter)");
+        services.otherNamespace = Optional.of("is attached in another network namespace: enter that one (nsenter)");
         assertThat(run("status", "--pin-path", "/pins")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .startsWith("the data path is attached in another network namespace: enter that one (nsenter)\n")
@@ -354,9 +354,9 @@ class CliTest {
         "--state, established, 1",
         "--state, closing, 0"
     })
-    void connection_filters_also_apply_when_reading_the_pinned_flow_table(String option, String value, int shown) {
+    void connection_filters_also_apply_when_reading_the_pinned_flow_table(String option, String value, int expectedRows) {
         assertThat(run("connections", "--pin-path", "/pins", option, value)).isEqualTo(ExitCode.DONE);
-        assertThat(out.toString().lines()).hasSize(1 + shown);
+        assertThat(out.toString().lines()).hasSize(1 + expectedRows);
     }
 
     @Test

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.api.ClusterNode;
 import io.weir.cli.ExitCode;
-import io.weir.testing.CannedCluster;
+import io.weir.testing.FakeCluster;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +27,7 @@ class ClusterCommandTest extends NodeCommandFixture {
 
     @Test
     void the_cluster_subcommands_report_the_state_of_the_cluster() throws IOException {
-        rig.cluster.join();
+        fixture.cluster.join();
         assertThat(run("cluster", "status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
                 .contains(
@@ -46,27 +46,27 @@ class ClusterCommandTest extends NodeCommandFixture {
                         "lb-1  alive  1 min 30 s  10.0.0.1:7946        -  this node",
                         "lb-2  alive  1 min 30 s  10.0.0.2:7946       40  yes",
                         "lb-3  alive  1 min 30 s  10.0.0.3:7946        0  no");
-        assertThat(json("cluster", "nodes", "--json").at("/lb-2/state").asText())
+        assertThat(runJson("cluster", "nodes", "--json").at("/lb-2/state").asText())
                 .isEqualTo("alive");
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3\n");
 
-        rig.cluster.fallBehind(CannedCluster.PEER);
+        fixture.cluster.setLaggingPeers(FakeCluster.PEER);
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("not in sync after 20 s with lb-2");
-        rig.cluster.fallBehind();
-        rig.cluster.lose(CannedCluster.THIRD);
+        fixture.cluster.setLaggingPeers();
+        fixture.cluster.setDeadPeers(FakeCluster.THIRD);
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("in sync with lb-2; gone meanwhile: lb-3");
     }
 
     @Test
     void the_sync_command_fails_for_a_dead_peer_but_not_for_a_cleanly_stopped_peer() {
-        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2; dead: lb-3\n");
 
-        rig.cluster.become(CannedCluster.of(ClusterNode.State.LEFT));
+        fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.LEFT));
         assertThat(run("cluster", "sync")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("facts and connections compared: in sync with lb-2\n");
     }
@@ -74,25 +74,25 @@ class ClusterCommandTest extends NodeCommandFixture {
     @ParameterizedTest
     @CsvSource({"DEAD, 1, ; dead: lb-2", "LEFT, 0, ''"})
     void the_sync_command_has_nothing_to_compare_if_no_peer_is_alive(
-            ClusterNode.State state, int exitCode, String dead) {
+            ClusterNode.State state, int exitCode, String deadPeersSuffix) {
         // The command fails if the only peer is dead. It succeeds if that peer left cleanly.
-        rig.cluster.become(CannedCluster.ofTwo(state));
+        fixture.cluster.setStatus(FakeCluster.twoNodeStatus(state));
         assertThat(run("cluster", "sync")).isEqualTo(exitCode);
         assertThat(out.toString())
-                .isEqualTo("no peer is alive, so there is nothing to compare" + dead
+                .isEqualTo("no peer is alive, so there is nothing to compare" + deadPeersSuffix
                         + "; 'weir cluster nodes' lists the known nodes\n");
     }
 
     @Test
     void the_cluster_forget_command_removes_the_node_with_the_given_name() {
-        rig.cluster.become(CannedCluster.of(ClusterNode.State.DEAD));
+        fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
 
         assertThat(run("cluster", "forget")).isEqualTo(ExitCode.USAGE);
         assertThat(run("cluster", "nodes", "lb-3")).isEqualTo(ExitCode.USAGE);
         assertThat(run("cluster", "forget", "lb-9")).isEqualTo(ExitCode.FAILED);
-        assertThat(rig.cluster.forgotten).isEmpty();
+        assertThat(fixture.cluster.forgottenNodes).isEmpty();
 
         assertThat(run("cluster", "forget", "lb-3")).isEqualTo(ExitCode.DONE);
-        assertThat(rig.cluster.forgotten).containsExactly(CannedCluster.THIRD);
+        assertThat(fixture.cluster.forgottenNodes).containsExactly(FakeCluster.THIRD);
     }
 }

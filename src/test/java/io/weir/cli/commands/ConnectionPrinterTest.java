@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.admin.routes.ConnectionRoutes.ConnectionView;
 import io.weir.cli.CliJson;
 import io.weir.cli.ConnectionParser;
@@ -34,9 +34,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ConnectionPrinterTest {
 
-    private final StringWriter text = new StringWriter();
-    private final PrintWriter out = new PrintWriter(text);
-    private int visited;
+    private final StringWriter output = new StringWriter();
+    private final PrintWriter out = new PrintWriter(output);
+    private int visitedFlows;
 
     private static List<ConnectionView> page(List<JsonNode> rows) throws IOException {
         return ConnectionParser.page(CliJson.write(Map.of("connections", rows)).getBytes(StandardCharsets.UTF_8));
@@ -66,7 +66,7 @@ class ConnectionPrinterTest {
         printer.print(page(List.of(row("192.0.2.11:1").put("hello-read", true).put("sni-route", "a\033b"))));
         printer.finish();
 
-        assertThat(text).hasToString("""
+        assertThat(output).hasToString("""
                 PROTO  CLIENT           PROXY  TARGET       STATE    AGE s  IDLE s
                 tcp    192.0.2.9:40000  web    10.0.0.1:80  closing     12       3
                 tcp    192.0.2.10:1     web    10.0.0.1:80  closing     12       3
@@ -79,13 +79,13 @@ class ConnectionPrinterTest {
     void several_pages_of_connections_are_printed_as_one_json_array() {
         List<JsonNode> rows = List.of(row("a"), row("b"), row("c"));
         for (int count = 0; count <= rows.size(); count++) {
-            text.getBuffer().setLength(0);
+            output.getBuffer().setLength(0);
             ConnectionPrinter printer = new ConnectionPrinter(out, true);
             printer.printJson(rows.subList(0, count / 2));
             printer.printJson(rows.subList(count / 2, count));
             printer.finish();
 
-            assertThat(text).hasToString(CliJson.write(rows.subList(0, count)) + "\n");
+            assertThat(output).hasToString(CliJson.write(rows.subList(0, count)) + "\n");
         }
     }
 
@@ -96,9 +96,9 @@ class ConnectionPrinterTest {
         //
         // The fake node answers connections/compact with 404, so that the CLI falls back to the plain list.
         HttpServer firstPageOnly = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        try (Rig rig = new Rig()) {
-            rig.flows.add(1_200);
-            byte[] page = rig.get("/api/v1/connections?limit=1000").body().getBytes(StandardCharsets.UTF_8);
+        try (AdminFixture fixture = new AdminFixture()) {
+            fixture.flows.add(1_200);
+            byte[] page = fixture.get("/api/v1/connections?limit=1000").body().getBytes(StandardCharsets.UTF_8);
             firstPageOnly.createContext("/api/v1/connections", exchange -> {
                 try (exchange) {
                     if (!exchange.getRequestURI().getQuery().contains("after=")) {
@@ -107,9 +107,9 @@ class ConnectionPrinterTest {
                     }
                 }
             });
-            String unknown = rig.get("/api/v1/connections/newer").body();
-            respond(firstPageOnly, "connections/compact", 404, unknown);
-            respond(firstPageOnly, "status", 200, rig.get("/api/v1/status").body());
+            String notFoundBody = fixture.get("/api/v1/connections/newer").body();
+            stubResponse(firstPageOnly, "connections/compact", 404, notFoundBody);
+            stubResponse(firstPageOnly, "status", 200, fixture.get("/api/v1/status").body());
             firstPageOnly.start();
             String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
             StringWriter err = new StringWriter();
@@ -118,7 +118,7 @@ class ConnectionPrinterTest {
                     .run("connections", "--limit", "2000", "--url", url);
 
             assertThat(exitCode).as(err.toString()).isEqualTo(ExitCode.FAILED);
-            assertThat(text.toString().lines()).hasSize(1 + 1_000);
+            assertThat(output.toString().lines()).hasSize(1 + 1_000);
             assertThat(err.toString())
                     .startsWith("weir: the list was interrupted after 1000 connections: cannot reach");
         } finally {
@@ -131,11 +131,11 @@ class ConnectionPrinterTest {
     void only_a_404_from_the_compact_endpoint_makes_the_cli_try_the_plain_endpoint(int status, boolean fallsBack)
             throws IOException {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-        try (Rig rig = new Rig()) {
-            rig.flows.add(3);
-            respond(node, "status", 200, rig.get("/api/v1/status").body());
-            respond(node, "connections", 200, rig.get("/api/v1/connections").body());
-            respond(node, "connections/compact", status, "{\"code\":\"refused\",\"error\":\"refused\"}");
+        try (AdminFixture fixture = new AdminFixture()) {
+            fixture.flows.add(3);
+            stubResponse(node, "status", 200, fixture.get("/api/v1/status").body());
+            stubResponse(node, "connections", 200, fixture.get("/api/v1/connections").body());
+            stubResponse(node, "connections/compact", status, "{\"code\":\"refused\",\"error\":\"refused\"}");
             node.start();
             String url = "http://127.0.0.1:" + node.getAddress().getPort();
 
@@ -143,13 +143,13 @@ class ConnectionPrinterTest {
                     .run("connections", "--limit", "2000", "--url", url);
 
             assertThat(exitCode).isEqualTo(fallsBack ? ExitCode.DONE : ExitCode.FAILED);
-            assertThat(text.toString().lines()).hasSize(fallsBack ? 1 + 3 : 0);
+            assertThat(output.toString().lines()).hasSize(fallsBack ? 1 + 3 : 0);
         } finally {
             node.stop(0);
         }
     }
 
-    private static void respond(HttpServer server, String path, int status, String body) {
+    private static void stubResponse(HttpServer server, String path, int status, String body) {
         byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
         server.createContext("/api/v1/" + path, exchange -> {
             try (exchange) {
@@ -160,28 +160,28 @@ class ConnectionPrinterTest {
     }
 
     /** Simulates a scan of a table with a million flows, and counts how many flows the visitor reads. */
-    private void table(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
-        Flow.Peer end = Events.peer("192.0.2.9", 1);
+    private void scanFlowTable(BiPredicate<Flow, Optional<TranslatedSource>> visitor) {
+        Flow.Peer peer = Events.peer("192.0.2.9", 1);
         Flow flow = new Flow(
-                end, end, end, Protocol.TCP, Flow.State.CLOSING, Duration.ZERO, Duration.ZERO, Optional.empty());
+                peer, peer, peer, Protocol.TCP, Flow.State.CLOSING, Duration.ZERO, Duration.ZERO, Optional.empty());
         do {
-            visited++;
-        } while (visitor.test(flow, Optional.empty()) && visited < 1_000_000);
+            visitedFlows++;
+        } while (visitor.test(flow, Optional.empty()) && visitedFlows < 1_000_000);
     }
 
     @Test
     void the_scan_of_the_flow_table_stops_when_the_row_limit_is_reached() {
-        ConnectionRows.print(this::table, _ -> visited % 2 == 0, 2_500, new ConnectionPrinter(out, false));
+        ConnectionRows.print(this::scanFlowTable, _ -> visitedFlows % 2 == 0, 2_500, new ConnectionPrinter(out, false));
 
-        assertThat(text.toString().lines()).hasSize(1 + 2_500);
-        assertThat(visited).isEqualTo(5_000);
+        assertThat(output.toString().lines()).hasSize(1 + 2_500);
+        assertThat(visitedFlows).isEqualTo(5_000);
     }
 
     @Test
     void listing_stops_after_one_page_if_the_output_is_closed() {
         out.close();
-        ConnectionRows.print(this::table, _ -> true, Integer.MAX_VALUE, new ConnectionPrinter(out, false));
+        ConnectionRows.print(this::scanFlowTable, _ -> true, Integer.MAX_VALUE, new ConnectionPrinter(out, false));
 
-        assertThat(visited).isEqualTo(1_000);
+        assertThat(visitedFlows).isEqualTo(1_000);
     }
 }

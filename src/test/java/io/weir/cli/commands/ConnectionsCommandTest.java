@@ -16,9 +16,9 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
     void connections_are_filtered_on_the_server_and_fetched_in_pages() throws IOException {
-        rig.flows.add(1250);
+        fixture.flows.add(1250);
 
-        assertThat(json("connections", "--json", "--limit", "1200")).hasSize(1200);
+        assertThat(runJson("connections", "--json", "--limit", "1200")).hasSize(1200);
         assertThat(run("connections", "--target", "10.0.0.1:8080", "--proxy", "web", "--limit", "2"))
                 .isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -31,7 +31,7 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
     void a_higher_row_limit_extends_the_connection_list_without_duplicates() {
-        rig.flows.add(6_500);
+        fixture.flows.add(6_500);
         assertThat(run("connections")).isEqualTo(ExitCode.DONE);
         List<String> shortList = out.toString().lines().limit(1 + 1_000).toList();
 
@@ -44,11 +44,11 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
     void a_connection_shows_its_sni_route_if_its_tls_hello_was_parsed() throws IOException {
-        rig.flows.add(5);
+        fixture.flows.add(5);
 
-        assertThat(json("connections", "--json").findValuesAsText("hello-read"))
+        assertThat(runJson("connections", "--json").findValuesAsText("hello-read"))
                 .containsExactly("false", "false", "true", "false", "true");
-        assertThat(json("connections", "--json").findValuesAsText("sni-route"))
+        assertThat(runJson("connections", "--json").findValuesAsText("sni-route"))
                 .containsExactly("null", "null", "*.example.com", "null", "null");
         assertThat(run("connections")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -57,22 +57,22 @@ class ConnectionsCommandTest extends NodeCommandFixture {
 
     @Test
     void the_delete_option_shows_a_preview_and_asks_before_ending_connections() {
-        rig.flows.add(30);
-        services.answer = Optional.of("y");
+        fixture.flows.add(30);
+        services.defaultAnswer = Optional.of("y");
 
         assertThat(run("connections", "--delete", "--target", "10.0.0.2:8080")).isEqualTo(ExitCode.DONE);
-        assertThat(services.asked).isEqualTo("End 15 connections? [y/N] ");
+        assertThat(services.lastPrompt).isEqualTo("End 15 connections? [y/N] ");
         assertThat(out.toString())
                 .startsWith("PROTO  CLIENT")
                 .contains("10.0.0.2:8080", "and 5 more\n")
                 .doesNotContain("10.0.0.1:8080")
                 .endsWith("ended 15 connections\n");
-        assertThat(rig.openConnections()).isEqualTo(15);
+        assertThat(fixture.openConnections()).isEqualTo(15);
     }
 
     @Test
     void the_yes_option_deletes_connections_without_confirmation() throws IOException {
-        rig.flows.add(30);
+        fixture.flows.add(30);
 
         assertThat(run("connections", "--delete", "--client", "198.51.100.1", "--yes"))
                 .isEqualTo(ExitCode.DONE);
@@ -80,22 +80,22 @@ class ConnectionsCommandTest extends NodeCommandFixture {
         assertThat(run("connections", "--delete", "--client", "203.0.113.1", "--yes"))
                 .isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("no connection matches the options\n");
-        assertThat(json("connections", "--delete", "--all", "--yes", "--json")
+        assertThat(runJson("connections", "--delete", "--all", "--yes", "--json")
                         .path("ended")
                         .asInt())
                 .isEqualTo(29);
-        assertThat(services.asked).isEmpty();
+        assertThat(services.lastPrompt).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"", "n", "no", "yesterday"})
     void deleting_connections_requires_confirmation(String answer) {
-        rig.flows.add(30);
-        services.answer = Optional.of(answer);
+        fixture.flows.add(30);
+        services.defaultAnswer = Optional.of(answer);
 
         assertThat(run("connections", "--delete", "--proxy", "web")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).endsWith("no connection was ended\n");
-        assertThat(rig.openConnections()).isEqualTo(30);
+        assertThat(fixture.openConnections()).isEqualTo(30);
     }
 
     @ParameterizedTest
@@ -109,11 +109,11 @@ class ConnectionsCommandTest extends NodeCommandFixture {
                 "--proxy web --limit 2    | 2 | --limit and --delete cannot be combined: all matching connections are ended",
                 "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a running node can end connections",
             })
-    void an_invalid_delete_command_prints_an_error_and_ends_no_connections(String options, int exitCode, String line) {
-        rig.flows.add(30);
+    void an_invalid_delete_command_prints_an_error_and_ends_no_connections(String options, int exitCode, String expectedError) {
+        fixture.flows.add(30);
 
         assertThat(run(("connections --delete " + options).split(" "))).isEqualTo(exitCode);
-        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
-        assertThat(rig.openConnections()).isEqualTo(30);
+        assertThat(err.toString()).isEqualTo("weir: " + expectedError + "\n");
+        assertThat(fixture.openConnections()).isEqualTo(30);
     }
 }

@@ -3,8 +3,8 @@ package io.weir.cli.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
-import io.weir.admin.StoppingRigs;
+import io.weir.admin.AdminFixture;
+import io.weir.admin.FixtureCloser;
 import io.weir.cli.CliJson;
 import io.weir.cli.ExitCode;
 import io.weir.cli.FakeCommandServices;
@@ -25,12 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class NodeCommandFixture {
 
     static final String KEY = "not-so-secret";
-    static final Endpoint FIRST = Endpoint.parse("10.0.0.1:8080");
+    static final Endpoint FIRST_TARGET = Endpoint.parse("10.0.0.1:8080");
 
     @AutoClose
-    static final StoppingRigs STOPPING = new StoppingRigs();
+    static final FixtureCloser CLOSER = new FixtureCloser();
 
-    final Rig rig = new Rig();
+    final AdminFixture fixture = new AdminFixture();
     final FakeCommandServices services = new FakeCommandServices();
     final StringWriter out = new StringWriter();
     final StringWriter err = new StringWriter();
@@ -40,34 +40,34 @@ abstract class NodeCommandFixture {
 
     @AfterEach
     void stop() {
-        STOPPING.add(rig);
+        CLOSER.add(fixture);
     }
 
     /** Runs a CLI command against the test node, or against WEIR_URL if the test has set that variable. */
     int run(String... arguments) {
-        services.environment.putIfAbsent("WEIR_URL", rig.admin.url());
+        services.environment.putIfAbsent("WEIR_URL", fixture.admin.url());
         out.getBuffer().setLength(0);
         err.getBuffer().setLength(0);
         return new Cli(services, new PrintWriter(out, true), new PrintWriter(err, true)).run(arguments);
     }
 
-    JsonNode json(String... arguments) throws IOException {
+    JsonNode runJson(String... arguments) throws IOException {
         assertThat(run(arguments)).as(err.toString()).isEqualTo(ExitCode.DONE);
         return CliJson.read(out.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    void count() {
-        int proxy = rig.operations.status().proxies().getFirst().number();
-        rig.operations.status().targets().keySet().forEach(index -> {
-            rig.counted.put(index, 12, 1000);
-            rig.counted.put(proxy, index, 12, 1000);
-            rig.counted.connect(proxy, index, 40, 12);
+    void setUpCounters() {
+        int proxy = fixture.operations.status().proxies().getFirst().number();
+        fixture.operations.status().targets().keySet().forEach(index -> {
+            fixture.counts.put(index, 12, 1000);
+            fixture.counts.put(proxy, index, 12, 1000);
+            fixture.counts.putConnections(proxy, index, 40, 12);
         });
     }
 
-    static Desired node(String adminApi) {
+    static Desired configWithAdminApi(String adminApi) {
         String settings = " :settings {:admin-api {:enabled true " + adminApi + "}}}";
-        return ConfigFile.parse(Rig.WEB.strip().replaceFirst("}$", settings), "node.edn");
+        return ConfigFile.parse(AdminFixture.WEB.strip().replaceFirst("}$", settings), "node.edn");
     }
 
     /** A port with no listener. */

@@ -2,7 +2,7 @@ package io.weir.cli.commands;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.cli.ExitCode;
 import io.weir.config.ConfigFile;
 import java.io.IOException;
@@ -23,7 +23,7 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
     void the_status_command_reads_the_pinned_bpf_maps_if_no_node_answers() throws IOException {
-        services.files.put("node.edn", node(":port " + closedPort()));
+        services.files.put("node.edn", configWithAdminApi(":port " + closedPort()));
         services.environment.put("WEIR_URL", "");
 
         assertThat(run("status", "-c", "node.edn")).as(err.toString()).isEqualTo(ExitCode.DONE);
@@ -37,16 +37,16 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
     void commands_explain_how_to_enable_the_admin_api_if_it_is_disabled() {
-        services.files.put("node.edn", ConfigFile.parse(Rig.WEB, "node.edn"));
+        services.files.put("node.edn", ConfigFile.parse(AdminFixture.WEB, "node.edn"));
         services.environment.put("WEIR_URL", "");
-        String line =
+        String expectedError =
                 "node.edn does not enable the admin API: set :admin-api {:enabled true} under :settings, or name a node"
                         + " with --url";
 
         assertThat(run("ready", "-c", "node.edn")).isEqualTo(ExitCode.UNREACHABLE);
-        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
+        assertThat(err.toString()).isEqualTo("weir: " + expectedError + "\n");
         assertThat(run("connections", "-c", "node.edn")).isEqualTo(ExitCode.DONE);
-        assertThat(err.toString()).contains("(" + line + ")");
+        assertThat(err.toString()).contains("(" + expectedError + ")");
     }
 
     @Test
@@ -62,9 +62,9 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
     void an_unrelated_http_server_is_not_mistaken_for_a_weir_node() throws Exception {
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+        try (ServerSocket otherServer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             Thread.ofVirtual().start(() -> {
-                try (var socket = other.accept()) {
+                try (var socket = otherServer.accept()) {
                     socket.getInputStream().read();
                     socket.getOutputStream()
                             .write("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi"
@@ -73,7 +73,7 @@ class NodeCommandsTest extends NodeCommandFixture {
                     // The test has ended and closed the socket.
                 }
             });
-            String url = "http://127.0.0.1:" + other.getLocalPort();
+            String url = "http://127.0.0.1:" + otherServer.getLocalPort();
             assertThat(run("ready", "--url", url)).isEqualTo(ExitCode.UNREACHABLE);
             assertThat(err.toString())
                     .isEqualTo("weir: the server at " + url
@@ -83,7 +83,7 @@ class NodeCommandsTest extends NodeCommandFixture {
 
     @Test
     void using_https_on_a_plain_http_port_is_not_reported_as_a_certificate_error() {
-        assertThat(run("ready", "--url", rig.admin.url().replace("http:", "https:")))
+        assertThat(run("ready", "--url", fixture.admin.url().replace("http:", "https:")))
                 .isEqualTo(ExitCode.UNREACHABLE);
         assertThat(err.toString())
                 .contains("the TLS handshake failed", "needs http://")
@@ -128,9 +128,9 @@ class NodeCommandsTest extends NodeCommandFixture {
                 "health web 127.0.0.1:1 --check --type http | 1 | proxy 'web' has no target 127.0.0.1:1; the nearest known one is 10.0.0.1:8080",
                 "health web 10.0.0.1:8080 --force ill | 2 | --force must be healthy, unhealthy or auto, not 'ill'",
             })
-    void invalid_requests_print_a_helpful_error(String arguments, int exitCode, String line) {
+    void invalid_requests_print_a_helpful_error(String arguments, int exitCode, String expectedError) {
         assertThat(run(arguments.split(" "))).isEqualTo(exitCode);
-        assertThat(err.toString()).isEqualTo("weir: " + line + "\n");
+        assertThat(err.toString()).isEqualTo("weir: " + expectedError + "\n");
         assertThat(out.toString()).isEmpty();
     }
 
@@ -138,12 +138,12 @@ class NodeCommandsTest extends NodeCommandFixture {
     void the_api_key_can_come_from_an_option_the_environment_or_the_configuration_file() throws IOException {
         Path file = directory.resolve("key");
         Files.writeString(file, KEY + "\n");
-        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
-            services.environment.put("WEIR_URL", guarded.admin.url());
+        try (AdminFixture nodeWithKey = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
+            services.environment.put("WEIR_URL", nodeWithKey.admin.url());
             assertThat(run("status")).isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())
                     .isEqualTo(
-                            "weir: the node at " + guarded.admin.url()
+                            "weir: the node at " + nodeWithKey.admin.url()
                                     + " requires an API key: pass the key file with --key-file, or the node's configuration with -c\n");
             assertThat(run("ready")).isEqualTo(ExitCode.DONE);
 
@@ -154,37 +154,37 @@ class NodeCommandsTest extends NodeCommandFixture {
             assertThat(run("status")).isEqualTo(ExitCode.USAGE);
             assertThat(err.toString()).contains("none cannot be read: it does not exist; name another one");
             services.environment.keySet().retainAll(List.of("WEIR_URL"));
-            services.files.put("node.edn", node(":api-key-file \"" + file + "\""));
+            services.files.put("node.edn", configWithAdminApi(":api-key-file \"" + file + "\""));
             assertThat(run("status", "-c", "node.edn")).isEqualTo(ExitCode.DONE);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {KEY + "\r", KEY + "\r\n", " " + KEY + " ", "\ufeff" + KEY, KEY + "\u00a0"})
-    void whitespace_and_byte_order_marks_around_a_key_are_ignored(String typed) throws IOException {
-        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
-            services.environment.put("WEIR_URL", guarded.admin.url());
-            services.environment.put("WEIR_KEY", typed);
+    void whitespace_and_byte_order_marks_around_a_key_are_ignored(String keyText) throws IOException {
+        try (AdminFixture nodeWithKey = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
+            services.environment.put("WEIR_URL", nodeWithKey.admin.url());
+            services.environment.put("WEIR_KEY", keyText);
             assertThat(run("status")).as(err.toString()).isEqualTo(ExitCode.DONE);
 
             services.environment.remove("WEIR_KEY");
             Path file = directory.resolve("key");
-            Files.writeString(file, typed);
+            Files.writeString(file, keyText);
             assertThat(run("status", "--key-file", file.toString())).isEqualTo(ExitCode.DONE);
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"s3cret\rkey", "s3cret\nkey", "s3cret key", "s3cret-k\u00e9y", "\u201cs3cret\u201d"})
-    void an_invalid_key_is_never_printed(String typed) throws IOException {
-        services.environment.put("WEIR_KEY", typed);
+    void an_invalid_key_is_never_printed(String keyText) throws IOException {
+        services.environment.put("WEIR_KEY", keyText);
         assertThat(run("status", "-v")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .contains("weir: WEIR_KEY holds no key: a key is one line without blanks\n")
                 .doesNotContain("s3cret");
 
         Path file = directory.resolve("key");
-        Files.writeString(file, typed);
+        Files.writeString(file, keyText);
         assertThat(run("status", "-v", "--key-file", file.toString())).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("holds no key").doesNotContain("s3cret");
         assertThat(run("status", "-v", "--key-file", "s3cretkey")).isEqualTo(ExitCode.USAGE);

@@ -28,37 +28,37 @@ class PrivilegesTest {
                 "0    | 0000000000000000 | 000001ffffffffff | CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON missing, which this root process has dropped"
             })
     void the_error_lists_the_missing_capabilities_and_suggests_sudo_only_if_it_would_help(
-            String user, String effective, String bounding, String message) {
-        assertThat(Privileges.missing(status(user, effective, bounding)))
+            String uid, String effective, String bounding, String message) {
+        assertThat(Privileges.missing(procStatus(uid, effective, bounding)))
                 .hasValueSatisfying(problem -> assertThat(problem).startsWith(message));
     }
 
     @Test
     void sufficient_capabilities_are_accepted() {
-        assertThat(Privileges.missing(status("0", ALL, ALL))).isEmpty();
-        assertThat(Privileges.missing(status("999", "000000c000001000", ALL))).isEmpty();
-        assertThat(Privileges.missing(status("0", "0000000000201000", ALL)))
+        assertThat(Privileges.missing(procStatus("0", ALL, ALL))).isEmpty();
+        assertThat(Privileges.missing(procStatus("999", "000000c000001000", ALL))).isEmpty();
+        assertThat(Privileges.missing(procStatus("0", "0000000000201000", ALL)))
                 .as("CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON")
                 .isEmpty();
     }
 
     @Test
     void a_command_can_require_additional_capabilities() {
-        List<String> status = status("999", "000000c000001000", ALL);
+        List<String> status = procStatus("999", "000000c000001000", ALL);
         assertThat(Privileges.missing(status, Capability.CAP_SYS_ADMIN))
                 .hasValue("CAP_SYS_ADMIN missing: run it with sudo, or grant it in the systemd unit"
                         + " (AmbientCapabilities=)");
-        assertThat(Privileges.missing(status("0", CONTAINER, CONTAINER), Capability.CAP_SYS_ADMIN))
+        assertThat(Privileges.missing(procStatus("0", CONTAINER, CONTAINER), Capability.CAP_SYS_ADMIN))
                 .hasValueSatisfying(problem -> assertThat(problem)
                         .startsWith(
                                 "CAP_NET_ADMIN and CAP_BPF and CAP_PERFMON and CAP_SYS_ADMIN missing, even for root"));
-        assertThat(Privileges.missing(status("0", NONE, ALL))).isPresent();
+        assertThat(Privileges.missing(procStatus("0", NONE, ALL))).isPresent();
     }
 
-    private static List<String> status(String user, String effective, String bounding) {
+    private static List<String> procStatus(String uid, String effective, String bounding) {
         return List.of(
                 "Name:\tjava",
-                "Uid:\t" + user + "\t" + user + "\t" + user + "\t" + user,
+                "Uid:\t" + uid + "\t" + uid + "\t" + uid + "\t" + uid,
                 "CapEff:\t" + effective,
                 "CapBnd:\t" + bounding);
     }

@@ -19,14 +19,14 @@ class RebalanceCommandTest extends NodeCommandFixture {
 
     /** Gives two targets 10 connections each. With their weights of 70 and 30, a balanced split would be 14 and 6. */
     @BeforeEach
-    void connect() {
-        rig.flows.add(21);
-        rig.flows.table.removeIf(tracked -> tracked.flow().sniRoute().isPresent());
+    void addFlows() {
+        fixture.flows.add(21);
+        fixture.flows.table.removeIf(tracked -> tracked.flow().sniRoute().isPresent());
     }
 
     @Test
     void a_dry_run_of_rebalance_prints_the_plan_and_resets_no_connections() throws IOException {
-        rig.vips = Map.of();
+        fixture.vipRoles = Map.of();
         assertThat(run("rebalance", "web", "--dry-run", "--yes")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualToNormalizingWhitespace("""
                 GROUP TARGET OPEN SHARE TO RESET
@@ -35,37 +35,37 @@ class RebalanceCommandTest extends NodeCommandFixture {
                 192.168.0.0/16 10.0.0.3:8080 0 0 0
                 would reset up to 4 connections
                 """);
-        assertThat(json("rebalance", "web", "--dry-run", "--json")
+        assertThat(runJson("rebalance", "web", "--dry-run", "--json")
                         .path("planned")
                         .asInt())
                 .isEqualTo(4);
-        assertThat(rig.openConnections()).isEqualTo(20);
+        assertThat(fixture.openConnections()).isEqualTo(20);
     }
 
     @Test
     void rebalance_resets_no_connections_without_confirmation() {
         assertThat(run("rebalance", "web")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("no terminal", "--yes");
-        services.answer = Optional.of("n");
+        services.defaultAnswer = Optional.of("n");
         assertThat(run("rebalance", "web")).isEqualTo(ExitCode.FAILED);
-        assertThat(services.asked).isEqualTo("Reset up to 4 connections, 50 per second? [y/N] ");
-        assertThat(rig.openConnections()).isEqualTo(20);
+        assertThat(services.lastPrompt).isEqualTo("Reset up to 4 connections, 50 per second? [y/N] ");
+        assertThat(fixture.openConnections()).isEqualTo(20);
     }
 
     @Test
     void rebalance_reports_the_number_of_reset_connections_as_json() throws IOException {
-        rig.flows.afterEnd = flow -> rig.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
-        services.answer = Optional.of("y");
-        assertThat(json("rebalance", "web", "--json").path("message").asText())
+        fixture.flows.afterEnd = flow -> fixture.flows.table.add(new TrackedFlow(flow, 1, 1, false, Optional.empty()));
+        services.defaultAnswer = Optional.of("y");
+        assertThat(runJson("rebalance", "web", "--json").path("message").asText())
                 .isEqualTo("reset 4 of 4 connections; the connections are balanced");
-        services.answer = Optional.empty();
+        services.defaultAnswer = Optional.empty();
         assertThat(run("rebalance", "web")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("nothing to reset");
     }
 
     @Test
     void a_rebalance_stops_and_exits_with_1_if_a_vip_moves() {
-        rig.flows.afterEnd = _ -> rig.vips = Map.of();
+        fixture.flows.afterEnd = _ -> fixture.vipRoles = Map.of();
         assertThat(run("rebalance", "web", "--yes")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).contains("reset 2 of 4 connections; stopped, because a VIP has moved");
     }
@@ -81,10 +81,10 @@ class RebalanceCommandTest extends NodeCommandFixture {
     @Test
     @Tag("slow")
     void an_interrupted_rebalance_prints_the_number_of_resets() throws IOException {
-        Semaphore resets = new Semaphore(2);
-        rig.flows.afterEnd = _ -> resets.acquireUninterruptibly();
-        ProcessBuilder command = new ProcessBuilder(BuiltProgram.words("rebalance", "web", "--yes"));
-        command.environment().put("WEIR_URL", rig.admin.url());
+        Semaphore resetPermits = new Semaphore(2);
+        fixture.flows.afterEnd = _ -> resetPermits.acquireUninterruptibly();
+        ProcessBuilder command = new ProcessBuilder(BuiltProgram.command("rebalance", "web", "--yes"));
+        command.environment().put("WEIR_URL", fixture.admin.url());
         Process process = command.redirectErrorStream(true).start();
         try (BufferedReader output = process.inputReader()) {
             assertThat(output.lines().anyMatch(line -> line.startsWith("reset 2 of 4")))
@@ -92,7 +92,7 @@ class RebalanceCommandTest extends NodeCommandFixture {
             process.toHandle().destroy();
             assertThat(output.lines()).anyMatch(line -> line.startsWith("interrupted after at least 2 resets"));
         } finally {
-            resets.release(2);
+            resetPermits.release(2);
             process.destroyForcibly();
         }
     }

@@ -3,7 +3,7 @@ package io.weir.cli.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.cli.ExitCode;
 import io.weir.config.ConfigFile;
 import java.io.IOException;
@@ -21,7 +21,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
         assertThat(run("reload")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("settings.on-stop: :keep -> none (needs a restart)\n");
 
-        JsonNode change = json("reload", "--json").path("changes").get(0);
+        JsonNode change = runJson("reload", "--json").path("changes").get(0);
         assertThat(change.path("path").asText()).isEqualTo("settings.on-stop");
         assertThat(change.path("before").asText()).isEqualTo(":keep");
         assertThat(change.path("after").isNull()).isTrue();
@@ -30,8 +30,8 @@ class ReloadCommandsTest extends NodeCommandFixture {
 
     @Test
     void reload_warns_if_the_given_file_differs_from_the_running_configuration() {
-        services.files.put("web.edn", ConfigFile.parse(Rig.WEB, "web.edn"));
-        services.files.put("new.edn", ConfigFile.parse(Rig.WEB.replace("10.0.0.3", "10.0.0.4"), "new.edn"));
+        services.files.put("web.edn", ConfigFile.parse(AdminFixture.WEB, "web.edn"));
+        services.files.put("new.edn", ConfigFile.parse(AdminFixture.WEB.replace("10.0.0.3", "10.0.0.4"), "new.edn"));
 
         assertThat(run("reload", "-c", "web.edn")).isEqualTo(ExitCode.DONE);
         assertThat(err.toString()).isEmpty();
@@ -42,11 +42,11 @@ class ReloadCommandsTest extends NodeCommandFixture {
 
     @Test
     void reload_falls_back_to_a_signal_if_the_node_refuses_the_configured_api_key() throws IOException {
-        Path key = Files.writeString(directory.resolve("key"), "the-next-key");
+        Path keyFile = Files.writeString(directory.resolve("key"), "the-next-key");
         String file = Files.createFile(directory.resolve("node.edn")).toString();
-        try (Rig guarded = new Rig(Rig.settings(Optional.of(KEY)))) {
-            String url = guarded.admin.url();
-            services.files.put(file, node(":port " + URI.create(url).getPort() + " :api-key-file \"" + key + "\""));
+        try (AdminFixture nodeWithKey = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
+            String url = nodeWithKey.admin.url();
+            services.files.put(file, configWithAdminApi(":port " + URI.create(url).getPort() + " :api-key-file \"" + keyFile + "\""));
             services.environment.put("WEIR_URL", "");
             assertThat(run("reload", "-c", file)).as(err.toString()).isEqualTo(ExitCode.DONE);
             assertThat(out.toString()).startsWith("settings.udp-timeout-sec: 60 -> 30");
@@ -56,7 +56,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
 
     @Test
     void reload_uses_a_signal_if_the_api_is_unreachable_or_a_pin_path_is_given() throws IOException {
-        services.files.put("node.edn", node(":port " + closedPort()));
+        services.files.put("node.edn", configWithAdminApi(":port " + closedPort()));
         services.environment.put("WEIR_URL", "");
         assertThat(run("reload", "-c", "node.edn")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
@@ -71,7 +71,7 @@ class ReloadCommandsTest extends NodeCommandFixture {
     @Test
     void the_check_command_with_the_diff_option_shows_what_a_reload_would_change() throws IOException {
         services.files.put(
-                "other.edn", ConfigFile.parse(Rig.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
+                "other.edn", ConfigFile.parse(AdminFixture.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
 
         assertThat(run("check", "-c", "other.edn", "--diff")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines().skip(1).filter(line -> !line.startsWith("warning")))
@@ -79,19 +79,19 @@ class ReloadCommandsTest extends NodeCommandFixture {
                         "proxies[web].default-target[10.0.0.1:8080].weight: 70 -> 60",
                         "proxies[web].default-target[10.0.0.2:8080].weight: 30 -> 40");
 
-        JsonNode changes = json("check", "-c", "other.edn", "--diff", "--json").path("changes");
+        JsonNode changes = runJson("check", "-c", "other.edn", "--diff", "--json").path("changes");
         assertThat(changes).hasSize(2);
         assertThat(changes.get(1).path("after").asText()).isEqualTo("40");
 
-        services.files.put("same.edn", ConfigFile.parse(Rig.WEB, "same.edn"));
+        services.files.put("same.edn", ConfigFile.parse(AdminFixture.WEB, "same.edn"));
         assertThat(run("check", "-c", "same.edn", "--diff")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).endsWith("nothing has changed\n");
     }
 
     @Test
     void the_check_command_needs_a_running_node_only_for_the_diff_option() throws IOException {
-        String nowhere = "http://127.0.0.1:" + closedPort();
-        services.environment.put("WEIR_URL", nowhere);
+        String unreachableUrl = "http://127.0.0.1:" + closedPort();
+        services.environment.put("WEIR_URL", unreachableUrl);
         assertThat(run("check", "-c", "any.edn")).isEqualTo(ExitCode.DONE);
         assertThat(run("check", "-c", "any.edn", "--diff")).isEqualTo(ExitCode.UNREACHABLE);
         assertThat(run("check", "-c", "any.edn", "--json")).isEqualTo(ExitCode.USAGE);

@@ -4,7 +4,7 @@ package io.weir.cli.commands;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.cli.ExitCode;
 import io.weir.cluster.revision.Revision;
 import io.weir.config.ConfigFile;
@@ -26,16 +26,16 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @Test
     void a_printed_revision_has_no_control_characters_and_parses_to_the_same_configuration() throws IOException {
-        String text = Rig.WEB.replaceFirst(":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
+        String text = AdminFixture.WEB.replaceFirst(":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
                 + "; \033]0;title\007\n";
-        rig.configurations.stored =
+        fixture.configurations.storedRevision =
                 Revision.of(Optional.empty(), new Revision.Origin("root", "lb-1", 1, ""), 0, List.of(), text);
 
         assertThat(run("history", "current")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("; \\u001b]0;title\\u0007\n").doesNotContain("\033", "\233");
         assertThat(ConfigFile.parse(out.toString(), "")).isEqualTo(ConfigFile.parse(text, ""));
 
-        assertThat(json("history", "current", "--json").path("text").asText()).isEqualTo(text);
+        assertThat(runJson("history", "current", "--json").path("text").asText()).isEqualTo(text);
         assertThat(out.toString()).doesNotContain("\033", "\233");
     }
 
@@ -65,10 +65,10 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @Test
     void a_truncated_join_token_file_is_refused_and_its_content_is_not_printed() throws IOException {
-        Path cut = Files.writeString(directory.resolve("token"), "6c1f".repeat(15));
-        String file = cut.toString();
+        Path truncatedFile = Files.writeString(directory.resolve("token"), "6c1f".repeat(15));
+        String file = truncatedFile.toString();
 
-        assertThat(join(cut)).isEqualTo(ExitCode.USAGE);
+        assertThat(join(truncatedFile)).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("has no token").doesNotContain("6c1f");
         assertThat(run("setup", "--join", "192.0.2.1", "--token-file", file, "--token", "00"))
                 .isEqualTo(ExitCode.USAGE);
@@ -87,11 +87,11 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 .toString();
 
         assertThat(run("apply", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
-        assertThat(rig.configurations.applied.parent()).contains(rig.configurations.stored.id());
+        assertThat(fixture.configurations.appliedDraft.parent()).contains(fixture.configurations.storedRevision.id());
 
         assertThat(run("apply", "--restore", backup, "--dry-run")).isEqualTo(ExitCode.DONE);
-        assertThat(rig.configurations.applied.parent()).isEmpty();
-        assertThat(rig.configurations.applied.text()).isEqualTo("{:proxies []}\n");
+        assertThat(fixture.configurations.appliedDraft.parent()).isEmpty();
+        assertThat(fixture.configurations.appliedDraft.text()).isEqualTo("{:proxies []}\n");
     }
 
     @Test
@@ -102,34 +102,34 @@ class RevisionCommandsTest extends NodeCommandFixture {
         assertThat(run("apply", "--restore", backup.toString(), "--dry-run"))
                 .as(err.toString())
                 .isEqualTo(ExitCode.DONE);
-        assertThat(rig.configurations.applied.text().length()).isEqualTo(text.length());
+        assertThat(fixture.configurations.appliedDraft.text().length()).isEqualTo(text.length());
     }
 
     @Test
     void restoring_a_backup_warns_if_the_backup_lacks_the_contents_of_an_access_list() throws IOException {
-        Path running = Files.writeString(directory.resolve("running.txt"), "198.51.100.1\n");
-        String text = Rig.WEB.replace(":listen", ":deny {:file \"" + running + "\"} :listen");
-        rig.operations.replace(ConfigFile.parse(text, ""));
+        Path runningList = Files.writeString(directory.resolve("running.txt"), "198.51.100.1\n");
+        String text = AdminFixture.WEB.replace(":listen", ":deny {:file \"" + runningList + "\"} :listen");
+        fixture.operations.replace(ConfigFile.parse(text, ""));
         text = text.replace(":listen", ":allow {:file \"/etc/weir/new.txt\"} :listen");
         String backup = Files.writeString(directory.resolve("backup.edn"), text).toString();
-        String start = backup + " has no ';; weir-list' line with the contents of ";
+        String prefix = backup + " has no ';; weir-list' line with the contents of ";
         List<String> warnings = List.of(
-                start + running + ", so the running list stays in use; 'weir reload' reads the file again",
-                start + "/etc/weir/new.txt, so the list is read from that file on this node");
+                prefix + runningList + ", so the running list stays in use; 'weir reload' reads the file again",
+                prefix + "/etc/weir/new.txt, so the list is read from that file on this node");
 
-        services.typed.add("n");
+        services.inputLines.add("n");
         run("apply", "--restore", backup);
         assertThat(out.toString()).endsWith("nothing has changed\n");
         assertThat(err.toString()).contains(warnings);
         for (String option : List.of("--dry-run", "--yes")) {
-            assertThat(json("apply", "--restore", backup, "--json", option).path("warnings"))
+            assertThat(runJson("apply", "--restore", backup, "--json", option).path("warnings"))
                     .extracting(JsonNode::asText)
                     .isEqualTo(warnings);
         }
-        assertThat(json("apply", backup, "--json", "--yes").has("warnings")).isFalse();
+        assertThat(runJson("apply", backup, "--json", "--yes").has("warnings")).isFalse();
 
         Files.writeString(Path.of(backup), text + ";; weir-list 1 /etc/weir/new.txt lb-1 1 0 \n");
-        assertThat(json("apply", "--restore", backup, "--json", "--yes").path("warnings"))
+        assertThat(runJson("apply", "--restore", backup, "--json", "--yes").path("warnings"))
                 .extracting(JsonNode::asText)
                 .containsExactly(warnings.getFirst());
     }
@@ -137,7 +137,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
     /** The command also prints a usage hint, which must go to standard error. */
     @Test
     void cluster_invite_prints_only_the_join_command_on_standard_output() {
-        rig.operations.replace(node(":api-key \"" + KEY + "\""));
+        fixture.operations.replace(configWithAdminApi(":api-key \"" + KEY + "\""));
 
         assertThat(run("cluster", "invite")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("weir setup --join 10.0.0.251 --token 00\n");
@@ -157,7 +157,7 @@ class RevisionCommandsTest extends NodeCommandFixture {
         run("standby", "--force");
         assertThat(out.toString()).contains("is in standby").doesNotContain("reboot");
 
-        rig.isDiskReadOnly = true;
+        fixture.isDiskReadOnly = true;
         assertThat(run("standby", "--force")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).contains("the standby ends with the next reboot");
     }
@@ -183,12 +183,12 @@ class RevisionCommandsTest extends NodeCommandFixture {
         assertThat(run((command + " --if-needed").split(" ")))
                 .as(err.toString())
                 .isEqualTo(exitCode);
-        assertThat(rig.configurations.changed).isNull();
+        assertThat(fixture.configurations.changedConfig).isNull();
     }
 
     @Test
     void the_if_needed_option_does_not_skip_a_command_that_changes_the_configuration() {
-        rig.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
+        fixture.put("/api/v1/proxies/web/targets", "[\"10.0.0.1:8080\", \"[2001:db8::1]:80\"]");
 
         assertThat(run("target", "add", "web", "10.0.0.1:8080", "5", "--if-needed"))
                 .isEqualTo(ExitCode.DONE);
@@ -203,15 +203,15 @@ class RevisionCommandsTest extends NodeCommandFixture {
     @ParameterizedTest
     @ValueSource(strings = {"10.0.0.1", "10.0.0.1:any"})
     void a_target_without_a_port_can_be_removed_by_its_address(String target) {
-        rig.operations.replace(ConfigFile.parse(
+        fixture.operations.replace(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :ports [80 81]} :default-target [\"10.0.0.1\" \"10.0.0.2\"]}]}",
                 ""));
 
         assertThat(run("target", "remove", "web", target, "--if-needed")).isEqualTo(ExitCode.DONE);
-        assertThat(changedTargets()).extracting(one -> one.destination().text()).containsExactly("10.0.0.2:any");
+        assertThat(changedTargets()).extracting(remaining -> remaining.destination().text()).containsExactly("10.0.0.2:any");
     }
 
     private List<Target> changedTargets() {
-        return rig.configurations.changed.proxies().getFirst().defaultGroup().targets();
+        return fixture.configurations.changedConfig.proxies().getFirst().defaultGroup().targets();
     }
 }

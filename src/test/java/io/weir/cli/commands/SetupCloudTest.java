@@ -16,19 +16,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the options of {@code weir setup} for clouds. The host has 192.0.2.1/24 on eth0, and 10.0.0.251/24 on eth1. */
 class SetupCloudTest extends SetupFixture {
 
-    private static final String SERVICE = "--vip 10.0.0.80 -t 10.0.0.1:80 ";
-    private static final String PAIR = SERVICE + "--mode full-nat --peer 10.0.0.252 ";
+    private static final String SERVICE_OPTIONS = "--vip 10.0.0.80 -t 10.0.0.1:80 ";
+    private static final String PAIR_OPTIONS = SERVICE_OPTIONS + "--mode full-nat --peer 10.0.0.252 ";
 
     @ParameterizedTest
     @CsvSource({"aws, /usr/lib/weir/clouds/aws", "/usr/local/bin/move, /usr/local/bin/move"})
     void the_address_hook_option_also_enables_unicast_vrrp_and_slower_vrrp_timers(String hook, String program) {
-        assertThat(setup(PAIR + "--address-hook " + hook)).isZero();
+        assertThat(setup(PAIR_OPTIONS + "--address-hook " + hook)).isZero();
 
         Settings settings =
-                ConfigFile.parse(written("weir/weir.edn"), "weir.edn").settings();
+                ConfigFile.parse(writtenFile("weir/weir.edn"), "weir.edn").settings();
         assertThat(settings.commands().get(settings.addressHook().orElseThrow()))
                 .isEqualTo(List.of(program));
-        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("advert_int 1\n", "unicast_peer");
     }
 
     /**
@@ -37,32 +37,32 @@ class SetupCloudTest extends SetupFixture {
      */
     @Test
     void setup_finds_the_interface_for_a_nat_address_outside_all_local_subnets() {
-        assertThat(setup(PAIR + "--address-hook hetzner --source-address 10.7.0.81"))
+        assertThat(setup(PAIR_OPTIONS + "--address-hook hetzner --source-address 10.7.0.81"))
                 .isZero();
-        assertThat(written("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("10.7.0.81/32 dev eth1");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"--vm-timers", "--address-hook aws"})
     void a_joining_node_gets_the_same_vrrp_timers_as_the_first_node(String option) {
-        assertThat(setup(PAIR + "--shared " + option)).isZero();
-        services.welcome = Optional.of("key\0" + written("weir/weir.edn"));
-        services.written.clear();
+        assertThat(setup(PAIR_OPTIONS + "--shared " + option)).isZero();
+        services.joinReply = Optional.of("key\0" + writtenFile("weir/weir.edn"));
+        services.writtenFiles.clear();
 
         assertThat(setup("--join 10.0.0.252 --token 00")).isZero();
-        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 1\n");
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("advert_int 1\n");
     }
 
     @Test
     void setup_suggests_the_vm_timers_option_if_the_host_is_a_virtual_machine() {
-        assertThat(setup(PAIR)).isZero();
+        assertThat(setup(PAIR_OPTIONS)).isZero();
         services.isVirtualMachine = true;
-        assertThat(setup(PAIR + "--vm-timers")).isZero();
+        assertThat(setup(PAIR_OPTIONS + "--vm-timers")).isZero();
         assertThat(out.toString()).doesNotContain("virtual machine");
 
-        assertThat(setup(PAIR)).isZero();
+        assertThat(setup(PAIR_OPTIONS)).isZero();
         assertThat(out.toString()).contains("virtual machine", "add --vm-timers");
-        assertThat(written("keepalived/keepalived.conf")).contains("advert_int 0.05\n");
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("advert_int 0.05\n");
     }
 
     @ParameterizedTest
@@ -73,8 +73,8 @@ class SetupCloudTest extends SetupFixture {
             --vm-timers                                      | is for a pair
             """)
     void invalid_or_conflicting_cloud_options_are_refused(String options, String error) {
-        assertThat(setup(SERVICE + options)).isEqualTo(ExitCode.USAGE);
+        assertThat(setup(SERVICE_OPTIONS + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 }

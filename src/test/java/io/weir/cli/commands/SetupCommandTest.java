@@ -46,9 +46,9 @@ class SetupCommandTest {
                 .toArray(String[]::new));
     }
 
-    /** @param lines the typed answers, separated by semicolons */
-    private int answer(String lines, String... options) {
-        services.typed.addAll(List.of(lines.split(";", -1)));
+    /** @param input the typed answers, separated by semicolons */
+    private int setupWithInput(String input, String... options) {
+        services.inputLines.addAll(List.of(input.split(";", -1)));
         return run(Stream.concat(Stream.of("setup", "--etc", etc.toString()), Stream.of(options))
                 .toArray(String[]::new));
     }
@@ -69,14 +69,14 @@ class SetupCommandTest {
             192.0.2.80;53;udp;10.0.0.0;;10.0.0.1;y                 | is the network address on eth1
             192.0.2.80;53;udp;10.0.0.1;;sure;y                     | answer y or n
             """)
-    void setup_explains_an_invalid_answer_and_prompts_again(String lines, String why) {
-        assertThat(answer(lines)).isZero();
-        assertThat(out.toString()).contains(why);
-        assertThat(services.typed).isEmpty();
-        Map<Path, String> byAnswers = Map.copyOf(services.written);
-        assertThat(answer("y", "--vip", "192.0.2.80", "--port", "53", "--udp", "--target", "10.0.0.1"))
+    void setup_explains_an_invalid_answer_and_prompts_again(String input, String expectedMessage) {
+        assertThat(setupWithInput(input)).isZero();
+        assertThat(out.toString()).contains(expectedMessage);
+        assertThat(services.inputLines).isEmpty();
+        Map<Path, String> interactiveFiles = Map.copyOf(services.writtenFiles);
+        assertThat(setupWithInput("y", "--vip", "192.0.2.80", "--port", "53", "--udp", "--target", "10.0.0.1"))
                 .isZero();
-        assertThat(byAnswers).isEqualTo(services.written);
+        assertThat(interactiveFiles).isEqualTo(services.writtenFiles);
     }
 
     /**
@@ -84,7 +84,7 @@ class SetupCommandTest {
      */
     @Test
     void setup_prompts_only_for_missing_options() {
-        assertThat(answer(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
+        assertThat(setupWithInput(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
         assertThat(out.toString())
@@ -94,30 +94,30 @@ class SetupCommandTest {
 
     @ParameterizedTest
     @CsvSource({"10.0.0.251, only with --mode full-nat", "127.0.0.1, cannot reach the backend"})
-    void setup_refuses_a_local_backend_for_a_failover_pair_in_nat_mode(String own, String error) {
-        assertThat(answer("y", "--vip", "192.0.2.80", "--target", own + ":8080"))
+    void setup_refuses_a_local_backend_for_a_failover_pair_in_nat_mode(String localAddress, String error) {
+        assertThat(setupWithInput("y", "--vip", "192.0.2.80", "--target", localAddress + ":8080"))
                 .isZero();
-        assertThat(services.written.values()).anyMatch(text -> text.contains("{:ip \"" + own + "\" :port 8080}"));
-        assertThat(answer(
-                        "y", "--vip", "192.0.2.80", "--target", own, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+        assertThat(services.writtenFiles.values()).anyMatch(text -> text.contains("{:ip \"" + localAddress + "\" :port 8080}"));
+        assertThat(setupWithInput(
+                        "y", "--vip", "192.0.2.80", "--target", localAddress, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains(error);
     }
 
     @Test
     void an_invalid_command_line_option_aborts_the_interactive_setup() {
-        assertThat(answer("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
+        assertThat(setupWithInput("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("eth7 has no address");
     }
 
     @Test
     void setup_prompts_again_if_the_answers_give_an_invalid_configuration() {
         services.refusals = List.of(":4: proxies[0]: wrong");
-        assertThat(answer("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
+        assertThat(setupWithInput("192.0.2.80;;;10.0.0.1;;", "--yes")).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("proxies[0]: wrong");
         assertThat(services.prompts.getLast()).startsWith("Ports");
         assertThat(err.toString()).contains("the input has ended");
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
     @Test
@@ -125,7 +125,7 @@ class SetupCommandTest {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString())
                 .contains("+++ " + etc.resolve("weir/weir.edn"), "+   :listen {:interfaces [\"eth0\"]");
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
     @Test
@@ -133,10 +133,10 @@ class SetupCommandTest {
         assertThat(setup("--dry-run")).isZero();
         assertThat(out.toString()).doesNotContain("token");
 
-        services.welcome = Optional.of("key\0{:proxies []}");
-        assertThat(answer("n", "--join", "10.0.0.252", "--token", "00")).isZero();
+        services.joinReply = Optional.of("key\0{:proxies []}");
+        assertThat(setupWithInput("n", "--join", "10.0.0.252", "--token", "00")).isZero();
         assertThat(out.toString()).endsWith("nothing was written, but the token is used up\n");
-        assertThat(answer("", "--join", "10.0.0.252", "--token", "00", "--dry-run"))
+        assertThat(setupWithInput("", "--join", "10.0.0.252", "--token", "00", "--dry-run"))
                 .isZero();
         assertThat(out.toString())
                 .endsWith("has used up the token: run 'weir cluster invite' again before you join.\n");
@@ -145,15 +145,15 @@ class SetupCommandTest {
     @ParameterizedTest
     @CsvSource({"--mode dsr, true", "--mode dsr --bgp 10.0.0.254, true", "--gateway 10.0.0.254, false"})
     void setup_with_the_join_option_prints_a_hint_about_configuring_backends_only_in_dsr_mode(
-            String options, boolean isMentioned) {
+            String options, boolean expectsHint) {
         assertThat(setup(("--peer 10.0.0.252 --shared --yes " + options).split(" ")))
                 .isZero();
-        services.welcome = Optional.of("key\0" + services.written.get(etc.resolve("weir/weir.edn")));
+        services.joinReply = Optional.of("key\0" + services.writtenFiles.get(etc.resolve("weir/weir.edn")));
         out.getBuffer().setLength(0);
 
-        assertThat(answer("y", "--join", "10.0.0.252", "--token", "00")).isZero();
+        assertThat(setupWithInput("y", "--join", "10.0.0.252", "--token", "00")).isZero();
         assertThat(out.toString()).contains("'weir doctor' checks");
-        assertThat(out.toString().contains("'weir backend PROXY'")).isEqualTo(isMentioned);
+        assertThat(out.toString().contains("'weir backend PROXY'")).isEqualTo(expectsHint);
     }
 
     @Test
@@ -168,28 +168,28 @@ class SetupCommandTest {
 
     @Test
     void setup_assigns_the_VIP_statically_only_if_there_is_no_failover_peer() throws Exception {
-        Path addresses = etc.resolve("weir/addresses");
+        Path addressesFile = etc.resolve("weir/addresses");
         assertThat(setup("--yes")).isZero();
-        assertThat(services.written.get(addresses)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");
+        assertThat(services.writtenFiles.get(addressesFile)).endsWith("\naddress replace 192.0.2.80/32 dev eth0\n");
         assertThat(out.toString()).doesNotContain("ip address add");
 
-        Files.createDirectories(addresses.getParent());
-        Files.writeString(addresses, services.written.get(addresses));
+        Files.createDirectories(addressesFile.getParent());
+        Files.writeString(addressesFile, services.writtenFiles.get(addressesFile));
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
-        assertThat(services.written.get(addresses)).doesNotContain("address replace");
+        assertThat(services.writtenFiles.get(addressesFile)).doesNotContain("address replace");
     }
 
     @Test
     void setup_writes_nothing_without_confirmation() {
-        services.answer = Optional.of("n");
+        services.defaultAnswer = Optional.of("n");
         assertThat(setup()).isZero();
-        assertThat(services.asked).isEqualTo("Write these files? [y/N] ");
-        assertThat(services.written).isEmpty();
-        services.answer = Optional.empty();
+        assertThat(services.lastPrompt).isEqualTo("Write these files? [y/N] ");
+        assertThat(services.writtenFiles).isEmpty();
+        services.defaultAnswer = Optional.empty();
         assertThat(setup()).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("--yes");
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
     /** The test runs setup twice. The second run must not overwrite the keyring. */
@@ -197,7 +197,7 @@ class SetupCommandTest {
     void setup_prints_the_command_to_run_on_the_failover_peer() throws Exception {
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
-        assertThat(services.written)
+        assertThat(services.writtenFiles)
                 .containsOnlyKeys(
                         etc.resolve("weir/weir.edn"),
                         etc.resolve("keepalived/keepalived.conf"),
@@ -206,14 +206,14 @@ class SetupCommandTest {
                 .contains("weir setup --vip 192.0.2.80 --port 80 --target 10.0.0.1:80 --gateway 10.0.0.254 --name web"
                         + " --peer 10.0.0.251 --yes");
 
-        for (Path file : services.written.keySet()) {
+        for (Path file : services.writtenFiles.keySet()) {
             Files.createDirectories(file.getParent());
-            Files.writeString(file, services.written.get(file));
+            Files.writeString(file, services.writtenFiles.get(file));
         }
-        services.written.clear();
+        services.writtenFiles.clear();
         assertThat(setup("--yes", "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
                 .isZero();
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
     @Test
@@ -238,7 +238,7 @@ class SetupCommandTest {
         SetupFiles files = new SetupFiles(etc, Setup.of(request, services.network()));
         files.addKeyring("daemon");
         files.write(services);
-        assertThat(services.written).containsEntry(keyring, "key");
+        assertThat(services.writtenFiles).containsEntry(keyring, "key");
     }
 
     @Test
@@ -247,7 +247,7 @@ class SetupCommandTest {
         assertThat(setup("--yes")).isEqualTo(ExitCode.USAGE);
         assertThat(err.toString())
                 .contains("nothing was written", etc.resolve("weir/weir.edn") + ":4: proxies[0]: wrong");
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
     @Test

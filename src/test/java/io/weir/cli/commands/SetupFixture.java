@@ -21,7 +21,7 @@ abstract class SetupFixture {
         return new Cli(services, writer, writer).run(("setup --yes --etc " + etc + " " + options).split(" +"));
     }
 
-    String written(String file) {
-        return services.written.getOrDefault(etc.resolve(file), "");
+    String writtenFile(String file) {
+        return services.writtenFiles.getOrDefault(etc.resolve(file), "");
     }
 }

@@ -25,7 +25,7 @@ class SetupNodesAsBackendsTest extends SetupFixture {
         assertThat(setup("--mode full-nat --vip 192.0.2.80 -t 192.0.2.1 -t 192.0.2.2 --peer 192.0.2.2 --shared"))
                 .as(out.toString())
                 .isZero();
-        Desired desired = ConfigFile.parse(written("weir/weir.edn"), "weir.edn");
+        Desired desired = ConfigFile.parse(writtenFile("weir/weir.edn"), "weir.edn");
         Proxy proxy = desired.proxies().getFirst();
         assertThat(proxy.targets().map(target -> target.destination().text()))
                 .containsExactly("192.0.2.1:80", "192.0.2.2:80");
@@ -33,20 +33,20 @@ class SetupNodesAsBackendsTest extends SetupFixture {
         assertThat(proxy.sourceAddresses(desired.settings())).containsExactly(IpAddress.parse("192.0.2.80"));
         assertThat(desired.settings().replyInterfaces()).isEmpty();
 
-        services.welcome = Optional.of("key\0" + written("weir/weir.edn"));
-        services.hostAddresses.set(0, FakeCommandServices.held("eth0", "192.0.2.2", 24));
+        services.joinReply = Optional.of("key\0" + writtenFile("weir/weir.edn"));
+        services.hostAddresses.set(0, FakeCommandServices.hostAddress("eth0", "192.0.2.2", 24));
         assertThat(setup("--join 192.0.2.1 --token 00")).as(out.toString()).isZero();
-        assertThat(written("keepalived/keepalived.conf")).contains("priority 253", "192.0.2.80/32 dev eth0");
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("priority 253", "192.0.2.80/32 dev eth0");
     }
 
     @Test
     void setup_requires_a_source_address_if_the_backend_and_the_vip_are_on_different_interfaces() {
-        String pair = "--mode full-nat --vip 192.0.2.80 -t 10.0.0.251 --peer 10.0.0.252";
-        assertThat(setup(pair)).isEqualTo(ExitCode.USAGE);
+        String pairOptions = "--mode full-nat --vip 192.0.2.80 -t 10.0.0.251 --peer 10.0.0.252";
+        assertThat(setup(pairOptions)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains("with --source-address");
 
-        assertThat(setup(pair + " --source-address 10.0.0.80")).isZero();
-        assertThat(written("keepalived/keepalived.conf")).contains("10.0.0.80/32 dev eth1");
+        assertThat(setup(pairOptions + " --source-address 10.0.0.80")).isZero();
+        assertThat(writtenFile("keepalived/keepalived.conf")).contains("10.0.0.80/32 dev eth1");
     }
 
     @ParameterizedTest
@@ -61,6 +61,6 @@ class SetupNodesAsBackendsTest extends SetupFixture {
             String options, String error) {
         assertThat(setup("--vip 192.0.2.80 --peer 192.0.2.2 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 }

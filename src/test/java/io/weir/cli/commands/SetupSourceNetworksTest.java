@@ -21,12 +21,12 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SetupSourceNetworksTest extends SetupFixture {
 
-    private static final String NODE = "--mode full-nat --vip 203.0.113.80 --peer 10.0.0.252 ";
-    private static final String TWO_ARMS = NODE + "-t 10.0.0.1 --bgp 192.0.2.254 --bgp 10.0.0.254 ";
+    private static final String NODE_OPTIONS = "--mode full-nat --vip 203.0.113.80 --peer 10.0.0.252 ";
+    private static final String TWO_ARM_OPTIONS = NODE_OPTIONS + "-t 10.0.0.1 --bgp 192.0.2.254 --bgp 10.0.0.254 ";
 
-    private void assertSources(String address) {
+    private void assertSourceAddress(String address) {
         Settings settings =
-                ConfigFile.parse(written("weir/weir.edn"), "weir.edn").settings();
+                ConfigFile.parse(writtenFile("weir/weir.edn"), "weir.edn").settings();
         assertThat(settings.sourceAddresses()).containsExactly(IpAddress.parse(address));
         assertThat(settings.sourceNetworks()).containsExactly(Cidr.parse("10.9.0.0/28"));
     }
@@ -34,12 +34,12 @@ class SetupSourceNetworksTest extends SetupFixture {
     /** The source address is only announced by BGP. Setup must not add it to any interface. */
     @Test
     void setup_configures_bgp_to_announce_a_source_address_given_in_cidr_notation() {
-        assertThat(setup(NODE + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))
+        assertThat(setup(NODE_OPTIONS + "-t 192.0.2.21 --bgp 192.0.2.254 --source-address 10.9.0.1/28"))
                 .isZero();
 
-        assertSources("10.9.0.1");
-        assertThat(written("bird/bird.conf")).contains("export where source = RTS_INHERIT; ");
-        assertThat(written("weir/addresses")).isEmpty();
+        assertSourceAddress("10.9.0.1");
+        assertThat(writtenFile("bird/bird.conf")).contains("export where source = RTS_INHERIT; ");
+        assertThat(writtenFile("weir/addresses")).isEmpty();
         assertThat(out.toString())
                 .contains("192.0.2.254 must accept this prefix", "--source-address ADDRESS/28 --yes")
                 .doesNotContain("ip address add", "warning");
@@ -47,9 +47,9 @@ class SetupSourceNetworksTest extends SetupFixture {
 
     @Test
     void the_nat_source_prefix_is_announced_only_to_the_router_on_the_backend_side() {
-        assertThat(setup(TWO_ARMS + "--source-address 10.9.0.1/28")).isZero();
+        assertThat(setup(TWO_ARM_OPTIONS + "--source-address 10.9.0.1/28")).isZero();
 
-        assertThat(written("bird/bird.conf"))
+        assertThat(writtenFile("bird/bird.conf"))
                 .containsSubsequence(
                         "neighbor 192.0.2.254",
                         "net !~ [ 10.9.0.0/28+ ]",
@@ -59,13 +59,13 @@ class SetupSourceNetworksTest extends SetupFixture {
 
     @Test
     void setup_warns_about_failover_if_no_nat_source_prefix_is_given() {
-        assertThat(setup(TWO_ARMS)).isZero();
+        assertThat(setup(TWO_ARM_OPTIONS)).isZero();
         assertThat(out.toString()).contains("warning: connections will end with the node that opened them");
     }
 
     @Test
     void an_ipv6_vip_with_ipv4_backends_needs_only_an_ipv4_source_network() {
-        services.hostAddresses.add(FakeCommandServices.held("eth0", "2001:db8::1", 64));
+        services.hostAddresses.add(FakeCommandServices.hostAddress("eth0", "2001:db8::1", 64));
         assertThat(setup("--mode full-nat --vip 2001:db8:80::80 --peer 10.0.0.252 -t 10.0.0.1 --bgp 2001:db8::254"
                         + " --bgp 10.0.0.254 --source-address 10.9.0.1/28"))
                 .as(out::toString)
@@ -85,37 +85,37 @@ class SetupSourceNetworksTest extends SetupFixture {
             --bgp 10.0.0.254 --source-address 2001:db8:9::1/64   | has the address family of
             """)
     void setup_refuses_an_invalid_prefix_in_the_source_address_option(String options, String error) {
-        assertThat(setup(NODE + "-t 10.0.0.1 " + options)).isEqualTo(ExitCode.USAGE);
+        assertThat(setup(NODE_OPTIONS + "-t 10.0.0.1 " + options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 
-    private String invitingFile() {
-        assertThat(setup(TWO_ARMS + "--shared --source-address 10.9.0.1/28")).isZero();
-        String file = written("weir/weir.edn");
-        services.written.clear();
-        return file;
+    private String invitingNodeConfig() {
+        assertThat(setup(TWO_ARM_OPTIONS + "--shared --source-address 10.9.0.1/28")).isZero();
+        String config = writtenFile("weir/weir.edn");
+        services.writtenFiles.clear();
+        return config;
     }
 
-    private int join(String file, String options) {
-        services.welcome = Optional.of("key\0" + file);
+    private int join(String config, String options) {
+        services.joinReply = Optional.of("key\0" + config);
         return setup("--join 10.0.0.252 --token 00 " + options);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"10.9.0.2", "10.9.0.2/28"})
     void a_joining_node_gets_its_own_address_in_the_nat_source_prefix(String address) {
-        assertThat(join(invitingFile(), "--source-address " + address)).isZero();
+        assertThat(join(invitingNodeConfig(), "--source-address " + address)).isZero();
 
-        assertSources("10.9.0.2");
-        assertThat(written("bird/bird.conf")).contains("net ~ [ 10.9.0.0/28+ ]");
+        assertSourceAddress("10.9.0.2");
+        assertThat(writtenFile("bird/bird.conf")).contains("net ~ [ 10.9.0.0/28+ ]");
     }
 
     @Test
     void a_joining_node_gets_its_source_address_even_if_the_config_file_has_no_comments() {
-        assertThat(join(invitingFile().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
+        assertThat(join(invitingNodeConfig().replaceAll(";;.*", ""), "--source-address 10.9.0.2"))
                 .isZero();
-        assertSources("10.9.0.2");
+        assertSourceAddress("10.9.0.2");
     }
 
     @ParameterizedTest
@@ -125,8 +125,8 @@ class SetupSourceNetworksTest extends SetupFixture {
             --source-address 10.9.1.2 | is not in the cluster's :source-networks
             """)
     void joining_a_cluster_requires_a_valid_and_unique_nat_source_address(String options, String error) {
-        assertThat(join(invitingFile(), options)).isEqualTo(ExitCode.USAGE);
+        assertThat(join(invitingNodeConfig(), options)).isEqualTo(ExitCode.USAGE);
         assertThat(out.toString()).contains(error);
-        assertThat(services.written).isEmpty();
+        assertThat(services.writtenFiles).isEmpty();
     }
 }

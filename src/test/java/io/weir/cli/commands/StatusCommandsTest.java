@@ -29,21 +29,21 @@ class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
     void status_shows_sni_routes_and_tls_hello_outcomes() throws IOException {
-        rig.routeByName();
+        fixture.addSniRoute();
 
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
                 .containsPattern("web, server name api.example.com\n.*\n  10.0.0.9:443 ")
                 .containsPattern("TLS HELLOS OF .*\nweb +routed +41\nweb +unknown_name +2\n\n");
-        assertThat(json("status", "--json").at("/hellos/0/connections").asLong())
+        assertThat(runJson("status", "--json").at("/hellos/0/connections").asLong())
                 .isEqualTo(41);
     }
 
     @Test
     void status_shows_the_effective_weight_of_each_target_and_the_reason_for_that_weight() {
-        count();
-        rig.operations.health().force("web", FIRST, false);
-        rig.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
+        setUpCounters();
+        fixture.operations.health().force("web", FIRST_TARGET, false);
+        fixture.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
 
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
 
@@ -59,7 +59,7 @@ class StatusCommandsTest extends NodeCommandFixture {
                         "no_target      dropped        7");
         assertThat(out.toString())
                 .containsPattern(
-                        "\\Aweir 1\\.2\\.3 at \\Q" + rig.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
+                        "\\Aweir 1\\.2\\.3 at \\Q" + fixture.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
                                 + "warning: the firewall drops something: accept it\n\nweb\n")
                 .doesNotContain("INTERFACE")
                 .containsPattern("10.0.0.3:8080 +web +open +\\d+ s +opened by the operator")
@@ -70,8 +70,8 @@ class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
     void status_says_that_failures_are_counted_since_the_last_reboot_or_detach() {
-        int proxy = rig.operations.status().proxies().getFirst().number();
-        rig.counted.failures.add(new Failures(new Place(proxy, 0), Failure.DENIED, 4));
+        int proxy = fixture.operations.status().proxies().getFirst().number();
+        fixture.counts.failures.add(new Failures(new Place(proxy, 0), Failure.DENIED, 4));
 
         assertThat(run("status")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines())
@@ -84,54 +84,54 @@ class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
     void the_status_command_also_works_with_an_older_node_that_has_no_pools_endpoint() throws IOException {
-        rig.routeByName();
-        count();
-        ProxyStatus web = rig.operations.status().proxies().getFirst();
-        rig.limits.put(web.targets().getLast().index(), 20);
-        rig.counted.failures.add(new Failures(new Place(web.number(), 0), Failure.DENIED, 4));
-        rig.operations.health().force("web", FIRST, false);
-        rig.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
+        fixture.addSniRoute();
+        setUpCounters();
+        ProxyStatus web = fixture.operations.status().proxies().getFirst();
+        fixture.connectionLimits.put(web.targets().getLast().index(), 20);
+        fixture.counts.failures.add(new Failures(new Place(web.number(), 0), Failure.DENIED, 4));
+        fixture.operations.health().force("web", FIRST_TARGET, false);
+        fixture.operations.circuits().open(Optional.of("web"), Endpoint.parse("10.0.0.3:8080"));
         String expected = statusWithoutTimes();
-        HttpServer older = HttpServer.create(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answerAsOlderNode);
-        older.start();
+        HttpServer olderNode = HttpServer.create(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::respondAsOlderNode);
+        olderNode.start();
         try {
             services.environment.put(
-                    "WEIR_URL", "http://127.0.0.1:" + older.getAddress().getPort());
+                    "WEIR_URL", "http://127.0.0.1:" + olderNode.getAddress().getPort());
 
             assertThat(statusWithoutTimes())
                     .isEqualTo(expected)
                     .contains("0 of 20", "forced down", "server name", "FAILED CONNECTIONS", "CIRCUIT OF");
         } finally {
-            older.stop(0);
+            olderNode.stop(0);
         }
     }
 
     @Test
     void status_fails_if_the_pools_endpoint_returns_503() throws IOException {
-        HttpServer busy = HttpServer.create(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::answerAsOlderNode);
-        busy.createContext("/api/v1/pools", exchange -> {
+        HttpServer failingNode = HttpServer.create(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", this::respondAsOlderNode);
+        failingNode.createContext("/api/v1/pools", exchange -> {
             exchange.sendResponseHeaders(503, 0);
             try (OutputStream body = exchange.getResponseBody()) {
                 body.write("{\"error\":\"no memory\",\"code\":\"unavailable\"}".getBytes(StandardCharsets.UTF_8));
             }
         });
-        busy.start();
+        failingNode.start();
         try {
             services.environment.put(
-                    "WEIR_URL", "http://127.0.0.1:" + busy.getAddress().getPort());
+                    "WEIR_URL", "http://127.0.0.1:" + failingNode.getAddress().getPort());
 
             assertThat(run("status")).isEqualTo(ExitCode.FAILED);
             assertThat(err.toString()).contains("no memory");
         } finally {
-            busy.stop(0);
+            failingNode.stop(0);
         }
     }
 
-    private void answerAsOlderNode(HttpExchange exchange) throws IOException {
+    private void respondAsOlderNode(HttpExchange exchange) throws IOException {
         HttpResponse<String> response =
-                rig.get(exchange.getRequestURI().getPath().replace("/pools", "/unknown"));
+                fixture.get(exchange.getRequestURI().getPath().replace("/pools", "/unknown"));
         exchange.sendResponseHeaders(response.statusCode(), 0);
         try (OutputStream body = exchange.getResponseBody()) {
             body.write(response.body().getBytes(StandardCharsets.UTF_8));
@@ -151,8 +151,8 @@ class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
     void the_status_command_uses_the_same_json_field_names_as_the_admin_api() throws IOException {
-        count();
-        JsonNode status = json("status", "--json");
+        setUpCounters();
+        JsonNode status = runJson("status", "--json");
 
         assertThat(status.path("source").asText()).isEqualTo("node");
         assertThat(status.path("node").path("synchronised").asBoolean()).isTrue();
@@ -171,8 +171,8 @@ class StatusCommandsTest extends NodeCommandFixture {
         assertThat(run("ready")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString()).isEqualTo("ready\n");
 
-        rig.dataplane.refuses = _ -> true;
-        assertThatThrownBy(() -> rig.operations.enableStatistics(true)).isInstanceOf(DataplaneException.class);
+        fixture.dataplane.failsWrite = _ -> true;
+        assertThatThrownBy(() -> fixture.operations.enableStatistics(true)).isInstanceOf(DataplaneException.class);
 
         assertThat(run("ready")).isEqualTo(ExitCode.FAILED);
         assertThat(out.toString()).startsWith("not ready: the configuration is not fully applied yet");
@@ -182,10 +182,10 @@ class StatusCommandsTest extends NodeCommandFixture {
 
     @Test
     void the_top_command_prints_no_escape_sequences_if_there_is_no_terminal() throws IOException {
-        count();
+        setUpCounters();
         assertThat(run("top", "-n", "2", "--interval", "0.1")).isEqualTo(ExitCode.DONE);
         assertThat(out.toString())
-                .startsWith("weir at " + rig.admin.url()
+                .startsWith("weir at " + fixture.admin.url()
                         + ", by new\n0 new/s, 36 active, 0 B/s to targets, 0 B/s from them\n\n")
                 .doesNotContain("\u001b");
         assertThat(out.toString().lines())

@@ -18,7 +18,7 @@ class DemoLockTest {
     void one_demo_runs_at_a_time() throws IOException {
         LockFile file = new LockFile(directory.resolve("run/demos.lock"), directory.resolve("run/demo.lock"));
         Demo.acquire(file).close();
-        try (LockFile.Held _ = Demo.acquire(file)) {
+        try (LockFile.HeldLock _ = Demo.acquire(file)) {
             assertThatThrownBy(() -> Demo.acquire(file))
                     .isInstanceOf(CommandFailure.class)
                     .hasMessage("another demo is running: wait until it ends");

@@ -23,9 +23,9 @@ class ServerSharesTest {
         "0, 0, 0, false"
     })
     void the_demo_check_passes_only_if_servers_answer_in_proportion_to_their_weights(
-            int first, int second, int third, boolean follows) {
+            int first, int second, int third, boolean matchesWeights) {
         List<String> lines = List.of("web-1 " + first, "web-2 " + second, "web-3 " + third);
-        assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(follows);
+        assertThat(ServerShares.parse(lines, WEIGHTS).followsWeights()).isEqualTo(matchesWeights);
     }
 
     @Test

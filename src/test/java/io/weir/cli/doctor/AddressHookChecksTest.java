@@ -15,11 +15,11 @@ class AddressHookChecksTest {
 
     @ParameterizedTest
     @CsvSource({"/bin/sh, 0", "/no/such/hook, 1", "/etc/passwd, 1", "/etc, 1"})
-    void the_doctor_complains_if_the_address_hook_is_missing_or_not_executable(String program, int problems) {
+    void the_doctor_complains_if_the_address_hook_is_missing_or_not_executable(String program, int problemCount) {
         Settings withoutHook = Settings.DEFAULT.withCommands(Map.of("cloud", List.of(program, "argument")));
         assertThat(HostRequirements.addressHook(withoutHook)).isEmpty();
         assertThat(Finding.texts(HostRequirements.addressHook(withoutHook.withAddressHook(Optional.of("cloud")))))
-                .hasSize(problems)
+                .hasSize(problemCount)
                 .allMatch(text -> text.contains(program + " is missing or not executable"));
     }
 }

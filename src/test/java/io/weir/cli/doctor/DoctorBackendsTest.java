@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class DoctorBackendsTest {
 
-    private static final Vrrp ALONE = new Vrrp(false, Map.of());
+    private static final Vrrp NO_VRRP = new Vrrp(false, Map.of());
 
     private final Namespaces hosts = new Namespaces("doc");
     private BackendChecks checks;
@@ -38,10 +38,10 @@ class DoctorBackendsTest {
     private Path directory;
 
     @BeforeAll
-    void connect() {
+    void createNetwork() {
         for (String role : List.of("lb", "router", "web")) {
-            hosts.make(role);
-            hosts.in(role, "sysctl -qw net.ipv6.conf.default.accept_dad=0");
+            hosts.create(role);
+            hosts.run(role, "sysctl -qw net.ipv6.conf.default.accept_dad=0");
         }
         hosts.connect("lb", "eth0", "router", "eth0");
         hosts.connect("lb", "eth1", "web", "lb");
@@ -50,14 +50,14 @@ class DoctorBackendsTest {
                 ip address add 192.0.2.N/24 dev eth0; ip address add 2001:db8::N/64 dev eth0
                 ip address add 10.0.0.N/24 dev eth1; ip address add 2001:db8:1::N/64 dev eth1
                 """;
-        hosts.in(
+        hosts.run(
                 "lb",
                 addresses.replace("N", "251")
                         + "ip route add default via 192.0.2.250; ip route add unreachable 10.9.0.0/16");
-        hosts.in(
+        hosts.run(
                 "router",
                 addresses.replace("N", "250") + "sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1");
-        hosts.in("web", """
+        hosts.run("web", """
                 ip link add br0 up type bridge mcast_snooping 0; ip link set lb master br0; ip link set router master br0
                 for n in 1 2 3; do
                     ip address add 10.0.0.$n/24 dev br0; ip address add 2001:db8:1::$n/64 dev br0
@@ -78,23 +78,23 @@ class DoctorBackendsTest {
     @Test
     void doctor_detects_a_backend_that_replies_through_another_router() throws Exception {
         try (ServerSocket _ = NetworkNamespace.run(hosts.path("web"), () -> new ServerSocket(80))) {
-            assertThat(examine("tcp", ALONE, "10.0.0.1", "10.0.0.2", "10.0.0.3"))
+            assertThat(runChecks("tcp", NO_VRRP, "10.0.0.1", "10.0.0.2", "10.0.0.3"))
                     .endsWith(
                             "GOOD the backend 10.0.0.1:80 of web answers clients through this host",
                             "PROBLEM the backend 10.0.0.2:80 of web answers clients such as 192.0.2.251 through another router, or not at all",
                             "WARNING the backend 10.0.0.3:80 of web answers clients such as 203.0.113.119 through another router, or not at all");
-            assertThat(hosts.in("web", "ss -Htn state syn-recv")).isBlank();
+            assertThat(hosts.run("web", "ss -Htn state syn-recv")).isBlank();
         }
     }
 
     @Test
     void the_return_route_is_also_checked_for_udp_and_ipv6() throws Exception {
-        assertThat(examine("udp", ALONE, "2001:db8:1::1"))
+        assertThat(runChecks("udp", NO_VRRP, "2001:db8:1::1"))
                 .singleElement()
                 .asString()
                 .endsWith("answers clients through this host");
-        hosts.in("web", "ip -6 route replace default via 2001:db8:1::250");
-        assertThat(examine("udp", ALONE, "2001:db8:1::1"))
+        hosts.run("web", "ip -6 route replace default via 2001:db8:1::250");
+        assertThat(runChecks("udp", NO_VRRP, "2001:db8:1::1"))
                 .singleElement()
                 .asString()
                 .contains("PROBLEM", "another router");
@@ -107,7 +107,7 @@ class DoctorBackendsTest {
     @Test
     void doctor_reports_backend_problems_when_it_runs_on_a_vrrp_backup() throws Exception {
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
-        assertThat(examine("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
+        assertThat(runChecks("udp", backup, "10.0.0.1", "10.0.0.2", "10.0.0.9", "10.9.0.1"))
                 .containsExactly(
                         "PROBLEM there is no route to the backend 10.9.0.1:80 of web",
                         "PROBLEM the backend 10.0.0.1:80 of web answers clients through this host, which is the backup",
@@ -118,7 +118,7 @@ class DoctorBackendsTest {
     }
 
     /** Runs the backend checks of {@code weir doctor}, and returns the findings without their suggested fixes. */
-    private List<String> examine(String protocol, Vrrp vrrp, String... backends) throws Exception {
+    private List<String> runChecks(String protocol, Vrrp vrrp, String... backends) throws Exception {
         Path file = Files.writeString(
                 directory.resolve("weir.edn"),
                 Stream.of(backends)
@@ -133,7 +133,7 @@ class DoctorBackendsTest {
         checks = new BackendChecks(ConfigFile.read(file).desired(), new SetupHost());
         return NetworkNamespace.run(
                 hosts.path("lb"),
-                () -> Stream.concat(checks.answers().stream(), checks.routesBack(vrrp).stream())
+                () -> Stream.concat(checks.reachability().stream(), checks.returnRoutes(vrrp).stream())
                         .map(finding -> finding.level() + " " + finding.text().replaceFirst(": .*", ""))
                         .toList());
     }

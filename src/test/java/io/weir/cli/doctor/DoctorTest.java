@@ -23,7 +23,7 @@ class DoctorTest {
     @TempDir
     private Path directory;
 
-    private List<Finding> examine(String proxy) throws IOException {
+    private List<Finding> runDoctor(String proxy) throws IOException {
         Path file = Files.writeString(directory.resolve("weir.edn"), "{:proxies [" + proxy + "]}");
         return new Doctor(new SetupHost(), false)
                 .examine(
@@ -36,7 +36,7 @@ class DoctorTest {
     void a_backend_without_a_port_is_tested_on_its_health_check_port() throws IOException {
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             int port = backend.getLocalPort();
-            assertThat(examine("""
+            assertThat(runDoctor("""
                             {:name "web" :listen {:interfaces ["lo"] :ports [80 443]}
                              :default-target {:ip "127.0.0.1" :health-check {:port %d}}}""".formatted(port)))
                     .contains(Finding.good("the backend 127.0.0.1:" + port + " of web accepts connections"));
@@ -47,7 +47,7 @@ class DoctorTest {
     void doctor_tells_an_unprivileged_user_to_run_it_with_sudo() throws IOException {
         // Without root, doctor cannot inspect the data path. It must not wrongly report the data path as detached.
         try (ServerSocket backend = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            List<Finding> findings = examine("""
+            List<Finding> findings = runDoctor("""
                     {:name "web" :listen {:interfaces ["lo"] :port 80}
                      :default-target {:ip "127.0.0.1" :port %d}}""".formatted(backend.getLocalPort()));
             assertThat(findings)
@@ -67,6 +67,6 @@ class DoctorTest {
 
     @Test
     void doctor_reports_an_unknown_interface_in_a_link_local_backend_address() {
-        assertThat(Reachability.of(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
+        assertThat(Reachability.connectError(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
     }
 }

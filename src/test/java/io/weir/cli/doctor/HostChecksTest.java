@@ -69,18 +69,18 @@ class HostChecksTest {
     @Test
     void doctor_checks_the_kernel_by_probing_features_instead_of_by_version_number() throws IOException {
         write("sys/kernel/btf/vmlinux", "");
-        assertThat(judge("5.14.0-503.el9", Optional.of(List.of())).level()).isEqualTo(Finding.Level.GOOD);
-        assertThat(judge("6.12.0", Optional.of(List.of(KernelFeature.TIMERS))))
+        assertThat(checkKernel("5.14.0-503.el9", Optional.of(List.of())).level()).isEqualTo(Finding.Level.GOOD);
+        assertThat(checkKernel("6.12.0", Optional.of(List.of(KernelFeature.TIMERS))))
                 .isEqualTo(Finding.problem("this kernel, 6.12.0, lacks BPF timers: install a newer kernel;"
                         + " Linux 6.1 has all required features"));
-        assertThat(judge("6.12.0", Optional.empty()))
+        assertThat(checkKernel("6.12.0", Optional.empty()))
                 .isEqualTo(warning("cannot probe the BPF features of kernel 6.12.0, because this user may not load BPF"
                         + " programs: run it with sudo"));
     }
 
-    private Finding judge(String release, Optional<List<KernelFeature>> missing) {
+    private Finding checkKernel(String release, Optional<List<KernelFeature>> missingFeatures) {
         return new KernelChecks(root)
-                .features(new KernelRequirements(release, () -> missing))
+                .features(new KernelRequirements(release, () -> missingFeatures))
                 .getFirst();
     }
 
@@ -92,17 +92,17 @@ class HostChecksTest {
         "true, false, GOOD, why the faster native mode is not used"
     })
     void the_doctor_command_rates_a_nic_by_its_link_state_and_lro_setting(
-            boolean isUp, boolean merges, Finding.Level level, String text) {
+            boolean isUp, boolean hasLro, Finding.Level level, String text) {
         NetworkLink link =
                 new NetworkLink(2, "eth0", 1, Optional.empty(), 1, 1500, 0, 0, isUp, false, Optional.of("pci"));
-        Finding finding = DataPathChecks.nic(link, XdpMode.TC, Optional.of("igb"), merges);
+        Finding finding = DataPathChecks.nic(link, XdpMode.TC, Optional.of("igb"), hasLro);
         assertThat(finding.level()).isEqualTo(level);
         assertThat(finding.text()).contains("eth0 (igb)", text);
     }
 
     @Test
     void doctor_reports_dropped_packets_only_if_it_can_suggest_a_fix() {
-        assertThat(DataPathChecks.counts(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
+        assertThat(DataPathChecks.checkCounters(new Table(190, 200), Map.of(Reason.NO_ROOM, 3L, Reason.NOT_IP, 9L)))
                 .containsExactly(
                         warning("95 of 100 connection slots are in use: raise :max-connections"),
                         warning(

@@ -16,7 +16,7 @@ class HostRequirementsTest {
 
     @Test
     void each_missing_interface_is_reported_once() {
-        assertThat(lacking("\"lo\" \"weir-none0\"", ":reply-interfaces [\"weir-none0\" \"weir-none1\"]"))
+        assertThat(missingRequirements("\"lo\" \"weir-none0\"", ":reply-interfaces [\"weir-none0\" \"weir-none1\"]"))
                 .filteredOn(line -> line.contains("interface"))
                 .containsExactly("there is no interface weir-none0", "there is no interface weir-none1");
     }
@@ -24,11 +24,11 @@ class HostRequirementsTest {
     @Test
     void startup_fails_if_a_bind_address_does_not_belong_to_this_host() {
         // The missing interface "weir-none0" is not an error, because the listener has another interface.
-        String file = """
+        String config = """
                 {:proxies [{:name "web" :listen {:interfaces ["lo" "weir-none0"] :port 80} :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:metrics {:enabled true :bind "203.0.113.7"} :admin-api {:enabled true}
                             :cluster {:enabled true :insecure true :bind-address "203.0.113.8"}}}""";
-        assertThat(HostRequirements.startupErrors(ConfigFile.parse(file, "weir.edn")))
+        assertThat(HostRequirements.startupErrors(ConfigFile.parse(config, "weir.edn")))
                 .filteredOn(line -> line.contains("interface") || line.contains(":bind"))
                 .containsExactly(
                         ":bind of :metrics is 203.0.113.7, which is not an address of this host: use one that 'ip address' lists",
@@ -38,7 +38,7 @@ class HostRequirementsTest {
     @Test
     void a_pin_path_outside_a_bpf_file_system_is_reported() {
         String path = directory.resolve("pins").toString();
-        assertThat(lacking("\"lo\"", ":pin-path \"" + path + "\""))
+        assertThat(missingRequirements("\"lo\"", ":pin-path \"" + path + "\""))
                 .singleElement()
                 .asString()
                 .startsWith("the pin path " + path + " does not lie in a BPF file system");
@@ -48,25 +48,25 @@ class HostRequirementsTest {
     void a_world_writable_access_log_directory_is_reported_if_the_log_is_enabled() throws Exception {
         Path logs = Files.createDirectory(directory.resolve("logs"));
         String settings = ":access-log {:enabled %s :path \"" + logs.resolve("access.log") + "\"}";
-        assertThat(lacking("\"lo\"", settings.formatted(true))).noneMatch(line -> line.contains("logs"));
+        assertThat(missingRequirements("\"lo\"", settings.formatted(true))).noneMatch(line -> line.contains("logs"));
         Files.setPosixFilePermissions(logs, java.nio.file.attribute.PosixFilePermissions.fromString("rwxrwxrwx"));
-        assertThat(lacking("\"lo\"", settings.formatted(true)))
+        assertThat(missingRequirements("\"lo\"", settings.formatted(true)))
                 .anyMatch(line -> line.startsWith("other users may write to the directory " + logs));
-        assertThat(lacking("\"lo\"", settings.formatted(false))).noneMatch(line -> line.contains("logs"));
+        assertThat(missingRequirements("\"lo\"", settings.formatted(false))).noneMatch(line -> line.contains("logs"));
     }
 
     @Test
     void unusable_key_and_certificate_files_are_reported_if_the_admin_api_is_enabled() throws Exception {
         Path key = directory.resolve("key");
-        String api = ":admin-api {:enabled %s :api-key-file \"" + key + "\"}";
-        assertThat(lacking("\"lo\"", api.formatted(true)))
+        String apiSettings = ":admin-api {:enabled %s :api-key-file \"" + key + "\"}";
+        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true)))
                 .anyMatch(line -> line.contains("the key file " + key + " does not exist"));
-        assertThat(lacking("\"lo\"", api.formatted(false))).noneMatch(line -> line.contains("key file"));
+        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(false))).noneMatch(line -> line.contains("key file"));
         Files.writeString(key, "0123456789\n");
         Files.setPosixFilePermissions(key, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(lacking("\"lo\"", api.formatted(true))).noneMatch(line -> line.contains("key file"));
+        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true))).noneMatch(line -> line.contains("key file"));
         String certificate = directory.resolve("cert.pem").toString();
-        assertThat(lacking(
+        assertThat(missingRequirements(
                         "\"lo\"",
                         ":admin-api {:enabled true :tls {:cert \"" + certificate + "\" :key \"" + certificate + "\"}}"))
                 .anyMatch(line -> line.contains(certificate + " cannot be read"));
@@ -74,37 +74,37 @@ class HostRequirementsTest {
 
     @Test
     void every_world_readable_key_file_is_reported() throws Exception {
-        Path full = Files.writeString(directory.resolve("full"), "0123456789\n");
-        Path readOnly = Files.writeString(directory.resolve("read-only"), "9876543210\n");
-        for (Path key : List.of(full, readOnly)) {
+        Path fullKey = Files.writeString(directory.resolve("full"), "0123456789\n");
+        Path readOnlyKey = Files.writeString(directory.resolve("read-only"), "9876543210\n");
+        for (Path key : List.of(fullKey, readOnlyKey)) {
             Files.setPosixFilePermissions(key, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r--r--"));
         }
-        assertThat(lacking(
+        assertThat(missingRequirements(
                         "\"lo\"",
-                        ":admin-api {:enabled true :api-key-file \"" + full + "\" :read-only-key-file \"" + readOnly
+                        ":admin-api {:enabled true :api-key-file \"" + fullKey + "\" :read-only-key-file \"" + readOnlyKey
                                 + "\"}"))
                 .filteredOn(line -> line.contains("key file"))
                 .containsExactly(
-                        "the key file " + full + " can be read by everyone: chmod o= " + full,
-                        "the key file " + readOnly + " can be read by everyone: chmod o= " + readOnly);
+                        "the key file " + fullKey + " can be read by everyone: chmod o= " + fullKey,
+                        "the key file " + readOnlyKey + " can be read by everyone: chmod o= " + readOnlyKey);
     }
 
     @Test
     void an_unusable_keyring_is_reported_if_the_cluster_is_enabled() throws Exception {
         Path keyring = directory.resolve("keyring");
-        String cluster = ":cluster {:enabled %s :bind-address \"10.0.0.251\" :keyring-file \"" + keyring + "\"}";
-        assertThat(lacking("\"lo\"", cluster.formatted(true)))
+        String clusterSettings = ":cluster {:enabled %s :bind-address \"10.0.0.251\" :keyring-file \"" + keyring + "\"}";
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .anyMatch(line -> line.startsWith("the keyring " + keyring + " does not exist"));
-        assertThat(lacking("\"lo\"", cluster.formatted(false))).noneMatch(line -> line.contains("keyring"));
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(false))).noneMatch(line -> line.contains("keyring"));
         Files.writeString(keyring, "00".repeat(32));
         Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r--r--"));
-        assertThat(lacking("\"lo\"", cluster.formatted(true)))
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .anyMatch(line -> line.contains("is open to everyone: chmod o= " + keyring));
         Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(lacking("\"lo\"", cluster.formatted(true))).noneMatch(line -> line.contains("keyring"));
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true))).noneMatch(line -> line.contains("keyring"));
     }
 
-    private static List<String> lacking(String interfaces, String settings) {
+    private static List<String> missingRequirements(String interfaces, String settings) {
         return HostRequirements.missing(ConfigFile.parse("""
                 {:proxies [{:name "web"
                             :listen {:interfaces [%s] :address "192.0.2.80" :port 80}

@@ -34,7 +34,7 @@ class KeepalivedHostChecksTest {
     void doctor_suggests_a_fix_if_selinux_would_restrict_a_keepalived_script(
             String enforce, String command, String replacement) throws IOException {
         write("sys/fs/selinux/enforce", enforce);
-        List<String> warnings = selinux(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
+        List<String> warnings = selinuxWarnings(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
         if (replacement == null) {
             assertThat(warnings).isEmpty();
         } else {
@@ -48,11 +48,11 @@ class KeepalivedHostChecksTest {
     @Test
     void doctor_warns_if_selinux_is_enforcing_and_the_weir_keepalived_module_is_missing() throws IOException {
         Path example = Path.of("cluster-config/keepalived-lb-1.conf");
-        assertThat(selinux(example)).isEmpty();
+        assertThat(selinuxWarnings(example)).isEmpty();
         write("sys/fs/selinux/enforce", "1");
-        assertThat(selinux(example)).singleElement().asString().contains("semodule -i");
+        assertThat(selinuxWarnings(example)).singleElement().asString().contains("semodule -i");
         write("var/lib/selinux/targeted/active/modules/400/weir-keepalived/cil", "");
-        assertThat(selinux(example)).isEmpty();
+        assertThat(selinuxWarnings(example)).isEmpty();
     }
 
     @Test
@@ -98,7 +98,7 @@ class KeepalivedHostChecksTest {
         assertThat(checks.missingScripts(file)).isEmpty();
     }
 
-    private List<String> selinux(Path keepalived) {
+    private List<String> selinuxWarnings(Path keepalived) {
         return Finding.texts(new KeepalivedHostChecks(root).selinux(new KeepalivedFile(keepalived)));
     }
 

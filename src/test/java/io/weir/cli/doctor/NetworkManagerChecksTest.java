@@ -27,14 +27,14 @@ class NetworkManagerChecksTest {
             false | 192.0.2.8/24                | 192.0.2.81 | true  | false
             """)
     void doctor_warns_if_network_manager_would_remove_a_vip_permanently(
-            boolean isManaged, String profile, String listed, boolean hasScript, boolean isReported)
+            boolean isManaged, String profileAddresses, String listedAddress, boolean hasScript, boolean isReported)
             throws IOException {
         write("run/NetworkManager/devices/2", "[device]\nmanaged=" + isManaged + "\nconnection-uuid=1234\n");
-        write("etc/weir/addresses", "address replace " + listed + "/32 dev eth0\n");
+        write("etc/weir/addresses", "address replace " + listedAddress + "/32 dev eth0\n");
         if (hasScript) {
             write("usr/lib/NetworkManager/dispatcher.d/50-weir", "");
         }
-        NetworkManagerChecks checks = new NetworkManagerChecks(root, _ -> OptionalInt.of(2), _ -> profile);
+        NetworkManagerChecks checks = new NetworkManagerChecks(root, _ -> OptionalInt.of(2), _ -> profileAddresses);
 
         assertThat(checks.of(IpAddress.parse("192.0.2.80"), "eth0")
                         .map(Finding::text)

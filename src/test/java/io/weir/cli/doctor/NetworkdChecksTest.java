@@ -28,7 +28,7 @@ class NetworkdChecksTest {
             unmanaged  | ''                        | ''                       | true  |
             """)
     void doctor_reports_a_vip_that_systemd_networkd_could_remove(
-            String state, String line, String dropIn, boolean moves, String advice) throws IOException {
+            String state, String line, String dropIn, boolean isFloating, String advice) throws IOException {
         write(
                 "run/systemd/netif/links/2",
                 "ADMIN_STATE=" + state + "\nNETWORK_FILE=/run/systemd/network/10-eth0.network\n");
@@ -37,17 +37,17 @@ class NetworkdChecksTest {
         NetworkdChecks networkd = new NetworkdChecks(root, name -> OptionalInt.of(name.equals("eth0") ? 2 : 3));
         IpAddress vip = IpAddress.parse("192.0.2.80");
 
-        assertThat(networkd.of(vip, "eth0", moves).map(Finding::text).orElse(null))
+        assertThat(networkd.of(vip, "eth0", isFloating).map(Finding::text).orElse(null))
                 .isEqualTo(
                         advice == null
                                 ? null
                                 : "systemd-networkd manages eth0 and may remove 192.0.2.80 when it restarts: write "
                                         + advice
                                         + " under [Network] in /etc/systemd/network/10-eth0.network.d/weir.conf");
-        assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", moves).isPresent())
+        assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", isFloating).isPresent())
                 .as("none of these settings protects an IPv6 VIP from removal")
                 .isEqualTo(state.equals("configured"));
-        assertThat(networkd.of(vip, "eth1", moves)).isEmpty();
+        assertThat(networkd.of(vip, "eth1", isFloating)).isEmpty();
     }
 
     private void write(String name, String text) throws IOException {

@@ -30,12 +30,12 @@ class ReplyRouteChecksTest {
         "10.0.0.254, 192.0.2.80, PROBLEM"
     })
     void the_doctor_checks_that_bgp_announces_the_nat_source_addresses(
-            String router, String exported, Finding.Level level) {
+            String router, String exportedPrefix, Finding.Level level) {
         // The backend sends its replies to the NAT source addresses, 10.9.0.0/28. So the result is GOOD only if BGP
         // announces that prefix to a router on the backend's side of this host.
         BgpStatus status = new BgpStatus(
                         List.of(),
-                        List.of(new BgpStatus.Session("router1", router, "established", List.of(exported), "")),
+                        List.of(new BgpStatus.Session("router1", router, "established", List.of(exportedPrefix), "")),
                         Optional.empty())
                 .withSources(List.of(new BgpStatus.Source(Cidr.parse("10.9.0.0/28"), Optional.empty())));
 

@@ -33,18 +33,18 @@ class ServiceChecksTest {
     private Path directory;
 
     private final Map<String, String> properties = new HashMap<>();
-    private final Set<String> withheld = new HashSet<>();
-    private Path file;
+    private final Set<String> inaccessiblePaths = new HashSet<>();
+    private Path configFile;
 
     @BeforeEach
     void install() throws IOException {
-        file = Files.writeString(directory.resolve("weir.edn"), """
+        configFile = Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies []
                  :settings {:vrrp-notify-fifo "/run/weir/vrrp" :admin-api {:enabled true :port 18081 :api-key-file "%s"}
                             :cluster {:enabled true :bind-port 17946 :keyring-file "%s"}}}""".formatted(
                 Files.createFile(directory.resolve("api-key")), Files.createFile(directory.resolve("keyring"))));
         properties.put(
-                "ExecStart weir.service", "{ path=/usr/bin/weir ; argv[]=/usr/bin/weir run -c " + file + " ; }\n");
+                "ExecStart weir.service", "{ path=/usr/bin/weir ; argv[]=/usr/bin/weir run -c " + configFile + " ; }\n");
         properties.put("WorkingDirectory weir.service", "/var/lib/weir\n");
         properties.put("RuntimeDirectory weir.service", "weir\n");
         properties.put("LogsDirectory weir.service", "weir\n");
@@ -54,32 +54,32 @@ class ServiceChecksTest {
         properties.put("UnitFileState keepalived.service", "enabled\n");
     }
 
-    private List<Finding> examine() {
-        return service().examine(file, ConfigFile.read(file).desired().settings());
+    private List<Finding> runChecks() {
+        return serviceChecks().examine(configFile, ConfigFile.read(configFile).desired().settings());
     }
 
-    private List<String> obstacles(String settings) {
-        return service()
-                .obstacles(ConfigFile.parse("{:proxies [] :settings {" + settings + "}}", "")
+    private List<String> startErrors(String settings) {
+        return serviceChecks()
+                .accessProblems(ConfigFile.parse("{:proxies [] :settings {" + settings + "}}", "")
                         .settings());
     }
 
-    private ServiceChecks service() {
-        return new ServiceChecks(words -> words[0].equals("systemctl")
-                ? Optional.ofNullable(properties.get(words[words.length - 2] + " " + words[words.length - 1]))
-                : Optional.of("").filter(_ -> !withheld.contains(words[words.length - 1])));
+    private ServiceChecks serviceChecks() {
+        return new ServiceChecks(command -> command[0].equals("systemctl")
+                ? Optional.ofNullable(properties.get(command[command.length - 2] + " " + command[command.length - 1]))
+                : Optional.of("").filter(_ -> !inaccessiblePaths.contains(command[command.length - 1])));
     }
 
     @Test
     void the_service_as_packaged_has_no_problems() {
-        assertThat(examine()).extracting(Finding::level).containsExactly(Level.GOOD);
+        assertThat(runChecks()).extracting(Finding::level).containsExactly(Level.GOOD);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"weir.edn", "api-key", "keyring"})
     void a_file_that_the_service_user_cannot_read_is_reported_as_a_problem(String name) {
-        withheld.add(directory.resolve(name).toString());
-        assertThat(examine()).singleElement().satisfies(finding -> {
+        inaccessiblePaths.add(directory.resolve(name).toString());
+        assertThat(runChecks()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.PROBLEM);
             assertThat(finding.text()).contains("chgrp weir " + directory.resolve(name));
         });
@@ -89,7 +89,7 @@ class ServiceChecksTest {
     @ValueSource(strings = {"weir", "keepalived"})
     void doctor_warns_if_a_service_is_not_enabled_to_start_at_boot(String service) {
         properties.put("UnitFileState " + service + ".service", "disabled\n");
-        assertThat(examine()).singleElement().satisfies(finding -> {
+        assertThat(runChecks()).singleElement().satisfies(finding -> {
             assertThat(finding.level()).isEqualTo(Level.WARNING);
             assertThat(finding.text()).endsWith("systemctl enable " + service);
         });
@@ -105,40 +105,40 @@ class ServiceChecksTest {
                 ":vrrp-notify-fifo \"/tmp/no-fifo\" | the service cannot write /tmp/no-fifo (PrivateTmp",
                 ":dns-cache-path \"/usr/weir/dns\" | the service's user weir may not write to /usr:"
             })
-    void doctor_names_each_path_that_the_systemd_service_cannot_access(String settings, String beginning) {
+    void doctor_names_each_path_that_the_systemd_service_cannot_access(String settings, String expectedPrefix) {
         properties.put("ProtectHome weir.service", "yes");
         properties.put("PrivateTmp weir.service", "yes");
         properties.put("ReadWritePaths weir.service", "/sys/fs/bpf -/usr/weir");
-        withheld.add("/usr");
-        assertThat(obstacles(settings)).singleElement().asString().startsWith(beginning);
+        inaccessiblePaths.add("/usr");
+        assertThat(startErrors(settings)).singleElement().asString().startsWith(expectedPrefix);
     }
 
     @Test
     void directories_that_systemd_creates_for_the_service_count_as_accessible() {
-        assertThat(obstacles("""
+        assertThat(startErrors("""
                 :access-log {:enabled true :path "/var/log/weir/access.log"}
                 :admin-api {:enabled true :port 18081 :api-key-file "/run/credentials/weir.service/key"}""")).isEmpty();
     }
 
     @Test
     void a_port_in_use_is_reported_unless_the_service_itself_uses_it() throws IOException {
-        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            String settings = ":metrics {:enabled true :port " + other.getLocalPort() + "}";
-            assertThat(obstacles(settings))
+        try (ServerSocket occupiedSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            String settings = ":metrics {:enabled true :port " + occupiedSocket.getLocalPort() + "}";
+            assertThat(startErrors(settings))
                     .singleElement()
                     .asString()
-                    .startsWith("another program listens on :port " + other.getLocalPort() + " of :metrics");
-            properties.put("UID weir.service", String.valueOf(Files.getAttribute(file, "unix:uid")));
-            assertThat(obstacles(settings)).isEmpty();
+                    .startsWith("another program listens on :port " + occupiedSocket.getLocalPort() + " of :metrics");
+            properties.put("UID weir.service", String.valueOf(Files.getAttribute(configFile, "unix:uid")));
+            assertThat(startErrors(settings)).isEmpty();
         }
     }
 
     @Test
     void service_checks_are_skipped_if_no_systemd_unit_uses_the_configuration_file() {
-        withheld.add(file.toString());
-        properties.put("ExecStart weir.service", "{ argv[]=/usr/bin/weir run -c " + file + ".other ; }\n");
-        assertThat(examine()).isEmpty();
+        inaccessiblePaths.add(configFile.toString());
+        properties.put("ExecStart weir.service", "{ argv[]=/usr/bin/weir run -c " + configFile + ".other ; }\n");
+        assertThat(runChecks()).isEmpty();
         properties.clear();
-        assertThat(examine()).isEmpty();
+        assertThat(runChecks()).isEmpty();
     }
 }

@@ -5,11 +5,11 @@ import static io.weir.node.host.Finding.warning;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.weir.admin.Rig;
-import io.weir.admin.StoppingRigs;
+import io.weir.admin.AdminFixture;
+import io.weir.admin.FixtureCloser;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event.HealthChanged;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.node.host.Finding;
@@ -29,34 +29,34 @@ import org.junit.jupiter.api.Test;
 
 class UnhealthyTargetsTest {
 
-    private static final String FAILS = "the backend 10.0.0.1:80 of web fails its health check (HTTP 500)";
-    private static final String REMEDY = ": fix the backend, or correct its :health-check";
+    private static final String FAILURE_MESSAGE = "the backend 10.0.0.1:80 of web fails its health check (HTTP 500)";
+    private static final String ADVICE = ": fix the backend, or correct its :health-check";
 
     @AutoClose
-    private static final StoppingRigs STOPPING = new StoppingRigs();
+    private static final FixtureCloser CLOSER = new FixtureCloser();
 
     @Test
     void an_unhealthy_target_in_two_pools_causes_only_one_warning() {
         String route = ":source-routes [{:source \"192.168.0.0/16\" :targets [\"10.0.0.1:80\" \"10.0.0.2:80\"]}]";
-        assertThat(examine(2, 1, route, Set.of())).containsExactly(warning(FAILS + REMEDY));
+        assertThat(findings(2, 1, route, Set.of())).containsExactly(warning(FAILURE_MESSAGE + ADVICE));
     }
 
     @Test
     void doctor_does_not_report_an_unhealthy_target_a_second_time() {
-        assertThat(examine(2, 2, "", Set.of(List.of("web", "10.0.0.2:80")))).containsExactly(warning(FAILS + REMEDY));
+        assertThat(findings(2, 2, "", Set.of(List.of("web", "10.0.0.2:80")))).containsExactly(warning(FAILURE_MESSAGE + ADVICE));
     }
 
     @Test
     void doctor_skips_the_query_for_unhealthy_targets_if_the_admin_api_is_disabled() {
-        String checked =
+        String config =
                 "{:proxies [{:name \"web\" :listen {:port 80} :health-check {} :default-target \"10.0.0.1:80\"}]}";
-        assertThat(UnhealthyTargets.examine(ConfigFile.parse(checked, "weir.edn"), Set.of()))
+        assertThat(UnhealthyTargets.examine(ConfigFile.parse(config, "weir.edn"), Set.of()))
                 .isEmpty();
     }
 
     @Test
     void at_most_ten_targets_are_listed() {
-        assertThat(examine(20, 13, "", Set.of()))
+        assertThat(findings(20, 13, "", Set.of()))
                 .hasSize(11)
                 .endsWith(warning("3 more backends are unhealthy: 'weir health' lists all"));
     }
@@ -83,9 +83,9 @@ class UnhealthyTargetsTest {
                     """.formatted(node.getAddress().getPort());
             assertThat(UnhealthyTargets.examine(ConfigFile.parse(text, "weir.edn"), Set.of()))
                     .containsExactly(
-                            warning("the backend 10.0.0.1:8080 of web fails its health check (HTTP 500)" + REMEDY),
+                            warning("the backend 10.0.0.1:8080 of web fails its health check (HTTP 500)" + ADVICE),
                             warning("the backend 10.0.0.3:8081 of web fails its health check (connection refused)"
-                                    + REMEDY));
+                                    + ADVICE));
         } finally {
             node.stop(0);
         }
@@ -94,33 +94,33 @@ class UnhealthyTargetsTest {
     /**
      * Starts a node with failing targets, and returns the findings of {@code weir doctor}.
      *
-     * @param unhealthy the number of targets that fail their health checks
+     * @param unhealthyCount the number of targets that fail their health checks
      */
-    private static List<Finding> examine(int targets, int unhealthy, String keys, Set<List<String>> reported) {
+    private static List<Finding> findings(int targetCount, int unhealthyCount, String proxyOptions, Set<List<String>> alreadyReported) {
         String proxies = """
                 :proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :health-check {} :default-target [%s] %s}]
                 """.formatted(
-                        IntStream.rangeClosed(1, targets)
+                        IntStream.rangeClosed(1, targetCount)
                                 .mapToObj(number -> "\"10.0.0." + number + ":80\"")
                                 .collect(Collectors.joining(" ")),
-                        keys);
-        Rig rig = new Rig(Rig.OPEN, "{" + proxies + "}");
+                        proxyOptions);
+        AdminFixture fixture = new AdminFixture(AdminFixture.NO_AUTH, "{" + proxies + "}");
         try {
-            rig.engine.report(new HealthChanged(IntStream.rangeClosed(1, targets)
+            fixture.engine.report(new HealthChanged(IntStream.rangeClosed(1, targetCount)
                     .boxed()
                     .collect(Collectors.toMap(
                             number -> new ProxyTarget("web", Endpoint.of("10.0.0." + number, 80)),
                             number -> Optional.of(
-                                    number <= unhealthy
-                                            ? new Checked(Status.UNHEALTHY, "HTTP 500")
-                                            : new Checked(Status.HEALTHY, ""))))));
+                                    number <= unhealthyCount
+                                            ? new Result(Status.UNHEALTHY, "HTTP 500")
+                                            : new Result(Status.HEALTHY, ""))))));
             // This call serves only as a barrier: it returns after the engine has processed the health check results.
-            rig.operations.enableStatistics(true);
+            fixture.operations.enableStatistics(true);
             String settings = ":settings {:admin-api {:enabled true :port %d}}"
-                    .formatted(URI.create(rig.admin.url()).getPort());
-            return UnhealthyTargets.examine(ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), reported);
+                    .formatted(URI.create(fixture.admin.url()).getPort());
+            return UnhealthyTargets.examine(ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), alreadyReported);
         } finally {
-            STOPPING.add(rig);
+            CLOSER.add(fixture);
         }
     }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.weir.config.ConfigFile;
-import io.weir.config.setup.Network.Held;
+import io.weir.config.setup.Network.IfAddress;
 import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.IpAddress;
@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class VipChecksTest {
 
-    private static final String FILE = """
+    private static final String KEEPALIVED_TEMPLATE = """
             global_defs { vrrp_notify_fifo "/run/weir/vrrp" }
             global_defs { vrrp_garp_master_refresh 2 }
             static_ipaddress {
@@ -57,9 +57,9 @@ class VipChecksTest {
             ${VIP}                 | BACKUP | 192.0.2.1  | WARNING .* does not expand.*
             """)
     void doctor_checks_the_vips_against_the_keepalived_configuration_and_the_vrrp_role(
-            String line, String role, String held, String expected) throws IOException {
+            String line, String role, String hostAddress, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
-        assertThat(findings(FILE.replace("LINE", line), role, held)).matches(expected);
+        assertThat(findings(KEEPALIVED_TEMPLATE.replace("LINE", line), role, hostAddress)).matches(expected);
     }
 
     @ParameterizedTest
@@ -77,13 +77,13 @@ class VipChecksTest {
             ''                         | use_vmac                    | 2001:db8::80        | true
             ''                         | use_vmac;vmac_xmit_base     | ''                  | true
             """)
-    void a_missing_garp_master_refresh_is_reported(String global, String instance, String second, boolean isFound)
+    void a_missing_garp_master_refresh_is_reported(String global, String instance, String secondAddress, boolean isReported)
             throws IOException {
         String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
                 + "virtual_ipaddress_excluded {;%s;};}";
-        String found = findings(file.formatted(global, instance, second).replace(';', '\n'), "BACKUP", "192.0.2.1");
-        assertThat(found.contains("WARNING keepalived does not repeat the gratuitous ARP of clients"))
-                .isEqualTo(isFound);
+        String report = findings(file.formatted(global, instance, secondAddress).replace(';', '\n'), "BACKUP", "192.0.2.1");
+        assertThat(report.contains("WARNING keepalived does not repeat the gratuitous ARP of clients"))
+                .isEqualTo(isReported);
     }
 
     @Test
@@ -97,7 +97,7 @@ class VipChecksTest {
 
     @Test
     void doctor_reports_when_keepalived_and_weir_use_different_notify_fifos() throws IOException {
-        assertThat(findings(FILE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
+        assertThat(findings(KEEPALIVED_TEMPLATE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
                 .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
     }
 
@@ -136,7 +136,7 @@ class VipChecksTest {
         "--use-file /a, /a"
     })
     void the_keepalived_configuration_path_is_read_from_the_keepalived_command_line(String arguments, Path file) {
-        assertThat(KeepalivedFile.namedBy(List.of(arguments.split(" ")))).isEqualTo(file);
+        assertThat(KeepalivedFile.configPath(List.of(arguments.split(" ")))).isEqualTo(file);
     }
 
     /** Inside a container, the keepalived process is not visible, so the doctor looks for keepalived's socket. */
@@ -145,12 +145,12 @@ class VipChecksTest {
         VipChecks checks = checks("192.0.2.1");
         Vrrp backup = new Vrrp(true, Map.of("clients", new VipRole.Backup(0)));
         Path file = directory.resolve("keepalived.conf");
-        assertThat(text(checks.keepalived(backup, Optional.empty(), false, file)))
+        assertThat(format(checks.keepalived(backup, Optional.empty(), false, file)))
                 .startsWith("PROBLEM keepalived is not running");
-        assertThat(text(checks.keepalived(backup, Optional.empty(), true, file)))
+        assertThat(format(checks.keepalived(backup, Optional.empty(), true, file)))
                 .matches("WARNING keepalived runs, .* --volume /etc/keepalived.*");
-        Files.writeString(file, FILE.replace("LINE", "192.0.2.81"));
-        assertThat(text(checks.keepalived(backup, Optional.empty(), true, file)))
+        Files.writeString(file, KEEPALIVED_TEMPLATE.replace("LINE", "192.0.2.81"));
+        assertThat(format(checks.keepalived(backup, Optional.empty(), true, file)))
                 .startsWith("PROBLEM the VIP 192.0.2.80 of web is missing");
     }
 
@@ -159,34 +159,34 @@ class VipChecksTest {
                 {:proxies [{:name "old" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80} :default-target "10.0.0.1:80"}
                            {:name "new" :listen {:interfaces ["eth0"] :address "192.0.2.81" :port 80} :default-target "10.0.0.1:80"}]}"""))
                 .desired();
-        IpAddress own = IpAddress.parse("192.0.2.1");
-        return text(new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))))
+        IpAddress localAddress = IpAddress.parse("192.0.2.1");
+        return format(new VipChecks(desired, List.of(new IfAddress("eth0", localAddress, new Cidr(localAddress, 24))))
                 .compareWithoutFifo(
                         new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived))));
     }
 
-    private static String text(List<Finding> findings) {
+    private static String format(List<Finding> findings) {
         return findings.stream()
                 .map(finding -> finding.level() + " " + finding.text())
                 .collect(Collectors.joining("\n"));
     }
 
-    private VipChecks checks(String held) throws IOException {
+    private VipChecks checks(String hostAddress) throws IOException {
         Desired desired = ConfigFile.read(Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.80" :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}}]
                  :settings {:vrrp-notify-fifo "/run/weir/vrrp"}}"""))
                 .desired();
-        IpAddress own = IpAddress.parse(held);
-        return new VipChecks(desired, List.of(new Held("eth0", own, new Cidr(own, 24))));
+        IpAddress localAddress = IpAddress.parse(hostAddress);
+        return new VipChecks(desired, List.of(new IfAddress("eth0", localAddress, new Cidr(localAddress, 24))));
     }
 
-    private String findings(String keepalived, String role, String held) throws IOException {
-        return text(checks(held)
+    private String findings(String keepalived, String role, String hostAddress) throws IOException {
+        return format(checks(hostAddress)
                 .compare(
                         new KeepalivedFile(Files.writeString(directory.resolve("keepalived.conf"), keepalived)),
                         VipRole.Told.of(role)
-                                .map(told -> Map.of("clients", VipRole.first(told, 0)))
+                                .map(notifiedRole -> Map.of("clients", VipRole.first(notifiedRole, 0)))
                                 .orElse(Map.of())));
     }
 }

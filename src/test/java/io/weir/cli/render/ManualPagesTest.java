@@ -12,11 +12,11 @@ class ManualPagesTest {
             name = "weir",
             description = {"Does it", "at once.", "", "Examples:", "  weir a", "  weir b", "", "'a' is first."},
             footer = {"", "Example:", "  weir c"})
-    private static final class Program {}
+    private static final class SampleCommand {}
 
     @Test
     void manual_pages_keep_the_line_breaks_of_examples_and_reflow_paragraphs() {
-        String page = new ManualPages(new CommandLine(new Program())).pages().get("weir");
+        String page = new ManualPages(new CommandLine(new SampleCommand())).pages().get("weir");
         assertThat(page)
                 .contains(
                         "weir \\- Does it at once\n",
@@ -26,6 +26,6 @@ class ManualPagesTest {
 
     @Test
     void man_page_text_is_escaped_so_that_roff_does_not_interpret_it_as_commands() {
-        assertThat(ManualPages.text(".profile\n'a' \\ `b`\n-c")).isEqualTo("\\&.profile\n\\&'a' \\e b\n\\-c");
+        assertThat(ManualPages.escape(".profile\n'a' \\ `b`\n-c")).isEqualTo("\\&.profile\n\\&'a' \\e b\n\\-c");
     }
 }

@@ -40,15 +40,15 @@ class TopFrameTest {
         return new Sample(seconds, CliJson.read(json.getBytes(StandardCharsets.UTF_8)), List.of());
     }
 
-    private static TopFrame frame(Sample before, Sample now) {
-        return TopFrame.between(ViewReader.list(now.rows(), TargetRow.class), before.traffic(), now.traffic());
+    private static TopFrame frame(Sample previous, Sample current) {
+        return TopFrame.between(ViewReader.list(current.rows(), TargetRow.class), previous.traffic(), current.traffic());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {
         return String.format(Locale.ROOT, ROW, proxy, target, opened, active, packets, bytes);
     }
 
-    private static TopFrame three() throws IOException {
+    private static TopFrame threeTargetFrame() throws IOException {
         return frame(
                 sample(10, row("a", "t1", 0, 1, 0, 0), row("a", "t2", 0, 2, 0, 0), row("b", "t3", 0, 3, 0, 0)),
                 sample(
@@ -68,14 +68,14 @@ class TopFrameTest {
         "TARGET, false, t1 t2 t3"
     })
     void rows_are_sorted_in_the_chosen_order(TopRow.Order order, boolean reversed, String targets) throws IOException {
-        assertThat(three().sorted(order, reversed).targets())
+        assertThat(threeTargetFrame().sorted(order, reversed).targets())
                 .extracting(TopRow::targetId)
                 .containsExactly(targets.split(" "));
     }
 
     @Test
     void a_rate_is_the_increase_of_a_counter_per_second() throws IOException {
-        assertThat(three().lines("head", TopRow.Order.NEW, false, 100, 24))
+        assertThat(threeTargetFrame().lines("head", TopRow.Order.NEW, false, 100, 24))
                 .containsExactly(
                         "head",
                         "15 new/s, 9 active, 6.5 kB/s to targets, 0 B/s from them",
@@ -88,7 +88,7 @@ class TopFrameTest {
 
     @Test
     void json_output_keeps_the_field_names_of_released_versions() throws IOException {
-        TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
+        TopFrame frame = frame(sampleWithFailures(10, 4, 1), sampleWithFailures(12, 18, 7));
         assertThat(CliJson.line(frame)).isEqualTo("""
                 {"targets":[{"proxy-name":"a","target-id":"t1","effective-weight":50,"reason":"as configured","active":1,\
                 "opened-per-sec":0.0,"failed-per-sec":7.0,"packets-per-sec":0.0,"bytes-to-target-per-sec":0.0,\
@@ -101,20 +101,20 @@ class TopFrameTest {
      */
     @Test
     void failure_rates_are_shown_for_targets_and_for_proxies() throws IOException {
-        TopFrame frame = frame(failing(10, 4, 1), failing(12, 18, 7));
+        TopFrame frame = frame(sampleWithFailures(10, 4, 1), sampleWithFailures(12, 18, 7));
         assertThat(frame.lines("head", TopRow.Order.NEW, false, 100, 24))
                 .anyMatch(line -> line.matches("a +t1 +50 +0 +7 +1 .*"))
                 .anyMatch(line -> line.contains("3/s of b fail without a target"));
     }
 
-    private static Sample failing(long seconds, int atTarget, int unserved) throws IOException {
+    private static Sample sampleWithFailures(long seconds, int targetFailures, int noTargetFailures) throws IOException {
         return new Sample(
                 seconds,
                 sample(seconds, row("a", "t1", 0, 1, 0, 0)).rows(),
                 List.of(
-                        new FailureView("a", Optional.of("t1"), "refused", atTarget - 1, ""),
+                        new FailureView("a", Optional.of("t1"), "refused", targetFailures - 1, ""),
                         new FailureView("a", Optional.of("t1"), "timeout", 1, ""),
-                        new FailureView("b", Optional.empty(), "no_target", unserved, "")));
+                        new FailureView("b", Optional.empty(), "no_target", noTargetFailures, "")));
     }
 
     @Test

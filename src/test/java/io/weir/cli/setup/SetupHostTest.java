@@ -38,13 +38,13 @@ class SetupHostTest {
 
     @Test
     void the_backup_of_an_overwritten_file_has_its_original_bytes_and_permissions() throws IOException {
-        byte[] latin = "# für auth_pass".getBytes(StandardCharsets.ISO_8859_1);
-        Path file = Files.write(etc.resolve("keepalived.conf"), latin);
+        byte[] latin1Bytes = "# für auth_pass".getBytes(StandardCharsets.ISO_8859_1);
+        Path file = Files.write(etc.resolve("keepalived.conf"), latin1Bytes);
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         SetupHost.writeShared(file, "new");
-        Path old = etc.resolve("keepalived.conf.old");
-        assertThat(old).hasBinaryContent(latin);
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(old)))
+        Path backup = etc.resolve("keepalived.conf.old");
+        assertThat(backup).hasBinaryContent(latin1Bytes);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(backup)))
                 .isEqualTo("rw-------");
     }
 
@@ -65,8 +65,8 @@ class SetupHostTest {
         assertThat(secret).hasContent("secret");
         assertThat(etc.toFile().list()).containsOnly("bird", "shadow");
 
-        Path other = Files.setOwner(Files.createDirectory(etc.resolve("weir")), bird);
-        assertThatThrownBy(() -> SetupHost.writeShared(other.resolve("weir.edn"), "new"))
+        Path foreignDirectory = Files.setOwner(Files.createDirectory(etc.resolve("weir")), bird);
+        assertThatThrownBy(() -> SetupHost.writeShared(foreignDirectory.resolve("weir.edn"), "new"))
                 .hasMessageContaining("belongs to the user bird");
     }
 
@@ -78,7 +78,7 @@ class SetupHostTest {
         log.start();
         logger.addAppender(log);
         try {
-            assertThat(new SetupHost().isAnswered(IpAddress.parse("192.0.2.7"), "unplugged0"))
+            assertThat(new SetupHost().answersArpOrNdp(IpAddress.parse("192.0.2.7"), "unplugged0"))
                     .isFalse();
         } finally {
             logger.detachAppender(log);

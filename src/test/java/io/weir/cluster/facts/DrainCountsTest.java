@@ -27,7 +27,7 @@ class DrainCountsTest extends FactExchangeFixture {
         FactExchange exchange = exchange(Sync.DEFAULT);
         assertThat(updates.participants).containsExactly(PEER);
 
-        exchange.received(
+        exchange.onFrame(
                 PEER, FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.HEALTH), 0, List.of())), at(1));
         assertThat(updates.participants).isEmpty();
     }
@@ -35,22 +35,22 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void connection_counts_for_an_earlier_drain_are_ignored() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.received(PEER, facts(drain(WALL)), at(1));
-        exchange.received(PEER, count(WALL - 1, 0), at(2));
+        exchange.onFrame(PEER, facts(drain(WALL_CLOCK_MS)), at(1));
+        exchange.onFrame(PEER, countFrame(WALL_CLOCK_MS - 1, 0), at(2));
         assertThat(updates.drainCounts).allMatch(Map::isEmpty);
 
-        exchange.received(PEER, count(WALL, 3), at(3));
+        exchange.onFrame(PEER, countFrame(WALL_CLOCK_MS, 3), at(3));
         assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
-        exchange.received(PEER, facts(drain(WALL + 9)), at(10));
+        exchange.onFrame(PEER, facts(drain(WALL_CLOCK_MS + 9)), at(10));
         assertThat(updates.drainCounts.getLast()).isEmpty();
     }
 
     @Test
     void a_drain_counts_the_connections_of_a_dead_peer_for_ten_more_seconds() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        counted(exchange, 3);
-        exchange.died(PEER, at(1_000));
+        receiveDrainAndCount(exchange, 3);
+        exchange.peerDied(PEER, at(1_000));
         exchange.tick(at(10_999));
         assertThat(updates.participants).containsExactly(PEER);
         assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
@@ -63,14 +63,14 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void a_drain_waits_until_the_flows_of_a_dead_peer_have_been_taken_over() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        Set<NodeId> held = new HashSet<>(Set.of(PEER));
-        exchange.drains().unclaimedFlows(held::contains);
-        counted(exchange, 3);
-        exchange.died(PEER, at(1_000));
+        Set<NodeId> peersWithUnclaimedFlows = new HashSet<>(Set.of(PEER));
+        exchange.drains().setUnclaimedFlowsTest(peersWithUnclaimedFlows::contains);
+        receiveDrainAndCount(exchange, 3);
+        exchange.peerDied(PEER, at(1_000));
         exchange.tick(at(30_000));
         assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
-        held.clear();
+        peersWithUnclaimedFlows.clear();
         exchange.tick(at(39_999));
         assertThat(updates.participants).containsExactly(PEER);
         exchange.tick(at(40_000));
@@ -81,8 +81,8 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void a_drain_keeps_counting_a_peers_connections_for_40_seconds_after_its_clean_shutdown() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        counted(exchange, 3);
-        exchange.left(PEER, at(1_000));
+        receiveDrainAndCount(exchange, 3);
+        exchange.peerLeft(PEER, at(1_000));
         exchange.tick(at(40_999));
         assertThat(updates.drainCounts.getLast()).containsExactly(Map.entry(PEER, 3L));
 
@@ -93,8 +93,8 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void a_drain_stops_waiting_for_a_dead_peer_after_two_polling_intervals() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.drains().drainCountInterval(Duration.ofSeconds(30));
-        exchange.died(PEER, at(0));
+        exchange.drains().setCountInterval(Duration.ofSeconds(30));
+        exchange.peerDied(PEER, at(0));
         exchange.tick(at(59_999));
         assertThat(updates.participants).containsExactly(PEER);
 
@@ -105,8 +105,8 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void a_drain_does_not_wait_for_a_dead_peer_if_flows_are_not_replicated() {
         FactExchange exchange = exchange(new Sync(true, true, true, false, OptionalInt.empty()));
-        counted(exchange, 3);
-        exchange.died(PEER, at(1_000));
+        receiveDrainAndCount(exchange, 3);
+        exchange.peerDied(PEER, at(1_000));
 
         assertThat(updates.participants).isEmpty();
         assertThat(updates.drainCounts.getLast()).isEmpty();
@@ -115,9 +115,9 @@ class DrainCountsTest extends FactExchangeFixture {
     @Test
     void the_connection_counts_of_a_restarted_peer_are_discarded() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        counted(exchange, 3);
-        exchange.died(PEER, at(1_000));
-        exchange.up(PEER, at(2_000));
+        receiveDrainAndCount(exchange, 3);
+        exchange.peerDied(PEER, at(1_000));
+        exchange.peerUp(PEER, at(2_000));
         exchange.tick(at(20_000));
 
         assertThat(updates.participants).containsExactly(PEER);
@@ -129,30 +129,30 @@ class DrainCountsTest extends FactExchangeFixture {
         // A drain that was restored at startup must lose against a peer's cancellation, however old. So the
         // cancellation in this test has a very early timestamp.
         FactExchange exchange = exchange(Sync.DEFAULT);
-        Drain running = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
-        exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, running)), Set.of(OTHER), at(0));
-        exchange.configured(Set.of(TARGET), at(0));
+        Drain restoredDrain = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
+        exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, restoredDrain)), Set.of(OTHER_PEER), at(0));
+        exchange.setTargets(Set.of(TARGET), at(0));
         assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
                 .isTrue();
 
         exchange.tick(at(9_999));
-        assertThat(updates.participants).containsExactly(PEER, OTHER);
+        assertThat(updates.participants).containsExactly(PEER, OTHER_PEER);
         exchange.tick(at(10_000));
         assertThat(updates.participants).containsExactly(PEER);
 
-        HybridTime longAgo = new HybridTime(1, 0, PEER);
-        exchange.received(PEER, facts(new SharedFact.Drain(longAgo, TIMEOUT, Optional.of(longAgo))), at(10_001));
+        HybridTime earlyTime = new HybridTime(1, 0, PEER);
+        exchange.onFrame(PEER, facts(new SharedFact.Drain(earlyTime, TIMEOUT, Optional.of(earlyTime))), at(10_001));
         assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
                 .isFalse();
     }
 
-    private static byte[] count(long drain, long connections) {
-        return FactWriter.counts(List.of(new Count(TARGET, new HybridTime(drain, 0, PEER), connections)))
+    private static byte[] countFrame(long drainStartMillis, long connections) {
+        return FactWriter.counts(List.of(new Count(TARGET, new HybridTime(drainStartMillis, 0, PEER), connections)))
                 .getFirst();
     }
 
-    private static void counted(FactExchange exchange, long connections) {
-        exchange.received(PEER, facts(drain(WALL)), at(1));
-        exchange.received(PEER, count(WALL, connections), at(2));
+    private static void receiveDrainAndCount(FactExchange exchange, long connections) {
+        exchange.onFrame(PEER, facts(drain(WALL_CLOCK_MS)), at(1));
+        exchange.onFrame(PEER, countFrame(WALL_CLOCK_MS, connections), at(2));
     }
 }

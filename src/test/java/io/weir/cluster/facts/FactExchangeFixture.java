@@ -28,9 +28,9 @@ abstract class FactExchangeFixture {
     static final NodeId PEER = new NodeId("lb-2");
     static final ProxyTarget TARGET = new ProxyTarget("web", Endpoint.of("10.0.0.1", 80));
     static final FactKey DRAIN = new FactKey(TARGET, Kind.DRAIN);
-    static final NodeId OTHER = new NodeId("lb-3");
+    static final NodeId OTHER_PEER = new NodeId("lb-3");
     static final Duration TIMEOUT = Duration.ofSeconds(30);
-    static final long WALL = 1_770_000_000_000L;
+    static final long WALL_CLOCK_MS = 1_770_000_000_000L;
 
     static final Buckets NO_FACTS = new Buckets(new long[Buckets.COUNT]);
 
@@ -39,33 +39,33 @@ abstract class FactExchangeFixture {
     final RecordedUpdates updates = new RecordedUpdates();
 
     static final class RecordedUpdates implements LocalChecks {
-        final List<ClusterUpdate> learned = new ArrayList<>();
+        final List<ClusterUpdate> received = new ArrayList<>();
         final List<Map<NodeId, Long>> drainCounts = new ArrayList<>();
         Set<NodeId> participants = Set.of();
-        Set<ProxyTarget> doubted = Set.of();
-        Set<Kind> unshared = Set.of();
-        Map<ProxyTarget, Set<NodeId>> elsewhere = Map.of();
+        Set<ProxyTarget> recheckedTargets = Set.of();
+        Set<Kind> unsharedKinds = Set.of();
+        Map<ProxyTarget, Set<NodeId>> remoteCheckers = Map.of();
 
         void update(ClusterUpdate update) {
-            if (update.draining().isPresent()) {
-                participants = new TreeSet<>(update.draining().get());
+            if (update.drainPeers().isPresent()) {
+                participants = new TreeSet<>(update.drainPeers().get());
             } else if (!update.counts().isEmpty()) {
-                update.counts().values().forEach(counted -> drainCounts.add(counted.connections()));
+                update.counts().values().forEach(count -> drainCounts.add(count.connections()));
             } else if (!update.unshared().isEmpty()) {
-                unshared = update.unshared();
+                unsharedKinds = update.unshared();
             } else {
-                learned.add(update);
+                received.add(update);
             }
         }
 
         @Override
-        public void checkAnew(Set<ProxyTarget> targets) {
-            doubted = targets;
+        public void recheck(Set<ProxyTarget> targets) {
+            recheckedTargets = targets;
         }
 
         @Override
-        public void checkedElsewhere(Map<ProxyTarget, Set<NodeId>> targets) {
-            elsewhere = targets;
+        public void setRemoteCheckers(Map<ProxyTarget, Set<NodeId>> targets) {
+            remoteCheckers = targets;
         }
     }
 
@@ -84,8 +84,8 @@ abstract class FactExchangeFixture {
         EngineFactListener listener = new EngineFactListener(SELF, NodeId::name, updates::update, () -> updates);
         FactExchange exchange =
                 new FactExchange(SELF, sync, Duration.ofSeconds(10), network, listener, new Random(1), at(0));
-        exchange.configured(Set.of(TARGET), at(0));
-        exchange.up(PEER, at(0));
+        exchange.setTargets(Set.of(TARGET), at(0));
+        exchange.peerUp(PEER, at(0));
         sent.clear();
         return exchange;
     }
@@ -94,8 +94,8 @@ abstract class FactExchangeFixture {
         return FactReader.read(frame);
     }
 
-    static ClockReading at(long now) {
-        return new ClockReading(now, WALL + now);
+    static ClockReading at(long nowMs) {
+        return new ClockReading(nowMs, WALL_CLOCK_MS + nowMs);
     }
 
     static byte[] facts(SharedFact fact) {

@@ -21,43 +21,43 @@ class FactExchangeTest extends FactExchangeFixture {
     @Test
     void a_local_drain_is_both_gossiped_and_sent_directly_to_peers() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
+        exchange.onDecisions(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
 
-        SharedFact.Drain said = (SharedFact.Drain) exchange.fact(DRAIN).orElseThrow();
-        assertThat(said.began()).isEqualTo(new HybridTime(WALL + 5, 0, SELF));
-        assertThat(gossiped).containsExactly(new FactFrame.Facts(List.of(new AgedFact(DRAIN, said, 0))));
+        SharedFact.Drain localDrain = (SharedFact.Drain) exchange.fact(DRAIN).orElseThrow();
+        assertThat(localDrain.startedAt()).isEqualTo(new HybridTime(WALL_CLOCK_MS + 5, 0, SELF));
+        assertThat(gossiped).containsExactly(new FactFrame.Facts(List.of(new AgedFact(DRAIN, localDrain, 0))));
         assertThat(sent).isEqualTo(gossiped);
     }
 
     @Test
     void drains_from_peers_are_relayed_but_not_applied_if_drain_sharing_is_off() {
         FactExchange exchange = exchange(new Sync(true, true, false, true, OptionalInt.empty()));
-        exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
+        exchange.onDecisions(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(5));
         assertThat(gossiped).isEmpty();
         assertThat(exchange.broadcast(new Decision.Drained(TARGET, TIMEOUT), at(5)))
                 .isFalse();
 
-        exchange.received(PEER, facts(drain(7)), at(10));
-        assertThat(updates.learned).isEmpty();
+        exchange.onFrame(PEER, facts(drain(7)), at(10));
+        assertThat(updates.received).isEmpty();
         assertThat(updates.participants).isEmpty();
         assertThat(exchange.facts()).containsEntry(DRAIN, drain(7));
-        exchange.received(PEER, FactWriter.wanted(-1), at(11));
+        exchange.onFrame(PEER, FactWriter.bucketRequest(-1), at(11));
         assertThat(sent).contains(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(7), 0))));
     }
 
     @Test
     void target_state_is_sent_to_a_peer_only_if_the_checksums_differ() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        FactFrame.Digest nothing = new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of());
-        exchange.received(PEER, FactWriter.digest(nothing), at(1));
+        FactFrame.Digest emptyDigest = new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of());
+        exchange.onFrame(PEER, FactWriter.digest(emptyDigest), at(1));
         assertThat(sent).containsExactly(new FactFrame.Done(0));
 
-        exchange.received(PEER, facts(drain(WALL)), at(2));
+        exchange.onFrame(PEER, facts(drain(WALL_CLOCK_MS)), at(2));
         sent.clear();
-        exchange.received(PEER, FactWriter.digest(nothing), at(3));
+        exchange.onFrame(PEER, FactWriter.digest(emptyDigest), at(3));
         assertThat(sent).hasSize(3);
-        assertThat(sent.getFirst()).isEqualTo(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(WALL), 0))));
-        assertThat(sent.get(1)).isInstanceOf(FactFrame.Wanted.class);
+        assertThat(sent.getFirst()).isEqualTo(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(WALL_CLOCK_MS), 0))));
+        assertThat(sent.get(1)).isInstanceOf(FactFrame.BucketRequest.class);
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
 
@@ -67,59 +67,59 @@ class FactExchangeTest extends FactExchangeFixture {
         FactExchange exchange = exchange(Sync.DEFAULT);
         exchange.tick(at(10_000));
         assertThat(exchange.isReady()).isFalse();
-        exchange.received(PEER, FactWriter.done(0), at(10_001));
+        exchange.onFrame(PEER, FactWriter.done(0), at(10_001));
         exchange.tick(at(10_002));
         assertThat(exchange.isReady()).isTrue();
-        exchange.up(new NodeId("lb-3"), at(10_003));
+        exchange.peerUp(new NodeId("lb-3"), at(10_003));
         exchange.tick(at(10_004));
         assertThat(exchange.isReady()).isTrue();
 
-        FactExchange alone = exchange(Sync.DEFAULT);
-        alone.died(PEER, at(0));
-        alone.tick(at(2_999));
-        assertThat(alone.isReady()).isFalse();
-        alone.tick(at(3_000));
-        assertThat(alone.isReady()).isTrue();
+        FactExchange isolated = exchange(Sync.DEFAULT);
+        isolated.peerDied(PEER, at(0));
+        isolated.tick(at(2_999));
+        assertThat(isolated.isReady()).isFalse();
+        isolated.tick(at(3_000));
+        assertThat(isolated.isReady()).isTrue();
     }
 
     @Test
     void a_drain_with_a_future_timestamp_can_be_cancelled() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        SharedFact.Drain farAhead = drain(WALL + 3_600_000);
-        exchange.received(PEER, facts(farAhead), at(1));
+        SharedFact.Drain futureDrain = drain(WALL_CLOCK_MS + 3_600_000);
+        exchange.onFrame(PEER, facts(futureDrain), at(1));
         assertThat(exchange.counts().ahead()).isEqualTo(1);
 
-        exchange.decided(List.of(new Decision.Undrained(TARGET)), at(2));
+        exchange.onDecisions(List.of(new Decision.Undrained(TARGET)), at(2));
         assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
                 .isFalse();
-        exchange.decided(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(3));
+        exchange.onDecisions(List.of(new Decision.Drained(TARGET, TIMEOUT)), at(3));
         assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
                 .isTrue();
-        exchange.decided(List.of(new Decision.Opened(TARGET, true, "")), at(4));
+        exchange.onDecisions(List.of(new Decision.Opened(TARGET, true, "")), at(4));
         assertThat(exchange.fact(new FactKey(TARGET, Kind.CIRCUIT))
                         .orElseThrow()
                         .at())
-                .isLessThan(new HybridTime(WALL + 60_000, 0, SELF));
+                .isLessThan(new HybridTime(WALL_CLOCK_MS + 60_000, 0, SELF));
     }
 
     @Test
     void an_initial_healthy_result_does_not_override_a_failure_reported_by_a_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.received(PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL, 0, PEER))), at(1));
-        exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(2));
+        exchange.onFrame(PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL_CLOCK_MS, 0, PEER))), at(1));
+        exchange.onDecisions(List.of(new Decision.Checked(TARGET, true, "")), at(2));
         assertThat(gossiped).isEmpty();
 
-        exchange.decided(List.of(new Decision.Checked(TARGET, false, "timeout")), at(3));
-        exchange.decided(List.of(new Decision.Checked(TARGET, true, "")), at(4));
+        exchange.onDecisions(List.of(new Decision.Checked(TARGET, false, "timeout")), at(3));
+        exchange.onDecisions(List.of(new Decision.Checked(TARGET, true, "")), at(4));
         assertThat(gossiped).hasSize(2);
     }
 
     @Test
     void only_frames_with_health_overrides_use_the_newer_frame_version() {
-        HybridTime at = new HybridTime(WALL, 0, PEER);
+        HybridTime timestamp = new HybridTime(WALL_CLOCK_MS, 0, PEER);
         FactKey key = new FactKey(TARGET, Kind.FORCED);
-        AgedFact forced = new AgedFact(key, new SharedFact.Forced(Optional.of(false), at), 0);
-        AgedFact drain = new AgedFact(DRAIN, drain(WALL), 0);
+        AgedFact forced = new AgedFact(key, new SharedFact.Forced(Optional.of(false), timestamp), 0);
+        AgedFact drain = new AgedFact(DRAIN, drain(WALL_CLOCK_MS), 0);
 
         List<byte[]> frames = FactWriter.facts(List.of(forced, drain), 8_000);
         byte[] digest = FactWriter.digest(new FactFrame.Digest(NO_FACTS, Set.of(Kind.values()), 0, List.of(key)));
@@ -138,10 +138,10 @@ class FactExchangeTest extends FactExchangeFixture {
     @Test
     void a_malformed_frame_is_counted_and_not_answered() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        assertThat(exchange.received(PEER, new byte[] {FactWriter.BASE_VERSION, 77}, at(1)))
+        assertThat(exchange.onFrame(PEER, new byte[] {FactWriter.BASE_VERSION, 77}, at(1)))
                 .isFalse();
-        assertThat(exchange.gossiped(new byte[0], at(1))).isFalse();
-        assertThat(exchange.received(PEER, new byte[] {1, 1}, at(1))).isTrue();
+        assertThat(exchange.onGossip(new byte[0], at(1))).isFalse();
+        assertThat(exchange.onFrame(PEER, new byte[] {1, 1}, at(1))).isTrue();
 
         assertThat(exchange.counts().malformed()).isEqualTo(2);
         assertThat(exchange.counts().otherVersion()).isEqualTo(1);

@@ -29,36 +29,36 @@ class FactFrameTest {
 
     @Test
     void every_frame_survives_a_round_trip() {
-        Seed.times(500, random -> {
-            FactFrame frame = frame(random);
-            List<byte[]> written = written(frame);
-            assertThat(written).hasSize(1);
-            assertThat(FactReader.read(written.getFirst())).isEqualTo(frame);
+        Seed.runCases(500, random -> {
+            FactFrame frame = randomFrame(random);
+            List<byte[]> encoded = encode(frame);
+            assertThat(encoded).hasSize(1);
+            assertThat(FactReader.read(encoded.getFirst())).isEqualTo(frame);
         });
     }
 
     @Test
     void a_truncated_frame_or_one_with_trailing_bytes_is_malformed() {
-        Seed.times(300, random -> {
-            byte[] whole = written(frame(random)).getFirst();
-            byte[] part = Arrays.copyOf(whole, random.nextInt(whole.length));
-            byte[] more = Arrays.copyOf(whole, whole.length + 1);
-            assertThatThrownBy(() -> FactReader.read(part)).isInstanceOf(Frames.MalformedException.class);
-            assertThatThrownBy(() -> FactReader.read(more)).isInstanceOf(Frames.MalformedException.class);
+        Seed.runCases(300, random -> {
+            byte[] complete = encode(randomFrame(random)).getFirst();
+            byte[] truncated = Arrays.copyOf(complete, random.nextInt(complete.length));
+            byte[] padded = Arrays.copyOf(complete, complete.length + 1);
+            assertThatThrownBy(() -> FactReader.read(truncated)).isInstanceOf(Frames.MalformedException.class);
+            assertThatThrownBy(() -> FactReader.read(padded)).isInstanceOf(Frames.MalformedException.class);
         });
     }
 
     /** The parser may throw only MalformedException. A frame that it accepts must survive a write and a second read. */
     @Test
     void a_randomly_damaged_frame_is_either_refused_or_survives_a_round_trip() {
-        Seed.times(20_000, random -> {
-            byte[] bytes = written(frame(random)).getFirst();
+        Seed.runCases(20_000, random -> {
+            byte[] bytes = encode(randomFrame(random)).getFirst();
             for (int i = random.nextInt(4); i >= 0; i--) {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt();
             }
             try {
-                FactFrame read = FactReader.read(bytes);
-                assertThat(read).isEqualTo(FactReader.read(written(read).getFirst()));
+                FactFrame decoded = FactReader.read(bytes);
+                assertThat(decoded).isEqualTo(FactReader.read(encode(decoded).getFirst()));
             } catch (Frames.MalformedException expected) {
                 assertThat(expected.getMessage()).isNotBlank();
             }
@@ -67,15 +67,15 @@ class FactFrameTest {
 
     @Test
     void parsing_random_bytes_throws_only_the_malformed_frame_exception() {
-        Seed.times(20_000, random -> {
-            byte[] noise = new byte[random.nextInt(300)];
-            random.nextBytes(noise);
-            if (noise.length > 1 && random.nextBoolean()) {
-                noise[0] = FactWriter.BASE_VERSION;
-                noise[1] = (byte) (1 + random.nextInt(5));
+        Seed.runCases(20_000, random -> {
+            byte[] randomBytes = new byte[random.nextInt(300)];
+            random.nextBytes(randomBytes);
+            if (randomBytes.length > 1 && random.nextBoolean()) {
+                randomBytes[0] = FactWriter.BASE_VERSION;
+                randomBytes[1] = (byte) (1 + random.nextInt(5));
             }
             try {
-                FactReader.read(noise);
+                FactReader.read(randomBytes);
             } catch (Frames.MalformedException expected) {
                 assertThat(expected.getMessage()).isNotBlank();
             }
@@ -92,70 +92,70 @@ class FactFrameTest {
         List<byte[]> frames = FactWriter.facts(facts, 8_000);
 
         assertThat(frames).allSatisfy(frame -> assertThat(frame).hasSizeLessThan(8_000));
-        List<AgedFact> read = new ArrayList<>();
+        List<AgedFact> decoded = new ArrayList<>();
         for (byte[] frame : frames) {
-            read.addAll(((FactFrame.Facts) FactReader.read(frame)).all());
+            decoded.addAll(((FactFrame.Facts) FactReader.read(frame)).entries());
         }
-        assertThat(read).isEqualTo(facts);
+        assertThat(decoded).isEqualTo(facts);
     }
 
     @Test
     void a_failure_message_is_shortened_to_one_line_that_fits_into_a_frame() {
-        assertThat(FactWriter.shortened("connection\nrefused\0")).isEqualTo("connection refused ");
-        assertThat(FactWriter.shortened("ü".repeat(200))).isEqualTo("ü".repeat(120));
-        assertThat(FactWriter.shortened("a" + "😀".repeat(100))).isEqualTo("a" + "😀".repeat(59));
-        assertThat(FactWriter.shortened("half a \ud83d sign")).isEqualTo("half a   sign");
+        assertThat(FactWriter.truncate("connection\nrefused\0")).isEqualTo("connection refused ");
+        assertThat(FactWriter.truncate("ü".repeat(200))).isEqualTo("ü".repeat(120));
+        assertThat(FactWriter.truncate("a" + "😀".repeat(100))).isEqualTo("a" + "😀".repeat(59));
+        assertThat(FactWriter.truncate("half a \ud83d sign")).isEqualTo("half a   sign");
     }
 
     @Test
     void an_unknown_version_is_distinguished_from_a_malformed_frame() {
         byte[] frame = FactWriter.done(0);
         frame[0] = FactWriter.EXTENDED_VERSION + 1;
-        assertThat(FactReader.isOfAnotherVersion(frame)).isTrue();
-        assertThat(FactReader.isOfAnotherVersion(FactWriter.done(0))).isFalse();
-        assertThat(FactReader.isOfAnotherVersion(new byte[0])).isFalse();
+        assertThat(FactReader.hasUnknownVersion(frame)).isTrue();
+        assertThat(FactReader.hasUnknownVersion(FactWriter.done(0))).isFalse();
+        assertThat(FactReader.hasUnknownVersion(new byte[0])).isFalse();
     }
 
-    private static List<byte[]> written(FactFrame frame) {
+    private static List<byte[]> encode(FactFrame frame) {
         return switch (frame) {
             case FactFrame.Facts facts ->
-                facts.all().isEmpty()
+                facts.entries().isEmpty()
                         ? List.of(FactWriter.done(0))
-                        : FactWriter.facts(facts.all(), FactWriter.MAX_FRAME_BYTES);
+                        : FactWriter.facts(facts.entries(), FactWriter.MAX_FRAME_BYTES);
             case FactFrame.Digest digest -> List.of(FactWriter.digest(digest));
-            case FactFrame.Wanted wanted -> List.of(FactWriter.wanted(wanted.buckets()));
-            case FactFrame.Done done -> List.of(FactWriter.done(done.checks()));
-            case FactFrame.Results results -> List.of(FactWriter.results(results.all()));
+            case FactFrame.BucketRequest wanted -> List.of(FactWriter.bucketRequest(wanted.buckets()));
+            case FactFrame.Done done -> List.of(FactWriter.done(done.checksHash()));
+            case FactFrame.Results results -> List.of(FactWriter.results(results.entries()));
             case FactFrame.Counts counts -> FactWriter.counts(counts.counts());
         };
     }
 
-    private static FactFrame frame(Random random) {
+    private static FactFrame randomFrame(Random random) {
         return switch (random.nextInt(7)) {
-            case 0 -> new FactFrame.Facts(some(random, FactFrameTest::agedFact));
+            case 0 -> new FactFrame.Facts(randomList(random, FactFrameTest::agedFact));
             case 1 -> {
                 long[] fingerprints = new long[Buckets.COUNT];
                 Arrays.setAll(fingerprints, _ -> random.nextLong());
                 Set<Kind> kinds = EnumSet.noneOf(Kind.class);
                 Arrays.stream(Kind.values()).filter(_ -> random.nextBoolean()).forEach(kinds::add);
                 yield new FactFrame.Digest(
-                        new Buckets(fingerprints), kinds, random.nextLong(), some(random, FactFrameTest::key));
+                        new Buckets(fingerprints), kinds, random.nextLong(), randomList(random, FactFrameTest::key));
             }
-            case 5 -> new FactFrame.Facts(some(random, r -> agedFact(new FactKey(target(r), Kind.FORCED), r)));
+            case 5 -> new FactFrame.Facts(randomList(random, r -> agedFact(new FactKey(target(r), Kind.FORCED), r)));
             case 6 ->
-                new FactFrame.Results(some(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
-            case 2 -> new FactFrame.Wanted(random.nextLong());
+                new FactFrame.Results(randomList(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
+            case 2 -> new FactFrame.BucketRequest(random.nextLong());
             case 3 -> new FactFrame.Done(random.nextLong());
-            default -> new FactFrame.Counts(some(random, r -> new Count(target(r), time(r), r.nextInt(100))));
+            default -> new FactFrame.Counts(randomList(random, r -> new Count(target(r), time(r), r.nextInt(100))));
         };
     }
 
-    private static <T> List<T> some(Random random, Function<Random, T> one) {
-        List<T> some = new ArrayList<>();
+    private static <T> List<T> randomList(Random random, Function<Random, T> generator) {
+        List<T> items = new ArrayList<>();
         for (int i = random.nextInt(4); i >= 0; i--) {
-            some.add(one.apply(random));
+            items.add(generator.apply(random));
         }
-        return some;
+        return items;
     }
 
     private static AgedFact agedFact(Random random) {

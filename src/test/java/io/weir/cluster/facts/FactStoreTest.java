@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class FactStoreTest {
 
     private static final Duration INTERVAL = Duration.ofSeconds(10);
-    private static final long STALE = 60_000;
+    private static final long STALE_MS = 60_000;
     private static final NodeId PEER = new NodeId("lb-2");
     private static final FactKey KEY = key(1);
     private static final SharedFact DOWN = new SharedFact.Health(false, "timeout", new HybridTime(1, 0, PEER));
@@ -41,57 +41,57 @@ class FactStoreTest {
         other.put(key(7), new SharedFact.Health(true, "", new HybridTime(2, 0, PEER)), 0, 0);
         long difference = store.digest().difference(other.digest());
         assertThat(Long.bitCount(difference)).isEqualTo(1);
-        assertThat(store.in(difference, 0)).anyMatch(told -> told.key().equals(key(7)));
+        assertThat(store.inBuckets(difference, 0)).anyMatch(fact -> fact.key().equals(key(7)));
     }
 
     @Test
     void the_state_of_an_unconfigured_target_is_relayed_for_a_while_and_then_deleted() {
         store.put(KEY, DOWN, 0, 0);
-        store.sweep(STALE - 1);
-        assertThat(store.in(-1, STALE - 1)).containsExactly(new AgedFact(KEY, DOWN, STALE - 1));
+        store.sweep(STALE_MS - 1);
+        assertThat(store.inBuckets(-1, STALE_MS - 1)).containsExactly(new AgedFact(KEY, DOWN, STALE_MS - 1));
 
-        store.sweep(STALE);
-        assertThat(store.in(-1, STALE)).isEmpty();
+        store.sweep(STALE_MS);
+        assertThat(store.inBuckets(-1, STALE_MS)).isEmpty();
         assertThat(store.digest()).isEqualTo(FactExchangeFixture.NO_FACTS);
         assertThat(store.get(KEY)).hasValue(DOWN);
 
-        store.sweep(2 * STALE);
+        store.sweep(2 * STALE_MS);
         assertThat(store.get(KEY)).isEmpty();
     }
 
     @Test
     void stale_target_state_from_a_peer_is_not_stored() {
-        assertThat(store.put(KEY, DOWN, STALE, 0)).isEqualTo(Outcome.TOO_OLD);
-        assertThat(store.put(KEY, DOWN, STALE - 1, 0)).isEqualTo(Outcome.CHANGED);
+        assertThat(store.put(KEY, DOWN, STALE_MS, 0)).isEqualTo(Outcome.TOO_OLD);
+        assertThat(store.put(KEY, DOWN, STALE_MS - 1, 0)).isEqualTo(Outcome.CHANGED);
     }
 
     @Test
     void stored_target_state_does_not_expire_while_a_peer_keeps_refreshing_it() {
         // "owner" is the store of a peer. The target is configured on that peer, but not on this node.
         FactStore owner = new FactStore(INTERVAL);
-        owner.configured(Set.of(KEY.target()), 0);
+        owner.setTargets(Set.of(KEY.target()), 0);
         owner.put(KEY, DOWN, 0, 0);
         store.put(KEY, DOWN, 0, 0);
-        long later = STALE - 1;
-        assertThat(store.unconfirmed(later)).containsExactly(KEY);
+        long laterMs = STALE_MS - 1;
+        assertThat(store.unconfirmed(laterMs)).containsExactly(KEY);
 
-        AgedFact confirmed = owner.confirmed(KEY, later).orElseThrow();
-        assertThat(store.put(confirmed.key(), confirmed.fact(), confirmed.ageMs(), later))
+        AgedFact confirmed = owner.confirmed(KEY, laterMs).orElseThrow();
+        assertThat(store.put(confirmed.key(), confirmed.fact(), confirmed.ageMs(), laterMs))
                 .isEqualTo(Outcome.KNOWN);
-        assertThat(store.unconfirmed(later)).isEmpty();
-        store.sweep(later + STALE - 1);
-        assertThat(store.in(-1, later + STALE - 1)).hasSize(1);
+        assertThat(store.unconfirmed(laterMs)).isEmpty();
+        store.sweep(laterMs + STALE_MS - 1);
+        assertThat(store.inBuckets(-1, laterMs + STALE_MS - 1)).hasSize(1);
     }
 
     @Test
     void the_stored_health_of_a_target_never_expires_while_the_target_is_configured() {
-        store.configured(Set.of(KEY.target()), 0);
+        store.setTargets(Set.of(KEY.target()), 0);
         store.put(KEY, DOWN, 0, 0);
-        store.sweep(100 * STALE);
-        assertThat(store.in(-1, 100 * STALE)).containsExactly(new AgedFact(KEY, DOWN, 0));
+        store.sweep(100 * STALE_MS);
+        assertThat(store.inBuckets(-1, 100 * STALE_MS)).containsExactly(new AgedFact(KEY, DOWN, 0));
 
-        store.configured(Set.of(), 100 * STALE);
-        store.sweep(102 * STALE);
+        store.setTargets(Set.of(), 100 * STALE_MS);
+        store.sweep(102 * STALE_MS);
         assertThat(store.size()).isZero();
     }
 
@@ -100,8 +100,8 @@ class FactStoreTest {
         // Store a health report before its target is configured. configured() must then return the report exactly once.
         store.put(KEY, DOWN, 0, 0);
 
-        assertThat(store.configured(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));
-        assertThat(store.configured(Set.of(KEY.target()), 2)).isEmpty();
+        assertThat(store.setTargets(Set.of(KEY.target()), 1)).containsExactly(Map.entry(KEY, DOWN));
+        assertThat(store.setTargets(Set.of(KEY.target()), 2)).isEmpty();
     }
 
     @Test
@@ -111,10 +111,10 @@ class FactStoreTest {
         }
         assertThat(store.put(key(60_000), DOWN, 0, 0)).isEqualTo(Outcome.NO_ROOM);
 
-        store.configured(Set.of(key(60_000).target()), 0);
+        store.setTargets(Set.of(key(60_000).target()), 0);
         assertThat(store.put(key(60_000), DOWN, 0, 0)).isEqualTo(Outcome.CHANGED);
-        store.sweep(2 * STALE);
+        store.sweep(2 * STALE_MS);
         assertThat(store.size()).isEqualTo(1);
-        assertThat(store.put(key(1), DOWN, 0, 2 * STALE)).isEqualTo(Outcome.CHANGED);
+        assertThat(store.put(key(1), DOWN, 0, 2 * STALE_MS)).isEqualTo(Outcome.CHANGED);
     }
 }

@@ -14,7 +14,7 @@ final class Blackhole implements AutoCloseable {
 
     private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
-    private volatile boolean swallows;
+    private volatile boolean dropping;
 
     Blackhole(int port) throws IOException {
         Thread.ofPlatform().daemon().start(() -> {
@@ -36,8 +36,8 @@ final class Blackhole implements AutoCloseable {
         return server.getLocalPort();
     }
 
-    void swallow() {
-        swallows = true;
+    void startDropping() {
+        dropping = true;
     }
 
     private void pump(Socket from, Socket to) {
@@ -46,9 +46,9 @@ final class Blackhole implements AutoCloseable {
             try {
                 InputStream in = from.getInputStream();
                 OutputStream out = to.getOutputStream();
-                for (int read = in.read(bytes); read >= 0; read = in.read(bytes)) {
-                    if (!swallows) {
-                        out.write(bytes, 0, read);
+                for (int bytesRead = in.read(bytes); bytesRead >= 0; bytesRead = in.read(bytes)) {
+                    if (!dropping) {
+                        out.write(bytes, 0, bytesRead);
                         out.flush();
                     }
                 }

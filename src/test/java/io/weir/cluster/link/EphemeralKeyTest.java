@@ -49,10 +49,10 @@ class EphemeralKeyTest {
     @Test
     void both_sides_of_a_key_exchange_derive_the_same_secret() throws Exception {
         SecureRandom random = new SecureRandom();
-        EphemeralKey one = EphemeralKey.generate(random);
-        EphemeralKey other = EphemeralKey.generate(random);
-        assertThat(one.agree(other.publicKey())).isEqualTo(other.agree(one.publicKey()));
-        assertThat(one.publicKey()).isNotEqualTo(other.publicKey());
+        EphemeralKey first = EphemeralKey.generate(random);
+        EphemeralKey second = EphemeralKey.generate(random);
+        assertThat(first.agree(second.publicKey())).isEqualTo(second.agree(first.publicKey()));
+        assertThat(first.publicKey()).isNotEqualTo(second.publicKey());
     }
 
     /**
@@ -73,6 +73,6 @@ class EphemeralKeyTest {
                 "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
             })
     void a_public_key_is_refused_if_it_has_small_order_or_is_out_of_range(String key) {
-        HandshakeTest.refused(LinkRefusal.MALFORMED, () -> alice().agree(bytes(key)));
+        HandshakeTest.assertRefused(LinkRefusal.MALFORMED, () -> alice().agree(bytes(key)));
     }
 }

@@ -38,9 +38,9 @@ class InvitationsTest {
             var failure = CompletableFuture.supplyAsync(
                     () -> catchThrowable(() -> Invitations.fetch(address, "5a".repeat(32))),
                     Thread.ofPlatform()::start);
-            try (Socket caller = server.accept()) {
-                caller.getOutputStream().write(reply);
-                caller.shutdownOutput();
+            try (Socket client = server.accept()) {
+                client.getOutputStream().write(reply);
+                client.shutdownOutput();
                 return failure.get();
             }
         }

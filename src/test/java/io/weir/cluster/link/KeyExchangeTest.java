@@ -23,22 +23,22 @@ class KeyExchangeTest {
     private final SecureRandom random = new SecureRandom();
     private final AtomicInteger publicKeyOperations = new AtomicInteger();
 
-    private Handshake counting(Identity self) {
-        return new Handshake(self, Pair.ONE, true, random, () -> {
+    private Handshake countingHandshake(Identity self) {
+        return new Handshake(self, SessionPair.KEYRING_1, true, random, () -> {
             publicKeyOperations.incrementAndGet();
             return EphemeralKey.generate(random);
         });
     }
 
-    private Pair pair(Pipe toCalled, Pipe toCaller) throws IOException {
-        return Pair.of(counting(Pair.CALLER), counting(Pair.CALLED), new RecentNonces(), toCalled, toCaller);
+    private SessionPair pair(Pipe toServer, Pipe toClient) throws IOException {
+        return SessionPair.of(countingHandshake(SessionPair.CLIENT), countingHandshake(SessionPair.SERVER), new RecentNonces(), toServer, toClient);
     }
 
     @Test
     void each_side_generates_one_ephemeral_key_per_session() throws IOException {
-        Pair pair = pair(new Pipe(), new Pipe());
-        assertThat(pair.caller.forwardSecret()).isTrue();
-        assertThat(pair.called.forwardSecret()).isTrue();
+        SessionPair pair = pair(new Pipe(), new Pipe());
+        assertThat(pair.client.forwardSecret()).isTrue();
+        assertThat(pair.server.forwardSecret()).isTrue();
         assertThat(publicKeyOperations).hasValue(2);
     }
 
@@ -48,47 +48,47 @@ class KeyExchangeTest {
      */
     @Test
     void a_leaked_pre_shared_key_cannot_decrypt_a_recorded_session() throws IOException {
-        Pair pair = pair(new Pipe(), new Pipe());
-        byte[] hello = Arrays.copyOf(pair.toCalled.all(), HELLO_BYTES);
-        byte[] callers = pair.toCalled.all();
-        byte[] calleds = pair.toCaller.all();
-        Transcript transcript = greetings(hello, calleds);
-        assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
-        transcript.add(Arrays.copyOfRange(calleds, REPLY_BYTES, REPLY_BYTES + TAG_BYTES));
-        transcript.add(Arrays.copyOfRange(callers, HELLO_BYTES, HELLO_BYTES + KEY_BYTES));
-        transcript.add(Arrays.copyOfRange(calleds, REPLY_BYTES + TAG_BYTES, REPLY_BYTES + TAG_BYTES + KEY_BYTES));
-        assertThat(opens(transcript, callers, HELLO_BYTES + KEY_BYTES)).isFalse();
+        SessionPair pair = pair(new Pipe(), new Pipe());
+        byte[] hello = Arrays.copyOf(pair.toServer.writtenBytes(), HELLO_BYTES);
+        byte[] clientBytes = pair.toServer.writtenBytes();
+        byte[] serverBytes = pair.toClient.writtenBytes();
+        Transcript transcript = initialTranscript(hello, serverBytes);
+        assertThat(canDecrypt(transcript, clientBytes, HELLO_BYTES + KEY_BYTES)).isFalse();
+        transcript.add(Arrays.copyOfRange(serverBytes, REPLY_BYTES, REPLY_BYTES + TAG_BYTES));
+        transcript.add(Arrays.copyOfRange(clientBytes, HELLO_BYTES, HELLO_BYTES + KEY_BYTES));
+        transcript.add(Arrays.copyOfRange(serverBytes, REPLY_BYTES + TAG_BYTES, REPLY_BYTES + TAG_BYTES + KEY_BYTES));
+        assertThat(canDecrypt(transcript, clientBytes, HELLO_BYTES + KEY_BYTES)).isFalse();
     }
 
     /**
-     * Another test asserts that {@link #opens} cannot decrypt a recorded session. That test would also pass if the
+     * Another test asserts that {@link #canDecrypt} cannot decrypt a recorded session. That test would also pass if the
      * method were broken. So this test shows that it works on protocol version 1, which has no forward secrecy.
      */
     @Test
     void a_leaked_pre_shared_key_can_decrypt_a_recorded_session_of_protocol_version_1() throws Exception {
-        Pipe toCalled = new Pipe();
-        Pipe toCaller = new Pipe();
-        Handshake called = Pair.handshake(Pair.CALLED, Pair.ONE);
-        var answering =
-                Pair.async(toCaller.in, () -> called.answer(new RecentNonces(), () -> {}, toCalled.out, toCaller.in));
-        new FirstVersion(Pair.KEY_ONE, Pair.CALLER.bytes(), random, toCaller.out, toCalled.in).call(LinkKind.FLOWS);
-        Pair.get(answering);
-        Transcript transcript = greetings(Arrays.copyOf(toCalled.all(), HELLO_BYTES), toCaller.all());
-        assertThat(opens(transcript, toCalled.all(), HELLO_BYTES)).isTrue();
+        Pipe toServer = new Pipe();
+        Pipe toClient = new Pipe();
+        Handshake server = SessionPair.handshake(SessionPair.SERVER, SessionPair.KEYRING_1);
+        var serverSession =
+                SessionPair.async(toClient.sink, () -> server.accept(new RecentNonces(), () -> {}, toServer.source, toClient.sink));
+        new Version1Peer(SessionPair.KEY_1, SessionPair.CLIENT.bytes(), random, toClient.source, toServer.sink).connect(LinkKind.FLOWS);
+        SessionPair.get(serverSession);
+        Transcript transcript = initialTranscript(Arrays.copyOf(toServer.writtenBytes(), HELLO_BYTES), toClient.writtenBytes());
+        assertThat(canDecrypt(transcript, toServer.writtenBytes(), HELLO_BYTES)).isTrue();
     }
 
-    private static Transcript greetings(byte[] hello, byte[] calleds) throws IOException {
+    private static Transcript initialTranscript(byte[] hello, byte[] serverBytes) throws IOException {
         return new Transcript(
-                Hello.read(new ByteArrayInputStream(hello)), Reply.read(new ByteArrayInputStream(calleds)));
+                Hello.read(new ByteArrayInputStream(hello)), Reply.read(new ByteArrayInputStream(serverBytes)));
     }
 
-    private static boolean opens(Transcript transcript, byte[] callers, int from) throws IOException {
-        Optional<ClusterKey> key = Optional.of(Pair.ONE.keys().getFirst());
-        byte[] frames = Arrays.copyOfRange(callers, from, callers.length);
+    private static boolean canDecrypt(Transcript transcript, byte[] clientBytes, int offset) throws IOException {
+        Optional<ClusterKey> key = Optional.of(SessionPair.KEYRING_1.keys().getFirst());
+        byte[] frames = Arrays.copyOfRange(clientBytes, offset, clientBytes.length);
         try {
             return new EncryptedFrameReader(
                             new ByteArrayInputStream(frames),
-                            SessionKeys.of(key, transcript).byCaller())
+                            SessionKeys.of(key, transcript).client())
                     .next(1024)
                     .isPresent();
         } catch (RefusedLinkException refused) {
@@ -99,9 +99,9 @@ class KeyExchangeTest {
 
     @Test
     void a_caller_without_the_shared_key_causes_no_public_key_operation() {
-        byte[] hello = Hello.of(LinkKind.CONTROL, Pair.ONE, random).bytes();
-        byte[] key = HandshakeTest.join(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
-        HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(HandshakeTest.join(hello, key)));
+        byte[] hello = Hello.of(LinkKind.CONTROL, SessionPair.KEYRING_1, random).bytes();
+        byte[] key = HandshakeTest.concat(EphemeralKey.generate(random).publicKey(), new byte[TAG_BYTES]);
+        HandshakeTest.assertRefused(LinkRefusal.WRONG_KEY, () -> accept(HandshakeTest.concat(hello, key)));
         assertThat(publicKeyOperations).hasValue(0);
     }
 
@@ -111,27 +111,27 @@ class KeyExchangeTest {
      */
     @Test
     void a_replayed_session_causes_no_public_key_operation() throws IOException {
-        byte[] recorded = pair(new Pipe(), new Pipe()).toCalled.all();
+        byte[] recorded = pair(new Pipe(), new Pipe()).toServer.writtenBytes();
         publicKeyOperations.set(0);
-        HandshakeTest.refused(LinkRefusal.WRONG_KEY, () -> answer(recorded));
+        HandshakeTest.assertRefused(LinkRefusal.WRONG_KEY, () -> accept(recorded));
         assertThat(publicKeyOperations).hasValue(0);
     }
 
-    private void answer(byte[] caller) throws IOException {
-        counting(Pair.CALLED)
-                .answer(new RecentNonces(), () -> {}, new ByteArrayInputStream(caller), new ByteArrayOutputStream());
+    private void accept(byte[] clientBytes) throws IOException {
+        countingHandshake(SessionPair.SERVER)
+                .accept(new RecentNonces(), () -> {}, new ByteArrayInputStream(clientBytes), new ByteArrayOutputStream());
     }
 
     @Test
     void an_unauthenticated_handshake_reply_causes_no_public_key_operation() throws IOException {
-        byte[] recorded = pair(new Pipe(), new Pipe()).toCaller.all();
+        byte[] recorded = pair(new Pipe(), new Pipe()).toClient.writtenBytes();
         publicKeyOperations.set(0);
-        HandshakeTest.refused(
+        HandshakeTest.assertRefused(
                 LinkRefusal.WRONG_KEY,
-                () -> counting(Pair.CALLER)
-                        .call(
+                () -> countingHandshake(SessionPair.CLIENT)
+                        .connect(
                                 LinkKind.FLOWS,
-                                _ -> Pair.CALLER,
+                                _ -> SessionPair.CLIENT,
                                 new ByteArrayInputStream(recorded),
                                 new ByteArrayOutputStream()));
         assertThat(publicKeyOperations).hasValue(0);
@@ -139,34 +139,34 @@ class KeyExchangeTest {
 
     @Test
     void changing_any_byte_of_the_handshake_makes_it_fail() {
-        for (int place = 0; place < HELLO_BYTES + KEY_BYTES; place++) {
-            Pipe changed = new Pipe().change(place);
-            assertThatThrownBy(() -> pair(changed, new Pipe()))
-                    .as("byte %d from the client", place)
+        for (int offset = 0; offset < HELLO_BYTES + KEY_BYTES; offset++) {
+            Pipe corruptingPipe = new Pipe().corruptAt(offset);
+            assertThatThrownBy(() -> pair(corruptingPipe, new Pipe()))
+                    .as("byte %d from the client", offset)
                     .isInstanceOf(IOException.class);
         }
-        for (int place = 0; place < REPLY_BYTES + TAG_BYTES + KEY_BYTES; place++) {
-            Pipe changed = new Pipe().change(place);
-            assertThatThrownBy(() -> pair(new Pipe(), changed))
-                    .as("byte %d from the server", place)
+        for (int offset = 0; offset < REPLY_BYTES + TAG_BYTES + KEY_BYTES; offset++) {
+            Pipe corruptingPipe = new Pipe().corruptAt(offset);
+            assertThatThrownBy(() -> pair(new Pipe(), corruptingPipe))
+                    .as("byte %d from the server", offset)
                     .isInstanceOf(IOException.class);
         }
     }
 
     @Test
     void a_server_replies_with_its_own_protocol_version_if_the_client_offers_a_newer_version() throws IOException {
-        byte[] nonce = Hello.of(LinkKind.CONTROL, Pair.ONE, random).nonce();
-        nonce[nonce.length - 1] = Hello.NEWEST + 1;
-        Hello later = new Hello(
+        byte[] nonce = Hello.of(LinkKind.CONTROL, SessionPair.KEYRING_1, random).nonce();
+        nonce[nonce.length - 1] = Hello.MAX_VERSION + 1;
+        Hello newerHello = new Hello(
                 LinkKind.CONTROL,
                 nonce,
-                Pair.ONE.keys().stream().map(ClusterKey::id).toList());
-        ByteArrayOutputStream answer = new ByteArrayOutputStream();
-        HandshakeTest.refused(
+                SessionPair.KEYRING_1.keys().stream().map(ClusterKey::id).toList());
+        ByteArrayOutputStream reply = new ByteArrayOutputStream();
+        HandshakeTest.assertRefused(
                 LinkRefusal.TRUNCATED,
-                () -> counting(Pair.CALLED)
-                        .answer(new RecentNonces(), () -> {}, new ByteArrayInputStream(later.bytes()), answer));
-        assertThat(Reply.read(new ByteArrayInputStream(answer.toByteArray())).version())
-                .isEqualTo(Hello.NEWEST);
+                () -> countingHandshake(SessionPair.SERVER)
+                        .accept(new RecentNonces(), () -> {}, new ByteArrayInputStream(newerHello.bytes()), reply));
+        assertThat(Reply.read(new ByteArrayInputStream(reply.toByteArray())).version())
+                .isEqualTo(Hello.MAX_VERSION);
     }
 }

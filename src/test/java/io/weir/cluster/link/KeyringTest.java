@@ -18,22 +18,22 @@ class KeyringTest {
 
     private static final String HEX = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff";
     private static final String BASE64 = "ABEiM0RVZneImaq7zN3u/wARIjNEVWZ3iJmqu8zd7v8=";
-    private static final String OTHER = "ff".repeat(32);
+    private static final String OTHER_KEY = "ff".repeat(32);
 
     @TempDir
-    Path folder;
+    Path directory;
 
     private Path file(String permissions, String text) throws IOException {
-        Path file = Files.writeString(folder.resolve("keyring"), text);
+        Path file = Files.writeString(directory.resolve("keyring"), text);
         return Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
     @Test
     void a_keyring_has_one_hex_or_base64_key_per_line_and_allows_comments() throws IOException {
-        Keyring keyring = Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER + "  # seals\r\n" + HEX + "\n"));
+        Keyring keyring = Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER_KEY + "  # seals\r\n" + HEX + "\n"));
         assertThat(keyring.keys().stream().map(ClusterKey::id))
                 .containsExactly(
-                        Keyring.parse("", OTHER).keys().getFirst().id(),
+                        Keyring.parse("", OTHER_KEY).keys().getFirst().id(),
                         Keyring.parse("", BASE64).keys().getFirst().id());
         assertThat(keyring).hasToString("2 keys");
     }
@@ -41,20 +41,20 @@ class KeyringTest {
     @ParameterizedTest
     @CsvSource({"-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8=", "-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_-_8"})
     void a_key_may_be_written_in_url_safe_base64(String key) {
-        assertThat(Keyring.parse("", key).names())
-                .isEqualTo(Keyring.parse("", "fbffbf".repeat(10) + "fbff").names());
+        assertThat(Keyring.parse("", key).ids())
+                .isEqualTo(Keyring.parse("", "fbffbf".repeat(10) + "fbff").ids());
     }
 
     @Test
     void key_ids_do_not_reveal_the_keys() {
-        Keyring keyring = Keyring.parse("", OTHER + "\n" + HEX);
-        assertThat(keyring.names())
+        Keyring keyring = Keyring.parse("", OTHER_KEY + "\n" + HEX);
+        assertThat(keyring.ids())
                 .hasValueSatisfying(names -> assertThat(names)
                         .matches("[0-9a-f]{16}, [0-9a-f]{16}")
                         .doesNotContain("ff".repeat(4), "00112233"));
-        assertThat(Keyring.parse("", BASE64).names().orElseThrow())
-                .isEqualTo(keyring.names().orElseThrow().split(", ")[1]);
-        assertThat(Keyring.none().names()).isEmpty();
+        assertThat(Keyring.parse("", BASE64).ids().orElseThrow())
+                .isEqualTo(keyring.ids().orElseThrow().split(", ")[1]);
+        assertThat(Keyring.none().ids()).isEmpty();
     }
 
     @ParameterizedTest
@@ -68,7 +68,7 @@ class KeyringTest {
 
     @Test
     void the_error_for_a_missing_keyring_file_explains_how_to_create_one() {
-        Path file = folder.resolve("none");
+        Path file = directory.resolve("none");
         assertThatThrownBy(() -> Keyring.read(file))
                 .hasMessageContainingAll(file.toString(), "openssl rand -base64 32");
     }
@@ -83,17 +83,17 @@ class KeyringTest {
                 "'\n" + HEX + "00'|line 2: no key",
                 "'" + HEX + "\n" + BASE64 + "'|line 2: duplicate key"
             })
-    void the_error_for_an_invalid_keyring_names_the_line_but_does_not_quote_it(String text, String why) {
+    void the_error_for_an_invalid_keyring_names_the_line_but_does_not_quote_it(String text, String expectedMessage) {
         assertThatThrownBy(() -> Keyring.parse("the keyring F", text))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageStartingWith("the keyring F")
-                .hasMessageContaining(why)
+                .hasMessageContaining(expectedMessage)
                 .hasMessageNotContainingAny("password", HEX);
     }
 
     @Test
     void more_than_eight_keys_are_refused() {
-        String nine = IntStream.range(0, 9).mapToObj(i -> ("0" + i).repeat(32)).collect(Collectors.joining("\n"));
-        assertThatThrownBy(() -> Keyring.parse("F", nine)).hasMessageContaining("holds 9 keys, at most 8");
+        String nineKeys = IntStream.range(0, 9).mapToObj(i -> ("0" + i).repeat(32)).collect(Collectors.joining("\n"));
+        assertThatThrownBy(() -> Keyring.parse("F", nineKeys)).hasMessageContaining("holds 9 keys, at most 8");
     }
 }

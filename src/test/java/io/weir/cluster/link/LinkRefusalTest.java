@@ -39,9 +39,9 @@ class LinkRefusalTest {
         };
         appender.start();
         logger.addAppender(appender);
-        Pair pair = Pair.of(Pair.ONE, Pair.ONE);
-        pair.called.writer().write(EncryptedFrame.ASK);
-        try (var _ = new DialedConnection(SocketChannel.open(), pair.caller, new LinkRefusals())) {
+        SessionPair pair = SessionPair.of(SessionPair.KEYRING_1, SessionPair.KEYRING_1);
+        pair.server.writer().write(EncryptedFrame.ASK);
+        try (var _ = new DialedConnection(SocketChannel.open(), pair.client, new LinkRefusals())) {
             assertThat(lines.poll(10, TimeUnit.SECONDS)).startsWith("cluster: called at 127.0.0.1:7946 does not use");
         } finally {
             logger.detachAppender(appender);

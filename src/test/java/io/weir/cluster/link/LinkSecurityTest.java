@@ -22,23 +22,23 @@ import org.junit.jupiter.api.Test;
 @Tag("cluster")
 class LinkSecurityTest {
 
-    private final List<Links> open = new ArrayList<>();
-    private final List<byte[]> arrived = new CopyOnWriteArrayList<>();
+    private final List<Links> openLinks = new ArrayList<>();
+    private final List<byte[]> received = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void close() {
-        open.forEach(Links::close);
+        openLinks.forEach(Links::close);
     }
 
     private Links node(String name) throws IOException {
-        Identity self = Pair.identity(name);
+        Identity self = SessionPair.identity(name);
         Links links = new Links(
                 IpAddress.parse("127.0.0.1"),
                 0,
-                new LinkSecurity(Pair.ONE, false),
+                new LinkSecurity(SessionPair.KEYRING_1, false),
                 () -> self,
-                (_, _, frame) -> arrived.add(frame));
-        open.add(links);
+                (_, _, frame) -> received.add(frame));
+        openLinks.add(links);
         links.start();
         return links;
     }
@@ -47,41 +47,41 @@ class LinkSecurityTest {
         return DialTarget.at(new PeerAddress("127.0.0.1", links.port()));
     }
 
-    private static byte[] number(int i) {
+    private static byte[] numberedFrame(int i) {
         return new byte[] {(byte) i};
     }
 
     @Test
     void a_peer_without_forward_secrecy_is_disconnected_once_forward_secrecy_is_required() throws Exception {
-        Links to = node("listener");
-        try (Socket old = new Socket("127.0.0.1", to.port())) {
-            FirstVersion caller = firstVersion(old);
-            caller.call(LinkKind.FACTS);
-            caller.send(1, number(1));
-            Await.until("the version 1 peer's frame arrives", () -> !arrived.isEmpty());
-            assertThat(to.withoutForwardSecrecy()).containsExactly(Pair.CALLER.node());
-            Links today = node("sender");
-            today.send(address(to), LinkKind.CONTROL, number(2));
-            Await.until("the current node's frame arrives", () -> arrived.size() == 2);
-            assertThat(to.withoutForwardSecrecy()).containsExactly(Pair.CALLER.node());
+        Links receiver = node("listener");
+        try (Socket version1Socket = new Socket("127.0.0.1", receiver.port())) {
+            Version1Peer client = version1Peer(version1Socket);
+            client.connect(LinkKind.FACTS);
+            client.send(1, numberedFrame(1));
+            Await.until("the version 1 peer's frame arrives", () -> !received.isEmpty());
+            assertThat(receiver.withoutForwardSecrecy()).containsExactly(SessionPair.CLIENT.node());
+            Links currentNode = node("sender");
+            currentNode.send(address(receiver), LinkKind.CONTROL, numberedFrame(2));
+            Await.until("the current node's frame arrives", () -> received.size() == 2);
+            assertThat(receiver.withoutForwardSecrecy()).containsExactly(SessionPair.CLIENT.node());
 
-            to.use(new LinkSecurity(Pair.ONE, true));
-            assertThat(old.getInputStream().read()).as("the version 1 connection is closed").isNegative();
-            Await.until("the version 1 peer is no longer listed", () -> to.withoutForwardSecrecy().isEmpty());
-            try (Socket again = new Socket("127.0.0.1", to.port())) {
-                assertThatThrownBy(() -> firstVersion(again).call(LinkKind.FACTS))
+            receiver.setSecurity(new LinkSecurity(SessionPair.KEYRING_1, true));
+            assertThat(version1Socket.getInputStream().read()).as("the version 1 connection is closed").isNegative();
+            Await.until("the version 1 peer is no longer listed", () -> receiver.withoutForwardSecrecy().isEmpty());
+            try (Socket retrySocket = new Socket("127.0.0.1", receiver.port())) {
+                assertThatThrownBy(() -> version1Peer(retrySocket).connect(LinkKind.FACTS))
                         .isInstanceOf(IOException.class);
             }
-            Await.until("the refusal is counted", () -> to.refused(LinkRefusal.NO_FORWARD_SECRECY) == 1);
-            today.send(address(to), LinkKind.CONTROL, number(3));
-            Await.until("the current node's frames still arrive", () -> arrived.size() == 3);
+            Await.until("the refusal is counted", () -> receiver.refusalCount(LinkRefusal.NO_FORWARD_SECRECY) == 1);
+            currentNode.send(address(receiver), LinkKind.CONTROL, numberedFrame(3));
+            Await.until("the current node's frames still arrive", () -> received.size() == 3);
         }
     }
 
-    private static FirstVersion firstVersion(Socket socket) throws IOException {
-        return new FirstVersion(
-                Pair.KEY_ONE,
-                Pair.CALLER.bytes(),
+    private static Version1Peer version1Peer(Socket socket) throws IOException {
+        return new Version1Peer(
+                SessionPair.KEY_1,
+                SessionPair.CLIENT.bytes(),
                 new SecureRandom(),
                 socket.getInputStream(),
                 socket.getOutputStream());
@@ -89,26 +89,26 @@ class LinkSecurityTest {
 
     @Test
     void a_connection_that_reaches_the_wrong_node_fails_without_disturbing_other_links() throws Exception {
-        Links to = node("listener");
-        Links from = node("sender");
-        AtomicInteger downs = new AtomicInteger();
-        PeerAddress there = address(to).address();
-        OutgoingLink right =
-                from.keep(DialTarget.node(new NodeId("listener"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        Links receiver = node("listener");
+        Links sender = node("sender");
+        AtomicInteger downCount = new AtomicInteger();
+        PeerAddress receiverAddress = address(receiver).address();
+        OutgoingLink validLink =
+                sender.openPersistent(DialTarget.node(new NodeId("listener"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void down() {
-                        downs.incrementAndGet();
+                        downCount.incrementAndGet();
                     }
                 });
-        Await.until("frames reach the member", () -> right.offer(number(1)) && !arrived.isEmpty());
-        OutgoingLink wrong =
-                from.keep(DialTarget.node(new NodeId("other"), there), LinkKind.FLOWS, new OutgoingLink.Listener() {});
-        Await.until("the link is refused more than once", () -> from.refused(LinkRefusal.WRONG_NODE) > 1);
-        assertThat(wrong.failure()).hasValue("is not the node that was called");
-        assertThat(wrong.offer(number(2))).isFalse();
-        assertThat(right.offer(number(3))).isTrue();
-        assertThat(downs).hasValue(0);
-        assertThat(Arrays.stream(LinkRefusal.values()).mapToLong(to::refused).sum())
+        Await.until("frames reach the member", () -> validLink.offer(numberedFrame(1)) && !received.isEmpty());
+        OutgoingLink misdirectedLink =
+                sender.openPersistent(DialTarget.node(new NodeId("other"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {});
+        Await.until("the link is refused more than once", () -> sender.refusalCount(LinkRefusal.WRONG_NODE) > 1);
+        assertThat(misdirectedLink.failure()).hasValue("is not the node that was called");
+        assertThat(misdirectedLink.offer(numberedFrame(2))).isFalse();
+        assertThat(validLink.offer(numberedFrame(3))).isTrue();
+        assertThat(downCount).hasValue(0);
+        assertThat(Arrays.stream(LinkRefusal.values()).mapToLong(receiver::refusalCount).sum())
                 .isZero();
     }
 }

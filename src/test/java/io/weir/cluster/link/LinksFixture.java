@@ -12,24 +12,24 @@ import org.junit.jupiter.api.AfterEach;
 /** Starts {@link Links} on the loopback interface, and collects the frames that arrive. */
 abstract class LinksFixture {
 
-    final List<Links> open = new ArrayList<>();
-    final List<byte[]> arrived = Collections.synchronizedList(new ArrayList<>());
+    final List<Links> openLinks = new ArrayList<>();
+    final List<byte[]> received = Collections.synchronizedList(new ArrayList<>());
 
     @AfterEach
     void close() {
-        open.forEach(Links::close);
+        openLinks.forEach(Links::close);
     }
 
-    Links node(String bind, String name, Keyring keyring, LinkHandler receiver) throws IOException {
-        Identity self = Pair.identity(name);
-        Links links = new Links(IpAddress.parse(bind), 0, new LinkSecurity(keyring, false), () -> self, receiver);
-        open.add(links);
+    Links node(String bindAddress, String name, Keyring keyring, LinkHandler handler) throws IOException {
+        Identity self = SessionPair.identity(name);
+        Links links = new Links(IpAddress.parse(bindAddress), 0, new LinkSecurity(keyring, false), () -> self, handler);
+        openLinks.add(links);
         links.start();
         return links;
     }
 
     Links listener(Keyring keyring) throws IOException {
-        return node("127.0.0.1", "listener", keyring, (kind, peer, frame) -> arrived.add(frame));
+        return node("127.0.0.1", "listener", keyring, (kind, peer, frame) -> received.add(frame));
     }
 
     Links sender(Keyring keyring) throws IOException {
@@ -40,7 +40,7 @@ abstract class LinksFixture {
         return DialTarget.at(new PeerAddress("127.0.0.1", links.port()));
     }
 
-    static byte[] number(int i) {
+    static byte[] numberedFrame(int i) {
         return ByteBuffer.allocate(4).putInt(i).array();
     }
 }

@@ -29,9 +29,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("cluster")
 class LinksTest extends LinksFixture {
 
-    private List<Integer> numbers() {
-        synchronized (arrived) {
-            return arrived.stream()
+    private List<Integer> receivedNumbers() {
+        synchronized (received) {
+            return received.stream()
                     .map(frame -> ByteBuffer.wrap(frame).getInt())
                     .toList();
         }
@@ -40,38 +40,38 @@ class LinksTest extends LinksFixture {
     @ParameterizedTest
     @EnumSource(LinkKind.class)
     void frames_arrive_in_order(LinkKind kind) throws IOException {
-        Links to = listener(Pair.ONE);
-        Links from = sender(Pair.ONE);
+        Links receiver = listener(SessionPair.KEYRING_1);
+        Links sender = sender(SessionPair.KEYRING_1);
         for (int i = 0; i < 1000; i++) {
-            assertThat(from.send(address(to), kind, number(i))).isTrue();
+            assertThat(sender.send(address(receiver), kind, numberedFrame(i))).isTrue();
         }
-        Await.until("all frames arrive", () -> arrived.size() == 1000);
-        assertThat(numbers()).isSorted();
+        Await.until("all frames arrive", () -> received.size() == 1000);
+        assertThat(receivedNumbers()).isSorted();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"127.0.0.1", "::1"})
-    void a_node_accepts_links_only_on_its_bind_address(String bind) throws IOException {
-        Links links = node(bind, "one", Pair.ONE, (kind, peer, frame) -> {});
-        new Socket(bind, links.port()).close();
-        for (String other : List.of("127.0.0.2", bind.equals("::1") ? "127.0.0.1" : "::1")) {
-            assertThat(reaches(other, links.port())).as(other).isFalse();
+    void a_node_accepts_links_only_on_its_bind_address(String bindAddress) throws IOException {
+        Links links = node(bindAddress, "one", SessionPair.KEYRING_1, (kind, peer, frame) -> {});
+        new Socket(bindAddress, links.port()).close();
+        for (String other : List.of("127.0.0.2", bindAddress.equals("::1") ? "127.0.0.1" : "::1")) {
+            assertThat(canConnect(other, links.port())).as(other).isFalse();
         }
     }
 
     @Test
     void outgoing_connections_use_the_bind_address() throws IOException {
-        try (ServerSocket called = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
-            called.setSoTimeout(30_000);
-            Links links = node("127.0.0.2", "one", Pair.ONE, (kind, peer, frame) -> {});
-            links.send(DialTarget.at(new PeerAddress("127.0.0.1", called.getLocalPort())), LinkKind.CONTROL, number(1));
-            try (Socket caller = called.accept()) {
-                assertThat(caller.getInetAddress()).isEqualTo(InetAddress.ofLiteral("127.0.0.2"));
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
+            server.setSoTimeout(30_000);
+            Links links = node("127.0.0.2", "one", SessionPair.KEYRING_1, (kind, peer, frame) -> {});
+            links.send(DialTarget.at(new PeerAddress("127.0.0.1", server.getLocalPort())), LinkKind.CONTROL, numberedFrame(1));
+            try (Socket client = server.accept()) {
+                assertThat(client.getInetAddress()).isEqualTo(InetAddress.ofLiteral("127.0.0.2"));
             }
         }
     }
 
-    private static boolean reaches(String host, int port) throws IOException {
+    private static boolean canConnect(String host, int port) throws IOException {
         try (Socket socket = new Socket(host, port)) {
             return socket.isConnected();
         } catch (ConnectException refused) {
@@ -81,11 +81,11 @@ class LinksTest extends LinksFixture {
 
     @Test
     void rotating_keys_under_traffic_loses_no_frame() throws Exception {
-        Links to = listener(Pair.keys(1, 2));
-        Links from = sender(Pair.ONE);
-        AtomicInteger downs = new AtomicInteger();
+        Links receiver = listener(SessionPair.keys(1, 2));
+        Links sender = sender(SessionPair.KEYRING_1);
+        AtomicInteger downCount = new AtomicInteger();
         CountDownLatch up = new CountDownLatch(1);
-        OutgoingLink link = from.keep(address(to), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        OutgoingLink link = sender.openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
             @Override
             public void up(Identity peer) {
                 up.countDown();
@@ -93,56 +93,56 @@ class LinksTest extends LinksFixture {
 
             @Override
             public void down() {
-                downs.incrementAndGet();
+                downCount.incrementAndGet();
             }
         });
         up.await();
         int sent = 0;
-        for (Keyring next : List.of(Pair.keys(1, 2), Pair.keys(2, 1), Pair.TWO)) {
+        for (Keyring keyring : List.of(SessionPair.keys(1, 2), SessionPair.keys(2, 1), SessionPair.KEYRING_2)) {
             for (int i = 0; i < 5000; i++) {
-                while (!link.offer(number(sent))) {
+                while (!link.offer(numberedFrame(sent))) {
                     Thread.onSpinWait();
                 }
                 sent++;
             }
-            from.use(new LinkSecurity(next, false));
-            Optional<Long> first = Optional.of(next.keys().getFirst().id());
+            sender.setSecurity(new LinkSecurity(keyring, false));
+            Optional<Long> firstKeyId = Optional.of(keyring.keys().getFirst().id());
             Await.until(
                     "the link uses the first key",
-                    () -> link.session().map(Session::key).equals(first));
+                    () -> link.session().map(Session::keyId).equals(firstKeyId));
         }
-        to.use(new LinkSecurity(Pair.TWO, false));
-        assertThat(link.offer(number(sent++))).isTrue();
-        int all = sent;
-        Await.until("all frames arrive", () -> arrived.size() == all);
-        assertThat(numbers()).isSorted();
-        assertThat(downs).hasValue(0);
+        receiver.setSecurity(new LinkSecurity(SessionPair.KEYRING_2, false));
+        assertThat(link.offer(numberedFrame(sent++))).isTrue();
+        int total = sent;
+        Await.until("all frames arrive", () -> received.size() == total);
+        assertThat(receivedNumbers()).isSorted();
+        assertThat(downCount).hasValue(0);
     }
 
     @Test
     void sending_a_frame_fails_after_the_links_are_closed() throws Exception {
-        Links to = listener(Pair.ONE);
-        Links from = sender(Pair.ONE);
-        from.close();
-        assertThat(from.send(address(to), LinkKind.CONTROL, number(1))).isFalse();
+        Links receiver = listener(SessionPair.KEYRING_1);
+        Links sender = sender(SessionPair.KEYRING_1);
+        sender.close();
+        assertThat(sender.send(address(receiver), LinkKind.CONTROL, numberedFrame(1))).isFalse();
     }
 
     @Test
     void sending_fails_instead_of_blocking_if_the_peer_stops_reading() throws Exception {
         // The receiver blocks on this latch and stops reading, so the sender's bounded queue fills up.
         CountDownLatch release = new CountDownLatch(1);
-        Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
+        Links receiver = node("127.0.0.1", "listener", SessionPair.KEYRING_1, (kind, peer, frame) -> {
             try {
                 release.await();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
         });
-        Links from = sender(Pair.ONE);
-        byte[] frame = new byte[LinkKind.FLOWS.frameBytes()];
+        Links sender = sender(SessionPair.KEYRING_1);
+        byte[] frame = new byte[LinkKind.FLOWS.maxFrameBytes()];
         boolean refused = false;
         for (int i = 0; i < 1000 && !refused; i++) {
-            refused = !from.send(address(to), LinkKind.FLOWS, frame);
+            refused = !sender.send(address(receiver), LinkKind.FLOWS, frame);
         }
         release.countDown();
         assertThat(refused).as("the send queue overflowed").isTrue();
@@ -152,11 +152,11 @@ class LinksTest extends LinksFixture {
     void a_link_to_a_peer_that_silently_vanished_is_reported_down() throws Exception {
         AtomicBoolean down = new AtomicBoolean();
         AtomicBoolean up = new AtomicBoolean();
-        Links to = listener(Pair.ONE);
-        try (Blackhole between = new Blackhole(to.port())) {
-            OutgoingLink link = sender(Pair.ONE)
-                    .keep(
-                            DialTarget.at(new PeerAddress("127.0.0.1", between.port())),
+        Links receiver = listener(SessionPair.KEYRING_1);
+        try (Blackhole blackhole = new Blackhole(receiver.port())) {
+            OutgoingLink link = sender(SessionPair.KEYRING_1)
+                    .openPersistent(
+                            DialTarget.at(new PeerAddress("127.0.0.1", blackhole.port())),
                             LinkKind.FLOWS,
                             new OutgoingLink.Listener() {
                                 @Override
@@ -170,73 +170,73 @@ class LinksTest extends LinksFixture {
                                 }
                             });
             Await.until("the link is up", up::get);
-            between.swallow();
+            blackhole.startDropping();
             Await.until("the link is down", () -> {
-                link.offer(number(1));
+                link.offer(numberedFrame(1));
                 return down.get();
             });
-            assertThat(link.offer(number(2))).isFalse();
+            assertThat(link.offer(numberedFrame(2))).isFalse();
         }
     }
 
     @Test
     void an_exception_in_a_link_callback_ends_only_the_current_connection() throws IOException {
-        AtomicInteger ups = new AtomicInteger();
-        Links to = listener(Pair.ONE);
-        OutgoingLink link = sender(Pair.ONE).keep(address(to), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        AtomicInteger upCount = new AtomicInteger();
+        Links receiver = listener(SessionPair.KEYRING_1);
+        OutgoingLink link = sender(SessionPair.KEYRING_1).openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
             @Override
             public void up(Identity peer) {
-                if (ups.incrementAndGet() == 1) {
+                if (upCount.incrementAndGet() == 1) {
                     throw new IllegalStateException("simulated listener failure");
                 }
             }
         });
-        Await.until("frames arrive after the reconnect", () -> link.offer(number(1)) && !arrived.isEmpty());
-        assertThat(ups.get()).isEqualTo(2);
+        Await.until("frames arrive after the reconnect", () -> link.offer(numberedFrame(1)) && !received.isEmpty());
+        assertThat(upCount.get()).isEqualTo(2);
     }
 
     @Test
     void forgetting_a_dead_peer_closes_its_connections() throws Exception {
-        AtomicReference<UUID> boot = new AtomicReference<>();
-        AtomicInteger downs = new AtomicInteger();
-        Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> boot.set(peer.boot()));
-        Links from = sender(Pair.ONE);
-        OutgoingLink link = from.keep(address(to), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        AtomicReference<UUID> bootId = new AtomicReference<>();
+        AtomicInteger downCount = new AtomicInteger();
+        Links receiver = node("127.0.0.1", "listener", SessionPair.KEYRING_1, (kind, peer, frame) -> bootId.set(peer.bootId()));
+        Links sender = sender(SessionPair.KEYRING_1);
+        OutgoingLink link = sender.openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
             @Override
             public void down() {
-                downs.incrementAndGet();
+                downCount.incrementAndGet();
             }
         });
         Await.until("the peer's first frame arrives", () -> {
-            link.offer(number(1));
-            return boot.get() != null;
+            link.offer(numberedFrame(1));
+            return bootId.get() != null;
         });
-        to.forget(boot.get(), address(from).address());
+        receiver.forget(bootId.get(), address(sender).address());
 
-        Await.until("the peer is disconnected", () -> downs.get() == 1);
+        Await.until("the peer is disconnected", () -> downCount.get() == 1);
     }
 
     @Test
     void a_second_connection_of_a_peer_replaces_the_first() throws IOException {
-        List<Optional<Integer>> heard = Collections.synchronizedList(new ArrayList<>());
-        Links to = node(
+        List<Optional<Integer>> receivedNumbers = Collections.synchronizedList(new ArrayList<>());
+        Links receiver = node(
                 "127.0.0.1",
                 "listener",
-                Pair.ONE,
+                SessionPair.KEYRING_1,
                 (kind, peer, frame) ->
-                        heard.add(Optional.of(ByteBuffer.wrap(frame).getInt())));
-        Identity same = Pair.identity("same");
+                        receivedNumbers.add(Optional.of(ByteBuffer.wrap(frame).getInt())));
+        Identity identity = SessionPair.identity("same");
         for (int i = 0; i < 2; i++) {
-            Links from = new Links(
+            Links sender = new Links(
                     IpAddress.parse("127.0.0.1"),
                     0,
-                    new LinkSecurity(Pair.ONE, false),
-                    () -> same,
+                    new LinkSecurity(SessionPair.KEYRING_1, false),
+                    () -> identity,
                     (kind, peer, frame) -> {});
-            open.add(from);
+            openLinks.add(sender);
             int number = i;
-            from.send(address(to), LinkKind.FACTS, number(number));
-            Await.until("the frame arrives", () -> heard.contains(Optional.of(number)));
+            sender.send(address(receiver), LinkKind.FACTS, numberedFrame(number));
+            Await.until("the frame arrives", () -> receivedNumbers.contains(Optional.of(number)));
         }
     }
 }

@@ -8,20 +8,20 @@ import java.util.Arrays;
 final class Pipe {
 
     private byte[] bytes = new byte[1024];
-    private int written;
-    private int read;
-    private boolean ended;
-    private int changed = -1;
+    private int writePosition;
+    private int readPosition;
+    private boolean closed;
+    private int corruptOffset = -1;
 
-    final OutputStream in = new OutputStream() {
+    final OutputStream sink = new OutputStream() {
         @Override
         public void write(int b) {
             write(new byte[] {(byte) b}, 0, 1);
         }
 
         @Override
-        public void write(byte[] more, int offset, int length) {
-            put(more, offset, length);
+        public void write(byte[] data, int offset, int length) {
+            put(data, offset, length);
         }
 
         @Override
@@ -30,57 +30,57 @@ final class Pipe {
         }
     };
 
-    final InputStream out = new InputStream() {
+    final InputStream source = new InputStream() {
         @Override
         public int read() {
-            byte[] one = new byte[1];
-            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+            byte[] singleByte = new byte[1];
+            return read(singleByte, 0, 1) < 0 ? -1 : singleByte[0] & 0xff;
         }
 
         @Override
-        public int read(byte[] into, int offset, int length) {
-            return take(into, offset, length);
+        public int read(byte[] buffer, int offset, int length) {
+            return take(buffer, offset, length);
         }
     };
 
-    private synchronized void put(byte[] more, int offset, int length) {
-        if (bytes.length < written + length) {
-            bytes = Arrays.copyOf(bytes, 2 * (written + length));
+    private synchronized void put(byte[] data, int offset, int length) {
+        if (bytes.length < writePosition + length) {
+            bytes = Arrays.copyOf(bytes, 2 * (writePosition + length));
         }
-        System.arraycopy(more, offset, bytes, written, length);
-        if (changed >= written && changed < written + length) {
-            bytes[changed] ^= 1;
+        System.arraycopy(data, offset, bytes, writePosition, length);
+        if (corruptOffset >= writePosition && corruptOffset < writePosition + length) {
+            bytes[corruptOffset] ^= 1;
         }
-        written += length;
+        writePosition += length;
         notifyAll();
     }
 
     private synchronized void end() {
-        ended = true;
+        closed = true;
         notifyAll();
     }
 
-    private synchronized int take(byte[] into, int offset, int length) {
-        while (length > 0 && read == written && !ended) {
+    private synchronized int take(byte[] buffer, int offset, int length) {
+        while (length > 0 && readPosition == writePosition && !closed) {
             try {
                 wait();
             } catch (InterruptedException e) {
                 throw new IllegalStateException(e);
             }
         }
-        int taken = Math.min(length, written - read);
-        System.arraycopy(bytes, read, into, offset, taken);
-        read += taken;
-        return taken == 0 && length > 0 ? -1 : taken;
+        int count = Math.min(length, writePosition - readPosition);
+        System.arraycopy(bytes, readPosition, buffer, offset, count);
+        readPosition += count;
+        return count == 0 && length > 0 ? -1 : count;
     }
 
     /** Makes the pipe flip a bit in the byte at the given stream offset. */
-    synchronized Pipe change(int place) {
-        changed = place;
+    synchronized Pipe corruptAt(int offset) {
+        corruptOffset = offset;
         return this;
     }
 
-    synchronized byte[] all() {
-        return Arrays.copyOf(bytes, written);
+    synchronized byte[] writtenBytes() {
+        return Arrays.copyOf(bytes, writePosition);
     }
 }

@@ -21,73 +21,73 @@ class RefusedConnectionsTest extends LinksFixture {
 
     @Test
     void a_connection_with_the_wrong_cluster_key_is_refused_and_counted() throws IOException {
-        Links to = listener(Pair.ONE);
-        Links from = sender(Pair.TWO);
-        from.send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("both nodes count the refusal", () -> to.refused(LinkRefusal.NO_KEY) > 0 && from.refused(LinkRefusal.NO_KEY) > 0);
-        assertThat(arrived).isEmpty();
+        Links receiver = listener(SessionPair.KEYRING_1);
+        Links sender = sender(SessionPair.KEYRING_2);
+        sender.send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
+        Await.until("both nodes count the refusal", () -> receiver.refusalCount(LinkRefusal.NO_KEY) > 0 && sender.refusalCount(LinkRefusal.NO_KEY) > 0);
+        assertThat(received).isEmpty();
     }
 
     @Test
     void a_malformed_frame_is_counted_and_later_frames_still_arrive() throws IOException {
-        Links to = node("127.0.0.1", "listener", Pair.ONE, (kind, peer, frame) -> {
+        Links receiver = node("127.0.0.1", "listener", SessionPair.KEYRING_1, (kind, peer, frame) -> {
             if (frame.length == 0) {
                 throw new IllegalArgumentException("malformed");
             }
-            arrived.add(frame);
+            received.add(frame);
         });
-        Links from = sender(Pair.ONE);
-        DialTarget address = address(to);
-        from.send(address, LinkKind.FACTS, new byte[0]);
-        Await.until("the refusal is counted", () -> to.refused(LinkRefusal.MALFORMED) == 1);
+        Links sender = sender(SessionPair.KEYRING_1);
+        DialTarget address = address(receiver);
+        sender.send(address, LinkKind.FACTS, new byte[0]);
+        Await.until("the refusal is counted", () -> receiver.refusalCount(LinkRefusal.MALFORMED) == 1);
         Await.until("later frames arrive", () -> {
-            from.send(address, LinkKind.FACTS, number(7));
-            return !arrived.isEmpty();
+            sender.send(address, LinkKind.FACTS, numberedFrame(7));
+            return !received.isEmpty();
         });
     }
 
     @Test
     void invalid_handshakes_are_counted_by_reason_and_do_not_block_real_peers() throws IOException {
-        Links to = listener(Pair.ONE);
-        for (byte[] words : List.of("GET / HTTP/1.0\r\n\r\n".getBytes(), "WEIR\7".getBytes(), "WE".getBytes())) {
-            try (Socket stranger = new Socket("127.0.0.1", to.port())) {
-                stranger.getOutputStream().write(words);
-                stranger.shutdownOutput();
-                drain(stranger);
+        Links receiver = listener(SessionPair.KEYRING_1);
+        for (byte[] payload : List.of("GET / HTTP/1.0\r\n\r\n".getBytes(), "WEIR\7".getBytes(), "WE".getBytes())) {
+            try (Socket client = new Socket("127.0.0.1", receiver.port())) {
+                client.getOutputStream().write(payload);
+                client.shutdownOutput();
+                drain(client);
             }
         }
         Await.until(
                 "all refusals are counted",
-                () -> to.refused(LinkRefusal.MALFORMED) == 1
-                        && to.refused(LinkRefusal.UNKNOWN_VERSION) == 1
-                        && to.refused(LinkRefusal.TRUNCATED) == 1);
-        sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("the peer's frame arrives", () -> !arrived.isEmpty());
+                () -> receiver.refusalCount(LinkRefusal.MALFORMED) == 1
+                        && receiver.refusalCount(LinkRefusal.UNKNOWN_VERSION) == 1
+                        && receiver.refusalCount(LinkRefusal.TRUNCATED) == 1);
+        sender(SessionPair.KEYRING_1).send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
+        Await.until("the peer's frame arrives", () -> !received.isEmpty());
     }
 
     @Test
     void a_connection_abandoned_during_node_startup_is_not_counted_as_refused() throws IOException {
-        Identity self = Pair.identity("listener");
-        Links to = new Links(
+        Identity self = SessionPair.identity("listener");
+        Links receiver = new Links(
                 IpAddress.parse("127.0.0.1"),
                 0,
-                new LinkSecurity(Pair.ONE, false),
+                new LinkSecurity(SessionPair.KEYRING_1, false),
                 () -> self,
-                (kind, peer, frame) -> arrived.add(frame));
-        open.add(to);
-        try (Socket early = new Socket("127.0.0.1", to.port())) {
-            early.getOutputStream().write("WE".getBytes());
+                (kind, peer, frame) -> received.add(frame));
+        openLinks.add(receiver);
+        try (Socket earlyClient = new Socket("127.0.0.1", receiver.port())) {
+            earlyClient.getOutputStream().write("WE".getBytes());
         }
-        Links waits = sender(Pair.ONE);
-        waits.send(address(to), LinkKind.CONTROL, number(1));
-        to.start();
-        Await.until("the waiting peer's frame arrives", () -> !arrived.isEmpty());
+        Links waitingPeer = sender(SessionPair.KEYRING_1);
+        waitingPeer.send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
+        receiver.start();
+        Await.until("the waiting peer's frame arrives", () -> !received.isEmpty());
 
-        try (Socket stranger = new Socket("127.0.0.1", to.port())) {
-            stranger.getOutputStream().write("WE".getBytes());
+        try (Socket client = new Socket("127.0.0.1", receiver.port())) {
+            client.getOutputStream().write("WE".getBytes());
         }
-        Await.until("the later caller is counted", () -> to.refused(LinkRefusal.TRUNCATED) > 0);
-        assertThat(to.refused(LinkRefusal.TRUNCATED)).isEqualTo(1);
+        Await.until("the later caller is counted", () -> receiver.refusalCount(LinkRefusal.TRUNCATED) > 0);
+        assertThat(receiver.refusalCount(LinkRefusal.TRUNCATED)).isEqualTo(1);
     }
 
     private static void drain(Socket socket) throws IOException {
@@ -107,20 +107,20 @@ class RefusedConnectionsTest extends LinksFixture {
      */
     @Test
     void many_idle_unauthenticated_connections_do_not_stop_a_peer_from_connecting() throws IOException {
-        Links to = listener(Pair.ONE);
-        List<Socket> silent = new ArrayList<>();
+        Links receiver = listener(SessionPair.KEYRING_1);
+        List<Socket> idleSockets = new ArrayList<>();
         try {
             for (int i = 0; i < 3 * PendingHandshakes.LIMIT; i++) {
-                silent.add(new Socket("127.0.0.1", to.port()));
+                idleSockets.add(new Socket("127.0.0.1", receiver.port()));
             }
-            sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-            Await.until("the peer's frame arrives", () -> !arrived.isEmpty());
-            assertThat(to.waiting()).isLessThanOrEqualTo(2 * PendingHandshakes.LIMIT);
-            Await.until("no handshake is pending", () -> to.waiting() == 0);
-            assertThat(to.refused(LinkRefusal.TIMED_OUT) + to.refused(LinkRefusal.CROWDED))
-                    .isEqualTo(silent.size());
+            sender(SessionPair.KEYRING_1).send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
+            Await.until("the peer's frame arrives", () -> !received.isEmpty());
+            assertThat(receiver.pendingCount()).isLessThanOrEqualTo(2 * PendingHandshakes.LIMIT);
+            Await.until("no handshake is pending", () -> receiver.pendingCount() == 0);
+            assertThat(receiver.refusalCount(LinkRefusal.TIMED_OUT) + receiver.refusalCount(LinkRefusal.CROWDED))
+                    .isEqualTo(idleSockets.size());
         } finally {
-            for (Socket socket : silent) {
+            for (Socket socket : idleSockets) {
                 socket.close();
             }
         }
@@ -128,26 +128,26 @@ class RefusedConnectionsTest extends LinksFixture {
 
     @Test
     void each_connection_that_sends_random_bytes_is_refused_and_counted_once() throws IOException {
-        Links to = listener(Pair.ONE);
-        sender(Pair.ONE).send(address(to), LinkKind.CONTROL, number(1));
-        Await.until("startup has finished, so refusals are counted", () -> !arrived.isEmpty());
-        Seed.times(50, random -> {
-            long before = total(to);
-            try (Socket stranger = new Socket("127.0.0.1", to.port())) {
-                stranger.getOutputStream().write(HandshakeTest.random(random, 500));
-                stranger.shutdownOutput();
-                drain(stranger);
+        Links receiver = listener(SessionPair.KEYRING_1);
+        sender(SessionPair.KEYRING_1).send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
+        Await.until("startup has finished, so refusals are counted", () -> !received.isEmpty());
+        Seed.runCases(50, random -> {
+            long before = totalRefused(receiver);
+            try (Socket client = new Socket("127.0.0.1", receiver.port())) {
+                client.getOutputStream().write(HandshakeTest.randomBytes(random, 500));
+                client.shutdownOutput();
+                drain(client);
             } catch (SocketException reset) {
                 // Expected: if the node closes the connection without reading all our data, we get a reset.
             }
-            Await.until("the refusal is counted", () -> total(to) == before + 1);
+            Await.until("the refusal is counted", () -> totalRefused(receiver) == before + 1);
         });
     }
 
-    private static long total(Links links) {
+    private static long totalRefused(Links links) {
         long total = 0;
         for (LinkRefusal refusal : LinkRefusal.values()) {
-            total += links.refused(refusal);
+            total += links.refusalCount(refusal);
         }
         return total;
     }

@@ -19,7 +19,7 @@ class SessionCipherTest {
 
     private static final byte TYPE = 7;
     private static final SecretKey KEY =
-            Pair.ONE.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test"));
+            SessionPair.KEYRING_1.keys().getFirst().derive(new byte[0], new byte[32], ClusterKey.ascii("a test"));
 
     private static byte[] content(int length) {
         byte[] content = new byte[length];
@@ -27,9 +27,9 @@ class SessionCipherTest {
         return content;
     }
 
-    private static byte[] byJava(long frame, byte[] content) throws GeneralSecurityException {
+    private static byte[] encryptWithJdk(long frameNumber, byte[] content) throws GeneralSecurityException {
         Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
-        byte[] nonce = ByteBuffer.allocate(12).putLong(4, frame).array();
+        byte[] nonce = ByteBuffer.allocate(12).putLong(4, frameNumber).array();
         cipher.init(Cipher.ENCRYPT_MODE, KEY, new GCMParameterSpec(128, nonce));
         return cipher.doFinal(
                 ByteBuffer.allocate(1 + content.length).put(TYPE).put(content).array());
@@ -38,7 +38,7 @@ class SessionCipherTest {
     @Test
     void libcrypto_is_available_on_the_test_host() {
         // Without libcrypto, the other tests would cover only the JDK's cipher.
-        assertThat(NativeGcm.OF_THIS_HOST).isPresent();
+        assertThat(NativeGcm.INSTANCE).isPresent();
     }
 
     @ParameterizedTest
@@ -48,32 +48,32 @@ class SessionCipherTest {
         byte[] content = content(length);
         SessionCipher sender = new SessionCipher(KEY);
         SessionCipher receiver = new SessionCipher(KEY);
-        for (int frame = 0; frame < 3; frame++) {
-            byte[] expected = byJava(frame, content);
-            byte[] sealed = new byte[4 + expected.length];
-            assertThat(sender.seal(TYPE, content, sealed, 4)).isEqualTo(expected.length);
-            assertThat(Arrays.copyOfRange(sealed, 4, sealed.length)).isEqualTo(expected);
+        for (int frameNumber = 0; frameNumber < 3; frameNumber++) {
+            byte[] expected = encryptWithJdk(frameNumber, content);
+            byte[] ciphertext = new byte[4 + expected.length];
+            assertThat(sender.seal(TYPE, content, ciphertext, 4)).isEqualTo(expected.length);
+            assertThat(Arrays.copyOfRange(ciphertext, 4, ciphertext.length)).isEqualTo(expected);
 
-            byte[] opened = new byte[1 + length];
-            assertThat(receiver.open(expected, expected.length, opened)).isEqualTo(1 + length);
-            assertThat(opened[0]).isEqualTo(TYPE);
-            assertThat(Arrays.copyOfRange(opened, 1, opened.length)).isEqualTo(content);
+            byte[] plaintext = new byte[1 + length];
+            assertThat(receiver.open(expected, expected.length, plaintext)).isEqualTo(1 + length);
+            assertThat(plaintext[0]).isEqualTo(TYPE);
+            assertThat(Arrays.copyOfRange(plaintext, 1, plaintext.length)).isEqualTo(content);
         }
     }
 
     @Test
     void a_modified_or_repeated_large_frame_fails_to_decrypt() throws GeneralSecurityException {
-        byte[] sealed = byJava(0, content(20_000));
+        byte[] ciphertext = encryptWithJdk(0, content(20_000));
         SessionCipher receiver = new SessionCipher(KEY);
-        byte[] out = new byte[sealed.length];
-        for (int at : new int[] {0, 10_000, sealed.length - 17, sealed.length - 16, sealed.length - 1}) {
-            byte[] changed = sealed.clone();
-            changed[at] ^= 1;
-            assertThat(receiver.open(changed, changed.length, out)).isNegative();
+        byte[] out = new byte[ciphertext.length];
+        for (int offset : new int[] {0, 10_000, ciphertext.length - 17, ciphertext.length - 16, ciphertext.length - 1}) {
+            byte[] corrupted = ciphertext.clone();
+            corrupted[offset] ^= 1;
+            assertThat(receiver.open(corrupted, corrupted.length, out)).isNegative();
             assertThat(out).containsOnly(0);
         }
-        assertThat(receiver.open(sealed, sealed.length, out)).isEqualTo(20_001);
-        assertThat(receiver.open(sealed, sealed.length, out)).isNegative();
-        assertThat(receiver.isReplay(sealed, sealed.length, 1)).isTrue();
+        assertThat(receiver.open(ciphertext, ciphertext.length, out)).isEqualTo(20_001);
+        assertThat(receiver.open(ciphertext, ciphertext.length, out)).isNegative();
+        assertThat(receiver.isReplay(ciphertext, ciphertext.length, 1)).isTrue();
     }
 }

@@ -18,23 +18,23 @@ class TestHandshakeTest {
             server.setSoTimeout(30_000);
             // Use a new thread, because a common pool thread may be busy or be in another test's network namespace.
             var result = CompletableFuture.supplyAsync(
-                    () -> TestHandshake.to(
+                    () -> TestHandshake.probe(
                             new PeerAddress("127.0.0.1", server.getLocalPort()),
                             IpAddress.parse("0.0.0.0"),
-                            new LinkSecurity(Pair.ONE, false)),
+                            new LinkSecurity(SessionPair.KEYRING_1, false)),
                     Thread.ofPlatform()::start);
-            try (Socket caller = server.accept()) {
-                byte[] identity = new FirstVersion(
-                                Pair.KEY_ONE,
-                                Pair.CALLED.bytes(),
+            try (Socket client = server.accept()) {
+                byte[] identity = new Version1Peer(
+                                SessionPair.KEY_1,
+                                SessionPair.SERVER.bytes(),
                                 new SecureRandom(),
-                                caller.getInputStream(),
-                                caller.getOutputStream())
-                        .answer();
-                assertThat(Identity.of(identity).address()).isEqualTo(Pair.CALLED.address());
-                assertThat(caller.getInputStream().readAllBytes()).isEmpty();
+                                client.getInputStream(),
+                                client.getOutputStream())
+                        .accept();
+                assertThat(Identity.of(identity).address()).isEqualTo(SessionPair.SERVER.address());
+                assertThat(client.getInputStream().readAllBytes()).isEmpty();
             }
-            assertThat(result.get()).isEqualTo(new TestHandshake.Answered(Pair.CALLED, true));
+            assertThat(result.get()).isEqualTo(new TestHandshake.Success(SessionPair.SERVER, true));
         }
     }
 }

@@ -14,10 +14,10 @@ class ConfigFrameTest {
     @Test
     void a_frame_is_readable_with_or_without_vrrp_roles() {
         // The list of VRRP roles is the last field of the frame. It is optional, because older versions do not send it.
-        ConfigFrame frame = new ConfigFrame.Serves("ab", true, List.of("backup", "master"));
+        ConfigFrame frame = new ConfigFrame.ConfigHash("ab", true, List.of("backup", "master"));
 
         assertThat(frame.bytes()).startsWith(WITHOUT_ROLES);
         assertThat(ConfigFrame.read(frame.bytes())).contains(frame);
-        assertThat(ConfigFrame.read(WITHOUT_ROLES)).contains(new ConfigFrame.Serves("ab", true, List.of()));
+        assertThat(ConfigFrame.read(WITHOUT_ROLES)).contains(new ConfigFrame.ConfigHash("ab", true, List.of()));
     }
 }

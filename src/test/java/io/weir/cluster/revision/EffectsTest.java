@@ -25,17 +25,17 @@ class EffectsTest {
                 "weir.edn");
     }
 
-    private final Desired two = web("\"10.0.0.1:80\" \"10.0.0.2:80\"");
+    private final Desired twoTargets = web("\"10.0.0.1:80\" \"10.0.0.2:80\"");
 
     @Test
     void adding_a_third_target_moves_a_third_of_new_connections() {
-        assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"10.0.0.3:80\""), Map.of()))
+        assertThat(Effects.between(twoTargets, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"10.0.0.3:80\""), Map.of()))
                 .containsExactly("web: 33 % of new connections go elsewhere");
     }
 
     @Test
     void adding_a_target_of_another_address_family_moves_no_connections() {
-        assertThat(Effects.between(two, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
+        assertThat(Effects.between(twoTargets, web("\"10.0.0.1:80\" \"10.0.0.2:80\" \"[2001:db8::3]:80\""), Map.of()))
                 .isEmpty();
     }
 
@@ -51,7 +51,7 @@ class EffectsTest {
 
     @Test
     void the_change_summary_counts_the_connections_that_stay_on_a_removed_target() {
-        assertThat(Effects.between(two, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
+        assertThat(Effects.between(twoTargets, web("\"10.0.0.1:80\""), Map.of("web", 120L)))
                 .containsExactly("web: 50 % of new connections go elsewhere; 120 connections stay on a removed target");
     }
 
@@ -61,7 +61,7 @@ class EffectsTest {
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))
                 .containsExactly("web: the split of new connections changes");
-        assertThat(Effects.between(two, file, Map.of())).containsExactly("web: the split of new connections changes");
+        assertThat(Effects.between(twoTargets, file, Map.of())).containsExactly("web: the split of new connections changes");
         assertThat(Effects.between(file, fullNat("{:file \"web.txt\"}"), Map.of()))
                 .isEmpty();
     }

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
  */
 class HistoryTest {
 
-    private static Header revision(Optional<Header> parent, long time, String text, String... settles) {
-        return Revision.of(parent, new Revision.Origin("root", "lb-1", time, ""), 0, List.of(settles), text)
+    private static Header revision(Optional<Header> parent, long time, String text, String... resolvedIds) {
+        return Revision.of(parent, new Revision.Origin("root", "lb-1", time, ""), 0, List.of(resolvedIds), text)
                 .header();
     }
 
@@ -31,7 +31,7 @@ class HistoryTest {
         return chain;
     }
 
-    private static History of(List<Header> headers) {
+    private static History historyOf(List<Header> headers) {
         History history = new History(Map.of());
         for (Header header : headers) {
             history = history.with(header);
@@ -42,7 +42,7 @@ class HistoryTest {
     @Test
     void a_damaged_revision_does_not_affect_the_rest_of_the_history() {
         List<Header> chain = chain(6);
-        History history = of(chain).without(chain.get(1)).without(chain.get(3));
+        History history = historyOf(chain).without(chain.get(1)).without(chain.get(3));
 
         assertThat(history.lost()).isEmpty();
         assertThat(history.ancestry()).extracting(Header::number).containsExactly(6, 5, 3, 1);
@@ -54,28 +54,28 @@ class HistoryTest {
         List<Header> chain = chain(5);
         Header other = revision(Optional.of(chain.get(2)), 9, "other");
 
-        assertThat(of(chain).without(chain.get(1)).with(other).lost()).containsExactly(other);
+        assertThat(historyOf(chain).without(chain.get(1)).with(other).lost()).containsExactly(other);
     }
 
     @Test
     void an_old_revision_that_was_pruned_from_the_history_is_not_reported_as_a_lost_change() {
         List<Header> chain = chain(210);
-        History kept = of(chain.subList(10, 210));
+        History kept = historyOf(chain.subList(10, 210));
 
         assertThat(kept.with(revision(Optional.empty(), 999, "text 1")).lost()).isEmpty();
         assertThat(kept.with(chain.get(0)).with(chain.get(1)).lost()).isEmpty();
-        assertThat(kept.with(chain.get(0)).floor()).isEqualTo(10);
+        assertThat(kept.with(chain.get(0)).pruneLimit()).isEqualTo(10);
     }
 
     @Test
     void a_new_revision_resolves_a_conflict_between_the_initial_access_lists_of_two_nodes() {
-        Header plain = revision(Optional.empty(), 1, "text\n");
+        Header withoutList = revision(Optional.empty(), 1, "text\n");
         Header first = revision(Optional.empty(), 1, "text\n;; weir-list 1 old\n");
         Header later = revision(Optional.empty(), 9, "text\n;; weir-list 1 new\n");
 
-        assertThat(of(List.of(first, later)).lost()).containsExactly(later);
-        assertThat(of(List.of(plain, later)).lost()).isEmpty();
-        assertThat(of(List.of(first, revision(Optional.of(first), 2, "second"), later))
+        assertThat(historyOf(List.of(first, later)).lost()).containsExactly(later);
+        assertThat(historyOf(List.of(withoutList, later)).lost()).isEmpty();
+        assertThat(historyOf(List.of(first, revision(Optional.of(first), 2, "second"), later))
                         .lost())
                 .isEmpty();
     }
@@ -88,10 +88,10 @@ class HistoryTest {
     void the_same_initial_configuration_with_and_without_embedded_access_lists_is_no_conflict() {
         for (String file : List.of("text\n", "text")) {
             for (long time : List.of(1L, 9L)) {
-                Header plain = revision(Optional.empty(), time, file);
+                Header withoutList = revision(Optional.empty(), time, file);
                 Header withList = revision(Optional.empty(), 5, "text\n;; weir-list 1 staff\n");
 
-                assertThat(of(List.of(plain, withList)).lost()).isEmpty();
+                assertThat(historyOf(List.of(withoutList, withList)).lost()).isEmpty();
             }
         }
     }
@@ -101,7 +101,7 @@ class HistoryTest {
         List<Header> chain = chain(99);
         Header large = revision(Optional.of(chain.getLast()), 100, "x".repeat(4_000_000));
 
-        assertThat(of(chain).with(large).floor()).isEqualTo(100 - 33);
+        assertThat(historyOf(chain).with(large).pruneLimit()).isEqualTo(100 - 33);
     }
 
     @Test
@@ -111,7 +111,7 @@ class HistoryTest {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
-        assertThat(of(chain.subList(10, 210)).with(chain.getFirst()).with(other).lost())
+        assertThat(historyOf(chain.subList(10, 210)).with(chain.getFirst()).with(other).lost())
                 .containsExactly(other);
     }
 
@@ -119,11 +119,11 @@ class HistoryTest {
     void a_resolved_conflict_between_initial_configurations_is_not_reported_again() {
         Header first = chain(1).getFirst();
         Header other = revision(Optional.empty(), 2, "other");
-        History history = of(List.of(first, other));
+        History history = historyOf(List.of(first, other));
         assertThat(history.lost()).containsExactly(other);
 
-        History settled = history.with(revision(Optional.of(first), 3, "text 1", other.id()));
+        History resolved = history.with(revision(Optional.of(first), 3, "text 1", other.id()));
 
-        assertThat(settled.with(revision(Optional.empty(), 4, "other")).lost()).isEmpty();
+        assertThat(resolved.with(revision(Optional.empty(), 4, "other")).lost()).isEmpty();
     }
 }

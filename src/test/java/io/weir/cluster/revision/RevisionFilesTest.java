@@ -37,19 +37,19 @@ class RevisionFilesTest {
     Path directory;
 
     @TempDir
-    Path state;
+    Path stateDirectory;
 
     @Test
     void all_fields_are_read_from_a_revision_file_in_format_version_1() throws IOException {
         Files.writeString(directory.resolve(ID), FORMAT_1);
         RevisionFiles files = open();
 
-        Revision read = files.read(files.history().head().orElseThrow());
+        Revision revision = files.read(files.history().head().orElseThrow());
 
-        assertThat(read.header().origin())
+        assertThat(revision.header().origin())
                 .isEqualTo(new Revision.Origin("root from 127.0.0.1", "lb-1", 1_790_000_000_000L, "a file"));
-        assertThat(read.text()).isEqualTo(";; ours\n{:proxies []}\n");
-        assertThat(read.id()).isEqualTo(ID);
+        assertThat(revision.text()).isEqualTo(";; ours\n{:proxies []}\n");
+        assertThat(revision.id()).isEqualTo(ID);
     }
 
     @Test
@@ -63,7 +63,7 @@ class RevisionFilesTest {
         assertThat(open().history().head()).contains(first.header());
 
         for (String stored :
-                List.of(second.stored().replace("[1]}", ""), second.stored().replace("revision 1", "revision 2"))) {
+                List.of(second.encoded().replace("[1]}", ""), second.encoded().replace("revision 1", "revision 2"))) {
             Files.writeString(directory.resolve(second.id()), stored);
             assertThat(open().history().head()).contains(first.header());
             assertThat(open().unreadable()).containsExactly(second.id());
@@ -75,20 +75,20 @@ class RevisionFilesTest {
     @Test
     void the_last_running_revision_is_read_from_a_state_file_in_format_version_1() throws IOException {
         Files.writeString(
-                state.resolve("running"),
+                stateDirectory.resolve("running"),
                 "weir-running 1\n" + ID + " 0123456789abcdef db.example\n"
                         + FORMAT_1.substring(0, FORMAT_1.indexOf(";; ours")));
 
         assertThat(open().lastRun()).contains(ID);
-        assertThat(open().last().orElseThrow().unresolved()).containsExactly("db.example");
+        assertThat(open().lastEntry().orElseThrow().unresolved()).containsExactly("db.example");
     }
 
     @Test
     void a_repair_recreates_the_files_of_the_running_revision_and_its_parent() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
-        Revision second = after(first, "second");
-        Revision third = after(second, "third");
+        Revision second = childOf(first, "second");
+        Revision third = childOf(second, "third");
         for (Revision revision : List.of(first, second, third)) {
             files.add(revision);
             files.markRunning(revision, Set.of());
@@ -100,41 +100,41 @@ class RevisionFilesTest {
         assertThat(files.repair()).isTrue();
 
         assertThat(files.history().chain()).containsExactly(third.header(), second.header());
-        assertThat(directory.resolve(third.id())).hasContent(third.stored());
-        assertThat(directory.resolve(second.id())).hasContent(second.stored());
+        assertThat(directory.resolve(third.id())).hasContent(third.encoded());
+        assertThat(directory.resolve(second.id())).hasContent(second.encoded());
     }
 
     @Test
     void a_rollback_is_stored_durably_even_if_the_disk_is_full() throws IOException {
         RevisionFiles files = open();
         Revision first = Revision.parse(FORMAT_1);
-        Revision bad = after(first, "bad");
-        Revision back = after(bad, first.text());
+        Revision bad = childOf(first, "bad");
+        Revision rollback = childOf(bad, first.text());
         files.add(first);
         files.add(bad);
         files.markRunning(bad, Set.of());
         Path obstacle = Files.createDirectories(directory.resolve("staged.new/full"));
 
-        assertThatIOException().isThrownBy(() -> files.stage(after(bad, "new")));
-        files.stage(back);
-        files.add(back);
-        files.markRunning(back, Set.of());
+        assertThatIOException().isThrownBy(() -> files.stage(childOf(bad, "new")));
+        files.stage(rollback);
+        files.add(rollback);
+        files.markRunning(rollback, Set.of());
 
         assertThat(files.storageError()).isPresent();
-        assertThat(open().candidates(0)).containsExactly(back.header());
-        assertThat(open().read(back.header())).isEqualTo(back);
+        assertThat(open().candidates(0)).containsExactly(rollback.header());
+        assertThat(open().read(rollback.header())).isEqualTo(rollback);
 
         Files.delete(obstacle);
         files.repair();
         assertThat(files.storageError()).isEmpty();
-        assertThat(directory.resolve(back.id())).hasContent(back.stored());
+        assertThat(directory.resolve(rollback.id())).hasContent(rollback.encoded());
     }
 
-    private static Revision after(Revision parent, String text) {
+    private static Revision childOf(Revision parent, String text) {
         return Revision.of(Optional.of(parent.header()), parent.header().origin(), 0, List.of(), text);
     }
 
     private RevisionFiles open() throws IOException {
-        return new RevisionFiles(directory, new RunRecord(state.resolve("running"), state.resolve("copy"), false));
+        return new RevisionFiles(directory, new RunRecord(stateDirectory.resolve("running"), stateDirectory.resolve("copy"), false));
     }
 }

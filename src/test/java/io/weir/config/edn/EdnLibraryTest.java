@@ -19,36 +19,36 @@ final class EdnLibraryTest {
 
     @Test
     void weir_and_the_reference_library_parse_random_edn_documents_identically() {
-        Seed.times(2000, random -> {
-            String text = value(random, 4);
+        Seed.runCases(2000, random -> {
+            String text = randomValue(random, 4);
             Object expected = Parsers.newParser(Parsers.defaultConfiguration()).nextValue(Parsers.newParseable(text));
-            assertThat(plain(EdnReader.read(text, Heap.MAX_VALUES))).isEqualTo(expected);
+            assertThat(toLibraryValue(EdnReader.read(text, Heap.MAX_VALUES))).isEqualTo(expected);
         });
     }
 
-    private static Object plain(Edn node) {
+    private static Object toLibraryValue(Edn node) {
         return switch (node) {
             case Edn.Text text -> text.value();
-            case Edn.Whole whole -> whole.value();
-            case Edn.Fraction fraction -> fraction.value();
-            case Edn.Flag flag -> flag.value();
+            case Edn.Int integer -> integer.value();
+            case Edn.Decimal fraction -> fraction.value();
+            case Edn.Bool flag -> flag.value();
             case Edn.Word word -> Keyword.newKeyword(word.name());
             case Edn.Nil nil -> null;
-            case Edn.Foreign foreign -> throw new AssertionError(foreign);
+            case Edn.Other foreign -> throw new AssertionError(foreign);
             case Edn.Vector vector ->
-                vector.items().stream().map(EdnLibraryTest::plain).collect(Collectors.toList());
+                vector.items().stream().map(EdnLibraryTest::toLibraryValue).collect(Collectors.toList());
             case Edn.Table table -> {
                 Map<Object, Object> map = new HashMap<>();
-                table.entries().forEach(entry -> map.put(plain(entry.key()), plain(entry.value())));
+                table.entries().forEach(entry -> map.put(toLibraryValue(entry.key()), toLibraryValue(entry.value())));
                 yield map;
             }
         };
     }
 
-    private static String value(Random random, int depth) {
-        String blank = List.of(" ", "\n", ",", " ;; a ] comment }\n", " #_ [1 {:a 2}] ", "\t\r\n")
+    private static String randomValue(Random random, int depth) {
+        String separator = List.of(" ", "\n", ",", " ;; a ] comment }\n", " #_ [1 {:a 2}] ", "\t\r\n")
                 .get(random.nextInt(6));
-        return blank
+        return separator
                 + switch (random.nextInt(depth > 0 ? 8 : 6)) {
                     case 0 -> Long.toString(random.nextLong());
                     case 1 -> Double.toString(random.nextGaussian());
@@ -58,15 +58,15 @@ final class EdnLibraryTest {
                     case 5 ->
                         List.of("\"\"", "\"a b ; c\"", "\"q\\\"u\\\\o\\nte\"", "\"π ]\"")
                                 .get(random.nextInt(4));
-                    case 6 -> "[" + values(random, depth, "") + "]";
-                    default -> "{" + values(random, depth, ":key") + "}";
+                    case 6 -> "[" + randomValues(random, depth, "") + "]";
+                    default -> "{" + randomValues(random, depth, ":key") + "}";
                 }
                 + " ";
     }
 
-    private static String values(Random random, int depth, String key) {
+    private static String randomValues(Random random, int depth, String keyPrefix) {
         return IntStream.range(0, random.nextInt(5))
-                .mapToObj(i -> (key.isEmpty() ? "" : key + i + " ") + value(random, depth - 1))
+                .mapToObj(i -> (keyPrefix.isEmpty() ? "" : keyPrefix + i + " ") + randomValue(random, depth - 1))
                 .collect(Collectors.joining());
     }
 }

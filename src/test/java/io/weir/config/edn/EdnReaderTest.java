@@ -39,8 +39,8 @@ final class EdnReaderTest {
         assertThat(EdnReader.read("{:a,1,,:a 2}", Heap.MAX_VALUES))
                 .isEqualTo(new Edn.Table(
                         List.of(
-                                new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(1, 1)),
-                                new Edn.Entry(new Edn.Word("a", 1), new Edn.Whole(2, 1))),
+                                new Edn.Entry(new Edn.Word("a", 1), new Edn.Int(1, 1)),
+                                new Edn.Entry(new Edn.Word("a", 1), new Edn.Int(2, 1))),
                         1));
     }
 
@@ -52,9 +52,9 @@ final class EdnReaderTest {
                 "9223372036854775808", "80N", "1.5", "1e3", "\"\"", "\"a b]\"", "\"a\\\"b\"", "\"a\tb\"", "\"π\""
             })
     void a_token_is_read_in_the_same_way_whatever_follows_it(String token) {
-        Edn alone = EdnReader.read(token, 100);
+        Edn expected = EdnReader.read(token, 100);
         for (String separator : List.of("", " ", "\n", "\r", "\t", ",", ";\n")) {
-            assertThat(EdnReader.read("[" + token + separator + "]", 100)).isEqualTo(new Edn.Vector(List.of(alone), 1));
+            assertThat(EdnReader.read("[" + token + separator + "]", 100)).isEqualTo(new Edn.Vector(List.of(expected), 1));
         }
     }
 

@@ -32,31 +32,31 @@ public record Difference(Effect effect, int line, Set<PortRange> ports) {
                 .toList();
     }
 
-    private static Difference of(Effect effect, Directive about, Collection<Draft.Service> services) {
+    private static Difference of(Effect effect, Directive directive, Collection<Draft.Service> services) {
         Set<PortRange> ports = new HashSet<>();
         // Collect the affected ports from the original "bind" and "listen" lines. These lines are more reliable than
         // the importer's output, which may lack a listener.
-        tree(about)
+        flatten(directive)
                 .filter(line -> List.of("bind", "listen").contains(line.keyword()))
                 .flatMap(line -> line.from(1).stream().limit(2))
                 .flatMap(word -> PORTS.matcher(word).results())
-                .map(found -> List.of(found.group(1), found.group(found.group(2) == null ? 1 : 2)))
-                .map(ends -> ends.stream().map(Integer::valueOf).sorted().toList())
-                .filter(ends -> ends.getFirst() > 0 && ends.getLast() <= PortRange.MAX_PORT)
-                .forEach(ends -> ports.add(new PortRange(ends.getFirst(), ends.getLast())));
+                .map(match -> List.of(match.group(1), match.group(match.group(2) == null ? 1 : 2)))
+                .map(bounds -> bounds.stream().map(Integer::valueOf).sorted().toList())
+                .filter(bounds -> bounds.getFirst() > 0 && bounds.getLast() <= PortRange.MAX_PORT)
+                .forEach(bounds -> ports.add(new PortRange(bounds.getFirst(), bounds.getLast())));
         if (ports.isEmpty()) {
             services.stream()
                     .filter(service -> Stream.concat(
                                     Stream.of(service.origin()),
                                     service.routing().pools().stream().map(pool -> pool.origin))
-                            .flatMap(Difference::tree)
-                            .anyMatch(about::equals))
+                            .flatMap(Difference::flatten)
+                            .anyMatch(directive::equals))
                     .forEach(service -> service.listeners().forEach(listener -> ports.add(listener.ports())));
         }
-        return new Difference(effect, about.line.number(), Set.copyOf(ports));
+        return new Difference(effect, directive.line.number(), Set.copyOf(ports));
     }
 
-    private static Stream<Directive> tree(Directive root) {
-        return Stream.concat(Stream.of(root), root.block.stream().flatMap(Difference::tree));
+    private static Stream<Directive> flatten(Directive root) {
+        return Stream.concat(Stream.of(root), root.block.stream().flatMap(Difference::flatten));
     }
 }

@@ -15,7 +15,7 @@ abstract class ImportFixture {
     @TempDir
     Path directory;
 
-    Import imported(String row) throws Exception {
+    Import importRow(String row) throws Exception {
         String body = row.substring(2).replace("¶", "\n");
         return Imports.of(
                 directory,

@@ -46,9 +46,9 @@ class ImportRemarksTest extends ImportFixture {
             """)
     void unsupported_directives_are_listed_in_both_the_import_report_and_the_generated_file(String input, String cause)
             throws Exception {
-        Import imported = imported(input);
+        Import imported = importRow(input);
 
-        assertThat(imported.breaks()).isTrue();
+        assertThat(imported.hasBreakingRemarks()).isTrue();
         assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("in:3: breaks: ", cause));
         assertThat(imported.configuration(Map.of())).contains(";; BREAKS, line 3: ");
         Imports.desired(imported);
@@ -74,7 +74,7 @@ class ImportRemarksTest extends ImportFixture {
             - {:proxies []} => does not look like a keepalived
             """)
     void invalid_input_is_refused_with_file_line_and_cause(String input, String problem) {
-        assertThatThrownBy(() -> imported(input))
+        assertThatThrownBy(() -> importRow(input))
                 .isInstanceOf(Import.UnreadableException.class)
                 .hasMessageContaining(problem);
     }
@@ -95,7 +95,7 @@ class ImportRemarksTest extends ImportFixture {
         Files.createFile(directory.resolve("empty"));
         Files.writeString(directory.resolve("bad"), "10.0.0.0/8\n");
 
-        assertThat(imported(input).remarks())
+        assertThat(importRow(input).remarks())
                 .anySatisfy(line -> assertThat(line).contains("breaks: ", cause));
     }
 
@@ -122,15 +122,15 @@ class ImportRemarksTest extends ImportFixture {
             V lb_algo balance => wlc applies
             """)
     void a_harmless_change_in_behavior_is_reported_as_non_breaking(String input, String cause) throws Exception {
-        Import imported = imported(input);
+        Import imported = importRow(input);
 
         assertThat(imported.remarks()).anySatisfy(line -> assertThat(line).contains("differs: ", cause));
-        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+        assertThat(imported.hasBreakingRemarks()).as("%s", imported.remarks()).isFalse();
     }
 
     @Test
     void identical_import_warnings_are_merged_into_one_with_all_line_numbers() throws Exception {
-        Import imported = imported("- "
+        Import imported = importRow("- "
                 + IntStream.rangeClosed(1, 14)
                         .mapToObj(port -> "listen s%d¶bind :%<d¶server a 10.0.0.1 check fastinter 1s¶".formatted(port))
                         .collect(Collectors.joining()));
@@ -154,7 +154,7 @@ class ImportRemarksTest extends ImportFixture {
         "H, 'a ', 3000000, words"
     })
     void a_huge_file_is_refused(String dialect, String part, int count, String unit) {
-        assertThatThrownBy(() -> imported(dialect + " " + part.repeat(count)))
+        assertThatThrownBy(() -> importRow(dialect + " " + part.repeat(count)))
                 .isInstanceOf(Import.UnreadableException.class)
                 .hasMessageContaining(unit + "; split it");
     }

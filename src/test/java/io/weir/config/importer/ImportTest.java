@@ -115,10 +115,10 @@ class ImportTest extends ImportFixture {
             - virtual_server_group g {¶192.0.2.1-2 0¶}¶virtual_server group g {¶real_server 10.0.0.1 0¶} => {:addresses ["192.0.2.1" "192.0.2.2"] :port "1-65535"
             """)
     void directives_are_converted_to_the_equivalent_keys(String input, String expected) throws Exception {
-        Import imported = imported(input);
+        Import imported = importRow(input);
 
-        assertThat(Imports.flat(imported)).contains(expected);
-        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+        assertThat(Imports.singleLine(imported)).contains(expected);
+        assertThat(imported.hasBreakingRemarks()).as("%s", imported.remarks()).isFalse();
     }
 
     @Test
@@ -127,9 +127,9 @@ class ImportTest extends ImportFixture {
         Files.writeString(directory.resolve("parts/b.conf"), "deny all;\nlimit_conn z 1;");
         Files.writeString(directory.resolve("parts/a.conf"), "allow 10.0.0.0/8;");
 
-        Import imported = imported("N include parts/*.conf;");
+        Import imported = importRow("N include parts/*.conf;");
 
-        assertThat(Imports.flat(imported)).contains(":allow [\"10.0.0.0/8\"]");
+        assertThat(Imports.singleLine(imported)).contains(":allow [\"10.0.0.0/8\"]");
         assertThat(imported.remarks()).anyMatch(line -> line.contains("parts/b.conf:2: breaks"));
     }
 
@@ -137,7 +137,7 @@ class ImportTest extends ImportFixture {
     void a_file_of_ip_prefixes_is_referenced_instead_of_copied() throws Exception {
         Path list = Files.writeString(directory.resolve("bad"), "# spam\n10.0.0.0/8\n192.0.2.7\n");
 
-        assertThat(Imports.flat(imported("H tcp-request connection reject if { src -f bad }")))
+        assertThat(Imports.singleLine(importRow("H tcp-request connection reject if { src -f bad }")))
                 .contains(":deny {:file \"" + list + "\"}");
     }
 
@@ -158,15 +158,15 @@ class ImportTest extends ImportFixture {
             """)
     void an_imported_full_nat_proxy_accepts_the_same_ip_versions_as_the_original_listener(String input, String expected)
             throws Exception {
-        Import imported = imported(input);
+        Import imported = importRow(input);
 
-        assertThat(Imports.flat(imported)).contains(expected);
+        assertThat(Imports.singleLine(imported)).contains(expected);
         assertThat(imported.remarks()).isEmpty();
     }
 
     @Test
     void the_import_enables_ipv6_only_on_ports_that_had_an_ipv6_listener() throws Exception {
-        Import imported = imported("N listen [::]:80; listen 81; listen 80 udp;");
+        Import imported = importRow("N listen [::]:80; listen 81; listen 80 udp;");
 
         assertThat(Imports.desired(imported).proxies())
                 .filteredOn(Proxy::crossesFamilies)
@@ -175,12 +175,12 @@ class ImportTest extends ImportFixture {
                     assertThat(proxy.listen().portsText()).isEqualTo("80");
                     assertThat(proxy.listen().protocols()).containsExactly(Protocol.TCP);
                 });
-        assertThat(imported.breaks()).as("%s", imported.remarks()).isFalse();
+        assertThat(imported.hasBreakingRemarks()).as("%s", imported.remarks()).isFalse();
     }
 
     @Test
     void the_import_drops_ipv6_from_a_transparent_proxy_whose_servers_are_all_ipv4() throws Exception {
-        Import imported = imported("- listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a 10.0.0.1");
+        Import imported = importRow("- listen s¶bind :::80¶source 0.0.0.0 usesrc clientip¶server a 10.0.0.1");
 
         assertThat(Imports.desired(imported).proxies()).singleElement().matches(proxy -> !proxy.crossesFamilies());
         assertThat(imported.remarks()).singleElement().asString().contains("breaks", "IPv6 servers");
@@ -201,7 +201,7 @@ class ImportTest extends ImportFixture {
             """)
     void per_datagram_balancing_is_enabled_only_if_the_original_configuration_uses_it(String input, int proxies)
             throws Exception {
-        Import imported = imported(input);
+        Import imported = importRow(input);
 
         assertThat(Imports.desired(imported).proxies())
                 .filteredOn(proxy -> proxy.option(ProxyOption.PER_DATAGRAM))
@@ -211,9 +211,9 @@ class ImportTest extends ImportFixture {
 
     @Test
     void imported_tcp_and_udp_proxies_each_get_only_the_settings_for_their_protocol() throws Exception {
-        Import imported = imported("N listen 53 udp; proxy_requests 1; proxy_timeout 9s;");
+        Import imported = importRow("N listen 53 udp; proxy_requests 1; proxy_timeout 9s;");
 
-        assertThat(Imports.flat(imported))
+        assertThat(Imports.singleLine(imported))
                 .containsOnlyOnce(":on-idle")
                 .containsOnlyOnce(":connection-timeout-sec")
                 .containsOnlyOnce(":udp-timeout-sec");
@@ -222,7 +222,7 @@ class ImportTest extends ImportFixture {
 
     @Test
     void a_virtual_server_that_cannot_be_imported_stays_in_the_keepalived_configuration() throws Exception {
-        String text = imported("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
+        String text = importRow("- vrrp_instance one {¶}¶virtual_server 192.0.2.80 80 {¶real_server 10.0.0.1 80¶}"
                         + "¶virtual_server 192.0.2.80 99 {¶protocol SCTP¶real_server 10.0.0.1 99¶}")
                 .keepalived()
                 .orElseThrow();
@@ -233,7 +233,7 @@ class ImportTest extends ImportFixture {
     @Test
     void an_invalid_proxy_is_commented_out_while_the_other_proxies_are_imported() throws Exception {
         Import imported =
-                imported("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
+                importRow("- listen one\nbind :80\nserver a 10.0.0.1\nlisten two\nbind :80\nserver a 10.0.0.2");
 
         assertThat(Imports.desired(imported).proxies()).extracting(Proxy::name).containsExactly("one");
         assertThat(imported.remarks()).singleElement().asString().contains("in:4: breaks", "listened on twice");
@@ -242,7 +242,7 @@ class ImportTest extends ImportFixture {
     @Test
     void special_characters_in_an_imported_file_are_escaped_in_the_generated_configuration() throws Exception {
         String hostile = "\"\\\"}]\\n{:name\\x1b[2J;\"";
-        Import imported = imported("H server " + hostile + " 10.0.0.3:1\noption tcp-check\ntcp-check send " + hostile
+        Import imported = importRow("H server " + hostile + " 10.0.0.3:1\noption tcp-check\ntcp-check send " + hostile
                 + "\nunknown " + hostile);
 
         assertThat(Imports.desired(imported).proxies())
@@ -253,7 +253,7 @@ class ImportTest extends ImportFixture {
 
     @Test
     void the_import_keeps_the_vrrp_instances_and_adds_the_lines_that_weir_needs() throws Exception {
-        String text = imported("""
+        String text = importRow("""
                 - vrrp_instance one {
                     interface lo
                     virtual_router_id 5

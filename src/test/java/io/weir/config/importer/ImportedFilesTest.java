@@ -30,15 +30,15 @@ class ImportedFilesTest {
     @Test
     void the_import_result_is_the_same_with_crlf_line_ends_tabs_or_another_character_encoding() throws Exception {
         for (Path sample : Imports.samples()) {
-            Import plain = Imports.of(sample);
-            assertThat(plain.breaks()).as("%s", plain.remarks()).isFalse();
+            Import original = Imports.of(sample);
+            assertThat(original.hasBreakingRemarks()).as("%s", original.remarks()).isFalse();
             String text = Files.readString(sample)
                     .replace("    ", "\t")
                     .replaceAll("(?<![\\\\])\n", " # 注释 表\n")
                     .replace("\n", "\r\n");
             for (String charset : List.of("UTF-8", "UTF-16", "GBK", "Shift_JIS")) {
-                Import saved = Imports.of(Files.write(directory.resolve("saved"), text.getBytes(charset)));
-                assertThat(Imports.flat(saved)).as("%s in %s", sample, charset).isEqualTo(Imports.flat(plain));
+                Import reencoded = Imports.of(Files.write(directory.resolve("saved"), text.getBytes(charset)));
+                assertThat(Imports.singleLine(reencoded)).as("%s in %s", sample, charset).isEqualTo(Imports.singleLine(original));
             }
         }
     }
@@ -52,11 +52,11 @@ class ImportedFilesTest {
                         .matches(" +(server|listen|bind|real_server|lb_algo|weight|mode|connect_timeout) .*[^\\\\]")) {
                     List<String> changed = new ArrayList<>(lines);
                     changed.add(i, "novel thing;");
-                    int number = i + 1;
+                    int lineNumber = i + 1;
                     assertThat(Imports.of(Files.write(directory.resolve("in"), changed))
                                     .remarks())
-                            .as("%s:%d", sample, number)
-                            .anyMatch(remark -> remark.contains("in:" + number + ": "));
+                            .as("%s:%d", sample, lineNumber)
+                            .anyMatch(remark -> remark.contains("in:" + lineNumber + ": "));
                 }
             }
         }
@@ -70,7 +70,7 @@ class ImportedFilesTest {
             texts.add(List.of(
                     Files.readString(sample).replaceAll("(?m)^#.*\n", "").split("(?<=[\\s;:])|(?=[\\s;])")));
         }
-        List<String> odd = List.of(
+        List<String> specialTokens = List.of(
                 "{",
                 "}",
                 ";",
@@ -96,13 +96,13 @@ class ImportedFilesTest {
                 "~SEQ(",
                 ",",
                 "\"\"");
-        Seed.times(8000, random -> {
+        Seed.runCases(8000, random -> {
             List<String> words = new ArrayList<>(texts.get(random.nextInt(texts.size())));
             for (int edits = 1 + random.nextInt(4); edits > 0; edits--) {
-                List<String> from = List.of(odd, words, texts.get(random.nextInt(texts.size())))
+                List<String> tokenPool = List.of(specialTokens, words, texts.get(random.nextInt(texts.size())))
                         .get(random.nextInt(3));
-                int at = random.nextInt(words.size());
-                words.set(at, (random.nextBoolean() ? words.get(at) : "") + from.get(random.nextInt(from.size())));
+                int index = random.nextInt(words.size());
+                words.set(index, (random.nextBoolean() ? words.get(index) : "") + tokenPool.get(random.nextInt(tokenPool.size())));
             }
             try {
                 Imports.desired(Imports.of(directory, String.join("", words)));
@@ -118,7 +118,7 @@ class ImportedFilesTest {
      */
     @Test
     void imported_access_rules_admit_the_same_clients_as_the_original_rules() {
-        Seed.times(800, random -> {
+        Seed.runCases(800, random -> {
             Map<Cidr, Boolean> rules = new LinkedHashMap<>();
             for (int i = random.nextInt(6); i >= 0; i--) {
                 rules.putIfAbsent(
@@ -140,30 +140,30 @@ class ImportedFilesTest {
                                             : "listen s\nbind 192.0.2.80:80\nserver a a\n%s")
                                     .formatted(lines)))
                     .proxies();
-            for (int last = 0; last <= 16; last++) {
-                IpAddress client = IpAddress.parse("10.0.0." + last);
-                boolean wanted = rules.entrySet().stream()
+            for (int lastOctet = 0; lastOctet <= 16; lastOctet++) {
+                IpAddress client = IpAddress.parse("10.0.0." + lastOctet);
+                boolean expected = rules.entrySet().stream()
                         .filter(rule -> rule.getKey().contains(client))
                         .findFirst()
                         .map(Map.Entry::getValue)
                         .orElse(true);
                 assertThat(proxies.stream().anyMatch(proxy -> admits(proxy, client)))
                         .as("%s by %s", client, lines)
-                        .isEqualTo(wanted);
+                        .isEqualTo(expected);
             }
         });
     }
 
     private static boolean admits(io.weir.model.Proxy proxy, IpAddress client) {
-        ToIntFunction<Optional<Prefixes>> longest = list -> list.stream()
+        ToIntFunction<Optional<Prefixes>> longestMatch = list -> list.stream()
                 .flatMap(prefixes -> prefixes.all().stream())
                 .filter(prefix -> prefix.contains(client))
                 .mapToInt(Cidr::prefixLength)
                 .max()
                 .orElse(-1);
-        int denied = longest.applyAsInt(proxy.option(ProxyOption.DENY));
+        int denyPrefixLength = longestMatch.applyAsInt(proxy.option(ProxyOption.DENY));
         return proxy.option(ProxyOption.ALLOW).isPresent()
-                ? longest.applyAsInt(proxy.option(ProxyOption.ALLOW)) > denied
-                : denied < 0;
+                ? longestMatch.applyAsInt(proxy.option(ProxyOption.ALLOW)) > denyPrefixLength
+                : denyPrefixLength < 0;
     }
 }

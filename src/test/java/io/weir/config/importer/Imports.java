@@ -40,8 +40,8 @@ public final class Imports {
         try {
             ConfigFile.parse(text, "");
             return Map.of();
-        } catch (ConfigException wrong) {
-            return wrong.errors().stream()
+        } catch (ConfigException e) {
+            return e.errors().stream()
                     .collect(Collectors.toMap(ConfigError::line, ConfigError::message, (first, _) -> first));
         }
     }
@@ -51,7 +51,7 @@ public final class Imports {
     }
 
     /** Returns the generated Weir configuration as a single line without comments. */
-    static String flat(Import imported) {
+    static String singleLine(Import imported) {
         return imported.configuration(Map.of())
                 .replaceAll("(?m)(?<=^|[ \\[]);; .*|; These.*", "")
                 .replaceAll("\\s+", " ");

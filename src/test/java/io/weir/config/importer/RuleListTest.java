@@ -32,36 +32,36 @@ class RuleListTest {
             .toList();
 
     /** A {@link Condition} and a simple predicate that is expected to match the same connections. */
-    private record Pair(Condition condition, Predicate<Connection> plain) {}
+    private record ConditionPair(Condition condition, Predicate<Connection> reference) {}
 
     @Test
     void the_cost_of_a_rule_lookup_does_not_grow_with_the_number_of_rules() {
-        AtomicInteger tests = new AtomicInteger();
+        AtomicInteger evaluations = new AtomicInteger();
         Cidr office = Cidr.parse("10.0.0.0/8");
-        Condition fromOffice = Condition.of(_ -> tests.incrementAndGet() > 0, Set.of(office));
+        Condition fromOffice = Condition.of(_ -> evaluations.incrementAndGet() > 0, Set.of(office));
         RuleList<Integer> rules = new RuleList<>();
         for (int i = 0; i < 1000; i++) {
             rules.add(Condition.all(List.of(fromOffice, Condition.of(NamePattern.suffix("h" + i + ".test")))), i);
         }
 
-        assertThat(rules.first(new Connection(LISTENER, office, "www.h999.test")))
+        assertThat(rules.firstMatch(new Connection(LISTENER, office, "www.h999.test")))
                 .contains(999);
-        assertThat(tests).hasValueLessThan(3);
+        assertThat(evaluations).hasValueLessThan(3);
     }
 
     @Test
     void the_indexed_rule_lookup_gives_the_same_result_as_a_linear_search() {
-        Seed.times(800, random -> {
-            List<Pair> pairs = Stream.generate(() -> pair(random, 2)).limit(5).toList();
+        Seed.runCases(800, random -> {
+            List<ConditionPair> pairs = Stream.generate(() -> randomPair(random, 2)).limit(5).toList();
             RuleList<Integer> rules = new RuleList<>();
             IntStream.range(0, pairs.size()).forEach(i -> rules.add(pairs.get(i).condition(), i));
             for (Cidr clients : PREFIXES) {
                 for (String name : Stream.concat(NAMES.stream(), Stream.of("*.a.test", "?", ""))
                         .toList()) {
                     Connection connection = new Connection(LISTENER, clients, name);
-                    assertThat(rules.first(connection))
+                    assertThat(rules.firstMatch(connection))
                             .isEqualTo(IntStream.range(0, pairs.size())
-                                    .filter(i -> pairs.get(i).plain().test(connection))
+                                    .filter(i -> pairs.get(i).reference().test(connection))
                                     .boxed()
                                     .findFirst());
                 }
@@ -69,33 +69,33 @@ class RuleListTest {
         });
     }
 
-    private static Pair pair(RandomGenerator random, int depth) {
+    private static ConditionPair randomPair(RandomGenerator random, int depth) {
         int kind = random.nextInt(depth == 0 ? 2 : 5);
         if (kind == 0) {
             NamePattern pattern = List.of(
-                            NamePattern.exact(name(random)),
-                            NamePattern.suffix(name(random)),
-                            NamePattern.suffix("." + name(random)))
+                            NamePattern.exact(randomName(random)),
+                            NamePattern.suffix(randomName(random)),
+                            NamePattern.suffix("." + randomName(random)))
                     .get(random.nextInt(3));
-            return new Pair(Condition.of(pattern), connection -> pattern.matches(connection.name()));
+            return new ConditionPair(Condition.of(pattern), connection -> pattern.matches(connection.name()));
         }
         if (kind == 1) {
             Set<Cidr> prefix = Set.of(PREFIXES.get(random.nextInt(PREFIXES.size())));
             Predicate<Connection> test =
                     connection -> connection.longestMatch(prefix).isPresent();
-            return new Pair(Condition.of(test, prefix), test);
+            return new ConditionPair(Condition.of(test, prefix), test);
         }
-        Pair one = pair(random, depth - 1);
-        Pair other = pair(random, depth - 1);
-        List<Condition> both = List.of(one.condition(), other.condition());
+        ConditionPair left = randomPair(random, depth - 1);
+        ConditionPair right = randomPair(random, depth - 1);
+        List<Condition> operands = List.of(left.condition(), right.condition());
         return switch (kind) {
-            case 2 -> new Pair(Condition.all(both), one.plain().and(other.plain()));
-            case 3 -> new Pair(Condition.any(both), one.plain().or(other.plain()));
-            default -> new Pair(one.condition().negate(), one.plain().negate());
+            case 2 -> new ConditionPair(Condition.all(operands), left.reference().and(right.reference()));
+            case 3 -> new ConditionPair(Condition.any(operands), left.reference().or(right.reference()));
+            default -> new ConditionPair(left.condition().negate(), left.reference().negate());
         };
     }
 
-    private static String name(RandomGenerator random) {
+    private static String randomName(RandomGenerator random) {
         return NAMES.get(random.nextInt(NAMES.size()));
     }
 }

@@ -178,12 +178,12 @@ class ForwardingKeysTest {
 
     @Test
     void forwarding_options_can_be_written_parsed_and_compared() {
-        Desired plain = file("", "V4", FULL_NAT).desired();
-        Desired all = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
+        Desired defaults = file("", "V4", FULL_NAT).desired();
+        Desired allOptions = file("", "V4", FULL_NAT + ":cross-family true :per-datagram true :on-idle :reset")
                 .desired();
 
-        assertThat(ConfigFile.parse(ConfigText.compact(all), "written")).isEqualTo(all);
-        assertThat(Changes.between(plain, all))
+        assertThat(ConfigFile.parse(ConfigText.compact(allOptions), "written")).isEqualTo(allOptions);
+        assertThat(Changes.between(defaults, allOptions))
                 .extracting(Change::path)
                 .containsExactlyInAnyOrder("proxies[p].cross-family", "proxies[p].per-datagram", "proxies[p].on-idle");
     }

@@ -24,7 +24,7 @@ class HelloKeysTest {
 
     private static final String ROUTES =
             ":sni-routes [{:sni-hostname \"a.example\" :target {:ip \"10.0.0.2\" :port 443}}] ";
-    private static final String BOTH = ":hello-timeout-ms 500 :when-no-name :reject";
+    private static final String HELLO_KEYS = ":hello-timeout-ms 500 :when-no-name :reject";
 
     private static ConfigFile file(String keys) {
         return ConfigFile.read("""
@@ -52,11 +52,11 @@ class HelloKeysTest {
 
     @Test
     void tls_hello_settings_cause_a_warning_in_a_proxy_without_sni_routes() {
-        assertThat(ServiceOptions.of(proxy(ROUTES + BOTH), Protocol.UDP, Settings.DEFAULT))
-                .isEqualTo(ServiceOptions.of(proxy(BOTH), Protocol.TCP, Settings.DEFAULT))
+        assertThat(ServiceOptions.of(proxy(ROUTES + HELLO_KEYS), Protocol.UDP, Settings.DEFAULT))
+                .isEqualTo(ServiceOptions.of(proxy(HELLO_KEYS), Protocol.TCP, Settings.DEFAULT))
                 .isEqualTo(ServiceOptions.of(proxy(""), Protocol.TCP, Settings.DEFAULT));
-        assertThat(file(ROUTES + BOTH).warnings()).isEmpty();
-        assertThat(file(BOTH).warnings())
+        assertThat(file(ROUTES + HELLO_KEYS).warnings()).isEmpty();
+        assertThat(file(HELLO_KEYS).warnings())
                 .containsExactly(
                         "tls.edn:3: proxies[0].hello-timeout-ms: does nothing without :sni-routes, because no hello is read",
                         "tls.edn:3: proxies[0].when-no-name: does nothing without :sni-routes, because no hello is read");
@@ -74,11 +74,11 @@ class HelloKeysTest {
 
     @Test
     void setting_a_key_to_its_default_value_equals_omitting_it() {
-        Desired plain = file(ROUTES).desired();
+        Desired defaults = file(ROUTES).desired();
         Desired explicit = file(ROUTES + ":when-no-name :default").desired();
         assertThat(ConfigText.compact(explicit)).doesNotContain("when-no-name", "hello-timeout-ms");
-        assertThat(Changes.between(plain, explicit)).isEmpty();
-        assertThat(Changes.between(plain, file(ROUTES + BOTH).desired()))
+        assertThat(Changes.between(defaults, explicit)).isEmpty();
+        assertThat(Changes.between(defaults, file(ROUTES + HELLO_KEYS).desired()))
                 .extracting(Change::path)
                 .containsExactly("proxies[tls].hello-timeout-ms", "proxies[tls].when-no-name");
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ExposuresTest {
 
     private static final Path FILE = Path.of("/etc/weir/weir.edn");
-    private static final Path FOLDER = Path.of("/etc/weir");
+    private static final Path DIRECTORY = Path.of("/etc/weir");
 
     private static final String PROXIES = """
             [{:name "web" :listen {:interfaces ["eth0"] :address "192.168.1.80" :port 80}
@@ -25,9 +25,9 @@ final class ExposuresTest {
              {:name "local" :listen {:interfaces ["eth0"] :address "192.168.1.80" :ports [8000 "8080-8090"]}
               :default-target {:ip "127.0.0.1"}}]""";
 
-    private static List<String> found(String settings, Map<Path, FileAccess> files) {
+    private static List<String> warnings(String settings, Map<Path, FileAccess> files) {
         ConfigFile file = ConfigFile.read("{:proxies " + PROXIES + "\n :settings {" + settings + "}}", "weir.edn");
-        return Exposures.in(
+        return SecurityWarnings.find(
                         file.desired(),
                         Optional.of(FILE),
                         path -> files.getOrDefault(path, FileAccess.NONE),
@@ -52,7 +52,7 @@ final class ExposuresTest {
                 ":cluster {:enabled true :insecure true} | settings.cluster.insecure: everyone who reaches 0.0.0.0:7946 can join, see all clients and take targets out of service: write a :keyring-file, the same for all nodes",
             })
     void an_insecure_setting_is_reported_with_its_risk_and_fix(String settings, String warning) {
-        assertThat(found(settings, Map.of())).containsExactly(warning);
+        assertThat(warnings(settings, Map.of())).containsExactly(warning);
     }
 
     @ParameterizedTest
@@ -69,17 +69,17 @@ final class ExposuresTest {
                 "a cluster with keys | :cluster {:enabled true :insecure true :keyring-file \"/etc/weir/keyring\"}",
                 "a cluster of one host | :cluster {:enabled true :bind-address \"127.0.0.1\" :insecure true}",
             })
-    void secure_settings_cause_no_warning(String why, String settings) {
-        assertThat(found(settings, Map.of())).as(why).isEmpty();
+    void secure_settings_cause_no_warning(String description, String settings) {
+        assertThat(warnings(settings, Map.of())).as(description).isEmpty();
     }
 
     @Test
     void an_api_key_in_a_world_readable_file_causes_a_warning() {
         Map<Path, FileAccess> readable = Map.of(FILE, new FileAccess(true, Optional.empty()));
-        assertThat(found(":admin-api {:enabled true :port 9000 :api-key \"12345678\"}", readable))
+        assertThat(warnings(":admin-api {:enabled true :port 9000 :api-key \"12345678\"}", readable))
                 .containsExactly("settings.admin-api.api-key: every user of this host can read this key: chmod o="
                         + " /etc/weir/weir.edn, or write the key into an :api-key-file");
-        assertThat(found(":admin-api {:enabled true :port 9000 :api-key-file \"/k\"}", readable))
+        assertThat(warnings(":admin-api {:enabled true :port 9000 :api-key-file \"/k\"}", readable))
                 .isEmpty();
     }
 
@@ -88,32 +88,32 @@ final class ExposuresTest {
         FileAccess readable = new FileAccess(true, Optional.empty());
         String log = ":access-log {:enabled %s :path \"/var/log/access.log\"}";
         Map<Path, FileAccess> files = Map.of(FILE, readable, Path.of("/var/log/access.log"), readable);
-        assertThat(found(":hash-seed \"0123456789abcdef\" " + log.formatted(true), files))
+        assertThat(warnings(":hash-seed \"0123456789abcdef\" " + log.formatted(true), files))
                 .containsExactly(
                         "settings.hash-seed: every user of this host can read this seed, and with it choose targets:"
                                 + " chmod o= /etc/weir/weir.edn",
                         "settings.access-log.path: every user of this host can read the clients' addresses: chmod o="
                                 + " /var/log/access.log");
-        assertThat(found(log.formatted(false), files)).isEmpty();
-        assertThat(found(":hash-seed \"0123456789abcdef\" " + log.formatted(true), Map.of()))
+        assertThat(warnings(log.formatted(false), files)).isEmpty();
+        assertThat(warnings(":hash-seed \"0123456789abcdef\" " + log.formatted(true), Map.of()))
                 .isEmpty();
     }
 
     @Test
     void each_world_writable_file_is_reported_with_a_chmod_command() {
-        FileAccess inOpenFolder = new FileAccess(false, Optional.of(FOLDER));
+        FileAccess inWritableDirectory = new FileAccess(false, Optional.of(DIRECTORY));
         Path key = Path.of("/etc/weir/key");
         Path keyring = Path.of("/etc/weir/keyring");
-        assertThat(found(
+        assertThat(warnings(
                         ":admin-api {:enabled true :port 9000 :api-key-file \"/etc/weir/key\"}"
                                 + " :cluster {:enabled true :keyring-file \"/etc/weir/keyring\"}",
                         Map.of(
                                 FILE,
-                                inOpenFolder,
+                                inWritableDirectory,
                                 key,
                                 new FileAccess(false, Optional.of(key)),
                                 keyring,
-                                inOpenFolder)))
+                                inWritableDirectory)))
                 .containsExactly(
                         "every user of this host can change this file, and with it what weir does: chmod o-w /etc/weir",
                         "settings.admin-api.api-key-file: every user of this host can replace /etc/weir/key: chmod o-w"
@@ -125,7 +125,7 @@ final class ExposuresTest {
     @Test
     void a_world_readable_private_key_causes_a_warning_but_a_certificate_does_not() {
         FileAccess readable = new FileAccess(true, Optional.empty());
-        assertThat(found(
+        assertThat(warnings(
                         ":admin-api {:enabled true :tls {:cert \"/c\" :key \"/k\"}}",
                         Map.of(Path.of("/c"), readable, Path.of("/k"), readable)))
                 .containsExactly(

@@ -3,7 +3,7 @@ package io.weir.config.lint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.config.ConfigFile;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,11 +52,11 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"50, 45, 1", "70, 30, 0", "2, 1, 0", "49, 49, 0"})
-    void unequal_weights_that_sum_to_nearly_100_cause_a_note_about_a_possible_typo(int one, int other, int notes) {
+    void unequal_weights_that_sum_to_nearly_100_cause_a_note_about_a_possible_typo(int firstWeight, int secondWeight, int noteCount) {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:ip \"10.0.0.1\" :port 80 :weight %d} {:ip \"10.0.0.2\" :port 80 :weight %d}]}";
-        assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy.formatted(one, other), "")))
-                .hasSize(notes);
+        assertThat(IneffectiveSettings.weightNotes(EdnFixtures.desired(proxy.formatted(firstWeight, secondWeight), "")))
+                .hasSize(noteCount);
     }
 
     @Test
@@ -75,13 +75,13 @@ final class IneffectiveSettingsTest {
 
     @Test
     void health_checks_that_can_never_run_cause_one_warning_per_target_group() {
-        String why =
+        String message =
                 "this check never runs: write :health-check-enabled true under :settings, or give the proxy a :health-check";
 
         assertThat(ConfigFile.read(PROXY.formatted(":tcp", "false"), "web.edn").warnings())
                 .containsExactly(
-                        "web.edn:3: proxies[0].default-target[1].health-check: " + why,
-                        "web.edn:5: proxies[0].source-routes[0].target.health-check: " + why);
+                        "web.edn:3: proxies[0].default-target[1].health-check: " + message,
+                        "web.edn:5: proxies[0].source-routes[0].target.health-check: " + message);
         assertThat(ConfigFile.read(PROXY.formatted(":none", "false"), "web.edn").warnings())
                 .hasSize(1);
         assertThat(ConfigFile.read(PROXY.formatted(":tcp", "true"), "web.edn").warnings())
@@ -168,7 +168,7 @@ final class IneffectiveSettingsTest {
 
     @ParameterizedTest
     @CsvSource({"10.1.0.o, true", "10.l.0.I, true", "a.example, false", "1.2.example.com, false"})
-    void a_host_name_that_looks_like_a_mistyped_address_causes_a_warning(String source, boolean warned) {
+    void a_host_name_that_looks_like_a_mistyped_address_causes_a_warning(String source, boolean expectsWarning) {
         String config = """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80}
                             :default-target {:ip "10.0.0.1" :port 80}
@@ -177,7 +177,7 @@ final class IneffectiveSettingsTest {
 
         assertThat(ConfigFile.read(config, "web.edn").warnings())
                 .isEqualTo(
-                        warned
+                        expectsWarning
                                 ? java.util.List.of("web.edn:3: proxies[0].source-routes[0].source: " + source
                                         + " is taken for a host name; if an address is meant, correct it")
                                 : java.util.List.of());
@@ -187,6 +187,6 @@ final class IneffectiveSettingsTest {
     void weights_that_do_not_sum_to_100_are_not_reported_if_the_group_has_an_srv_target() {
         String proxy =
                 "{:name \"p\" :listen {:port 80} :default-target [{:srv \"a\" :weight 50} {:ip \"10.0.0.2\" :port 80 :weight 45}]}";
-        assertThat(IneffectiveSettings.weightNotes(Edns.desired(proxy, ""))).isEmpty();
+        assertThat(IneffectiveSettings.weightNotes(EdnFixtures.desired(proxy, ""))).isEmpty();
     }
 }

@@ -18,17 +18,17 @@ class MappedListTest {
 
     private static final Kind<List<Integer>> PORTS = Kind.vectorOf(Kind.PORT, "");
 
-    private static List<?> written(Kind<List<Integer>> kind, Integer... values) {
+    private static List<?> write(Kind<List<Integer>> kind, Integer... values) {
         return (List<?>) kind.write(List.of(values));
     }
 
     @Test
     void mapped_list_items_are_compared_by_source_value_and_mapping_function() {
-        List<?> ports = written(PORTS, 80, 443);
+        List<?> ports = write(PORTS, 80, 443);
 
-        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 0)).isTrue();
-        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80, 8443), 1)).isFalse();
-        assertThat(MappedList.haveSameItem(ports, written(PORTS, 80), 1)).isFalse();
+        assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 0)).isTrue();
+        assertThat(MappedList.haveSameItem(ports, write(PORTS, 80, 8443), 1)).isFalse();
+        assertThat(MappedList.haveSameItem(ports, write(PORTS, 80), 1)).isFalse();
         assertThat(MappedList.haveSameItem(ports, MappedList.of(List.of(80), port -> -port), 0))
                 .isFalse();
     }

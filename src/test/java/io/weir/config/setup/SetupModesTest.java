@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the setups for full NAT, direct server return and BGP. */
-class SetupModesTest extends FirstHostFixture {
+class SetupModesTest extends SetupNetworkFixture {
 
     private static SetupRequest fullNatPair(String target, String... sources) {
         return fullNatPair(List.of("192.0.2.10"), target, sources);
@@ -48,28 +48,28 @@ class SetupModesTest extends FirstHostFixture {
     /** With full NAT, {@code weir setup} needs no gateway address, so this test passes none. */
     @Test
     void a_failover_pair_in_full_nat_mode_uses_its_VIP_as_the_source_address() throws IOException {
-        Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FirstHost());
+        Setup setup = Setup.of(fullNatPair("192.0.2.21:8443"), new FakeNetwork());
 
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.MODE)).isEqualTo(Mode.FULL_NAT);
         assertThat(read(setup).proxies().getFirst().option(ProxyOption.LOCAL_CLIENTS))
                 .isTrue();
         assertThat(setup.configuration()).contains(":source-addresses [\"192.0.2.10\"]");
-        assertThat(setup.keepalived().orElseThrow())
+        assertThat(setup.keepalivedConfig().orElseThrow())
                 .containsOnlyOnce("vrrp_instance ")
                 .containsOnlyOnce("track_script")
                 .doesNotContain("vrrp_sync_group");
-        assertThat(setup.optionsOfPeer().orElseThrow()).contains("--mode full-nat");
+        assertThat(setup.peerOptions().orElseThrow()).contains("--mode full-nat");
     }
 
     @Test
     void a_two_arm_failover_pair_needs_an_explicit_source_address_for_full_nat() {
         // "Two-arm" means that the VIP and the backend are on different interfaces, here eth0 and eth1.
-        assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FirstHost()))
+        assertThatThrownBy(() -> Setup.of(fullNatPair("10.0.0.1:8443"), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");
 
-        Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FirstHost());
+        Setup setup = Setup.of(fullNatPair("10.0.0.1:8443", "10.0.0.81"), new FakeNetwork());
         assertThat(setup.configuration()).contains(":source-addresses [\"10.0.0.81\"]");
-        assertThat(setup.keepalived().orElseThrow()).contains("10.0.0.81/32 dev eth1");
+        assertThat(setup.keepalivedConfig().orElseThrow()).contains("10.0.0.81/32 dev eth1");
     }
 
     @ParameterizedTest
@@ -78,25 +78,25 @@ class SetupModesTest extends FirstHostFixture {
         "192.0.2.10, [2001:db8:1::1]:8443, 2001:db8:1::81, 2001:db8:1::81/128 dev eth1"
     })
     void a_failover_pair_needs_an_explicit_nat_source_address_to_translate_between_ipv4_and_ipv6(
-            String vip, String target, String source, String moved) throws IOException {
-        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FirstHost()))
+            String vip, String target, String source, String floatingAddress) throws IOException {
+        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");
-        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target, vip), new FirstHost()))
+        assertThatThrownBy(() -> Setup.of(fullNatPair(List.of(vip), target, vip), new FakeNetwork()))
                 .hasMessageEndingWith("with --source-address");
 
-        Setup setup = Setup.of(fullNatPair(List.of(vip), target, source), new FirstHost());
+        Setup setup = Setup.of(fullNatPair(List.of(vip), target, source), new FakeNetwork());
         Desired desired = read(setup);
         assertThat(desired.proxies().getFirst().crossesFamilies()).isTrue();
         assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
                 .containsExactly(IpAddress.parse(source));
-        assertThat(setup.keepalived().orElseThrow()).contains(moved, vip + "/");
+        assertThat(setup.keepalivedConfig().orElseThrow()).contains(floatingAddress, vip + "/");
     }
 
     @Test
     void a_failover_pair_uses_its_ipv4_VIP_as_the_nat_source_even_for_ipv6_clients() throws IOException {
         // The backend has only an IPv4 address, so even IPv6 clients need an IPv4 source address.
         Desired desired =
-                read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FirstHost()));
+                read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FakeNetwork()));
 
         assertThat(desired.proxies()).extracting(Proxy::crossesFamilies).containsExactly(true, false);
         assertThat(desired.proxies())
@@ -106,7 +106,7 @@ class SetupModesTest extends FirstHostFixture {
 
     @Test
     void direct_server_return_uses_a_tunnel_only_for_backends_behind_a_router() throws IOException {
-        Function<String, Setup> to = target -> Setup.of(
+        Function<String, Setup> dsrSetup = target -> Setup.of(
                 new SetupRequest(
                         "web",
                         List.of(IpAddress.parse("192.0.2.10")),
@@ -121,22 +121,22 @@ class SetupModesTest extends FirstHostFixture {
                         List.of(),
                         Optional.empty(),
                         SetupRequest.Cloud.NONE),
-                new FirstHost() {
+                new FakeNetwork() {
                     @Override
                     public Optional<String> interfaceTo(IpAddress address) {
                         return super.interfaceTo(address).or(() -> Optional.of("eth0"));
                     }
                 });
 
-        assertThat(read(to.apply("192.0.2.21:443")).proxies().getFirst().directReturn())
+        assertThat(read(dsrSetup.apply("192.0.2.21:443")).proxies().getFirst().directReturn())
                 .contains(DirectReturn.BY_MAC);
-        assertThat(read(to.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
+        assertThat(read(dsrSetup.apply("10.9.0.1:443")).proxies().getFirst().directReturn())
                 .contains(DirectReturn.tunnel(0));
-        assertThat(to.apply("192.0.2.21:443").optionsOfPeer().orElseThrow()).contains("--mode dsr");
-        assertThatThrownBy(() -> to.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
+        assertThat(dsrSetup.apply("192.0.2.21:443").peerOptions().orElseThrow()).contains("--mode dsr");
+        assertThatThrownBy(() -> dsrSetup.apply("192.0.2.21:8443")).hasMessageEndingWith("give both the same");
     }
 
-    private static Setup routed(Mode mode, String vip, String router) {
+    private static Setup bgpSetup(Mode mode, String vip, String router) {
         return Setup.of(
                 new SetupRequest(
                         "web",
@@ -157,12 +157,12 @@ class SetupModesTest extends FirstHostFixture {
                                 List.of(IpAddress.parse("10.0.0.253")),
                                 List.of())),
                         SetupRequest.Cloud.NONE),
-                new FirstHost());
+                new FakeNetwork());
     }
 
     @Test
     void a_BGP_setup_creates_a_cluster_without_keepalived() throws IOException {
-        Setup setup = routed(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
+        Setup setup = bgpSetup(Mode.FULL_NAT, "203.0.113.80", "192.0.2.1");
         Desired desired = read(setup);
 
         assertThat(desired.settings().bgp().enabled()).isTrue();
@@ -170,13 +170,13 @@ class SetupModesTest extends FirstHostFixture {
         assertThat(desired.settings().control().cluster().seeds()).hasSize(3);
         assertThat(desired.proxies().getFirst().sourceAddresses(desired.settings()))
                 .containsExactly(IpAddress.parse("10.0.0.251"));
-        assertThat(setup.keepalived()).isEmpty();
+        assertThat(setup.keepalivedConfig()).isEmpty();
         assertThat(setup.missingAddresses()).isEmpty();
-        assertThat(setup.bird().orElseThrow())
+        assertThat(setup.birdConfig().orElseThrow())
                 .contains("router id 192.0.2.251;", "local as 4200000000;", "neighbor 192.0.2.1 as 65000;");
-        assertThat(setup.optionsOfPeer().orElseThrow())
+        assertThat(setup.peerOptions().orElseThrow())
                 .endsWith("--peer 10.0.0.251 --peer 10.0.0.253 --bgp 192.0.2.1 --as 4200000000 --router-as 65000");
-        assertThat(routed(Mode.DSR, "2001:db8:80::1", "2001:db8::1").bird().orElseThrow())
+        assertThat(bgpSetup(Mode.DSR, "2001:db8:80::1", "2001:db8::1").birdConfig().orElseThrow())
                 .contains("router id 0.0.2.81;")
                 .doesNotContain("ipv4");
     }
@@ -184,11 +184,11 @@ class SetupModesTest extends FirstHostFixture {
     @Test
     void a_BGP_setup_is_refused_with_NAT_mode_or_an_unusable_router() {
         // Three errors: NAT mode, an IPv6 router for an IPv4 VIP, and a router that is not directly connected.
-        assertThatThrownBy(() -> routed(Mode.NAT, "203.0.113.80", "192.0.2.1"))
+        assertThatThrownBy(() -> bgpSetup(Mode.NAT, "203.0.113.80", "192.0.2.1"))
                 .hasMessageEndingWith("add --mode dsr or --mode full-nat");
-        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "2001:db8::1"))
+        assertThatThrownBy(() -> bgpSetup(Mode.DSR, "203.0.113.80", "2001:db8::1"))
                 .hasMessageEndingWith("name one by its IPv4 address with --bgp");
-        assertThatThrownBy(() -> routed(Mode.DSR, "203.0.113.80", "10.9.9.9"))
+        assertThatThrownBy(() -> bgpSetup(Mode.DSR, "203.0.113.80", "10.9.9.9"))
                 .hasMessageStartingWith("the router 10.9.9.9 is not directly connected");
     }
 }

@@ -34,7 +34,7 @@ class AbiCheckTest {
     private static final Pattern INCLUDE = Pattern.compile("#include \"([\\w/]+\\.h)\"");
     private static final Pattern TYPE = Pattern.compile("^(?:struct|enum) (\\w+) \\{", Pattern.MULTILINE);
 
-    private static final List<Class<?>> SUBJECTS = List.of(
+    private static final List<Class<?>> ABI_CLASSES = List.of(
             BaseAbi.class,
             HelloAbi.class,
             PoolAbi.class,
@@ -51,13 +51,13 @@ class AbiCheckTest {
             return INCLUDE.matcher(Files.readString(Path.of("bpf", file)))
                     .replaceAll(include -> Matcher.quoteReplacement(source(include.group(1))))
                     .replaceAll("WEIR_ASSERT_SIZE\\(struct.*", "");
-        } catch (IOException missing) {
-            throw new UncheckedIOException(missing);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 
     private static List<String> differences(String source) {
-        return AbiCheck.differences(Btf.ofObject(Clang.object(source)));
+        return AbiCheck.differences(Btf.ofObject(Clang.compileBpf(source)));
     }
 
     @Test
@@ -77,11 +77,11 @@ class AbiCheckTest {
 
     @Test
     void the_generated_java_classes_have_the_same_fields_as_the_c_structs() {
-        assertThat(SUBJECTS.stream().flatMap(subject -> Arrays.stream(subject.getDeclaredClasses())))
+        assertThat(ABI_CLASSES.stream().flatMap(abiClass -> Arrays.stream(abiClass.getDeclaredClasses())))
                 .isNotEmpty()
                 .allSatisfy(struct -> {
-                    Layout layout = (Layout) value(struct, "LAYOUT");
-                    assertThat(Stream.of(struct.getFields()).map(field -> value(struct, field.getName())))
+                    Layout layout = (Layout) staticField(struct, "LAYOUT");
+                    assertThat(Stream.of(struct.getFields()).map(field -> staticField(struct, field.getName())))
                             .containsAll(layout.fields())
                             .hasSize(layout.fields().size() + 1);
                 });
@@ -116,7 +116,7 @@ class AbiCheckTest {
         AbiCheck.NAMES.forEach(name -> Abi.TYPES.enumeration(name).ifPresent(compiled::putAll));
         compiled.keySet().removeIf(name -> name.startsWith("REASON_"));
         Map<String, Long> generated = new HashMap<>();
-        SUBJECTS.forEach(subject -> numbers(subject, "", generated));
+        ABI_CLASSES.forEach(abiClass -> collectIntConstants(abiClass, "", generated));
         assertThat(generated).containsAllEntriesOf(compiled);
     }
 
@@ -132,7 +132,7 @@ class AbiCheckTest {
     private static Map<String, Long> constants() {
         Map<String, Long> constants = new HashMap<>();
         Stream.of(ServiceOptions.Flag.values()).forEach(flag -> constants.put("SERVICE_" + flag, (long) flag.bit()));
-        numbers(type("io.weir.engine.plan.PortBits"), "PORT_", constants);
+        collectIntConstants(loadClass("io.weir.engine.plan.PortBits"), "PORT_", constants);
         constants.keySet().removeAll(Set.of("PORT_LISTENER", "PORT_TARGET")); // these combined masks exist only in Java
         Stream.of(FlowState.values()).forEach(state -> constants.put("FLOW_" + state, (long) state.ordinal()));
         Stream.of(Reason.values()).forEach(reason -> constants.put("REASON_" + reason, (long) reason.ordinal()));
@@ -146,28 +146,28 @@ class AbiCheckTest {
         return constants;
     }
 
-    private static void numbers(Class<?> type, String prefix, Map<String, Long> into) {
+    private static void collectIntConstants(Class<?> type, String prefix, Map<String, Long> result) {
         Stream.of(type.getDeclaredFields())
                 .filter(field -> field.getType() == int.class)
                 .forEach(field ->
-                        into.put(prefix + field.getName(), ((Number) value(type, field.getName())).longValue()));
+                        result.put(prefix + field.getName(), ((Number) staticField(type, field.getName())).longValue()));
     }
 
-    private static Class<?> type(String name) {
+    private static Class<?> loadClass(String name) {
         try {
             return Class.forName(name);
-        } catch (ClassNotFoundException gone) {
-            throw new AssertionError(gone);
+        } catch (ClassNotFoundException e) {
+            throw new AssertionError(e);
         }
     }
 
-    private static Object value(Class<?> type, String name) {
+    private static Object staticField(Class<?> type, String name) {
         try {
             Field field = type.getDeclaredField(name);
             field.setAccessible(true);
             return field.get(null);
-        } catch (ReflectiveOperationException gone) {
-            throw new AssertionError(gone);
+        } catch (ReflectiveOperationException e) {
+            throw new AssertionError(e);
         }
     }
 
@@ -175,7 +175,7 @@ class AbiCheckTest {
     void every_map_is_declared_in_both_java_and_c() {
         assertThat(Stream.of(MapShape.class.getDeclaredFields())
                         .filter(field -> field.getType() == String.class)
-                        .map(field -> value(MapShape.class, field.getName())))
+                        .map(field -> staticField(MapShape.class, field.getName())))
                 .containsExactlyInAnyOrderElementsOf(
                         Abi.TYPES.maps().stream().map(Btf.MapDeclaration::name).toList());
     }

@@ -21,12 +21,12 @@ class FieldTest {
         "8, true, f1e2d3c4b5a69788, f1e2d3c4b5a69788"
     })
     void struct_fields_are_unsigned_and_use_their_declared_byte_order(
-            int width, boolean bigEndian, String number, String stored) {
+            int width, boolean bigEndian, String valueHex, String storedHex) {
         Field field = new Field("x", 3, width, 2, bigEndian);
-        long value = Long.parseUnsignedLong(number, 16);
+        long value = Long.parseUnsignedLong(valueHex, 16);
         byte[] struct = new byte[3 + 2 * width + 1];
         field.set(struct, 1, value);
-        assertThat(HexFormat.of().formatHex(struct)).isEqualTo("00".repeat(3 + width) + stored + "00");
+        assertThat(HexFormat.of().formatHex(struct)).isEqualTo("00".repeat(3 + width) + storedHex + "00");
         assertThat(field.get(struct, 0, 1)).isEqualTo(value);
         assertThat(field.get(struct, width, 0)).isEqualTo(value);
         assertThat(field.get(MemorySegment.ofArray(struct), 1)).isEqualTo(value);

@@ -21,18 +21,18 @@ class JiffiesTest {
         "1000, 10000000",
         "250, 31536000"
     })
-    void the_tick_rate_is_derived_from_one_reading_of_jiffies_and_the_monotonic_clock(int hz, long upSeconds) {
+    void the_tick_rate_is_derived_from_one_reading_of_jiffies_and_the_monotonic_clock(int hz, long uptimeSeconds) {
         // The kernel starts jiffies at (unsigned int) (-300 * HZ). See INITIAL_JIFFIES in linux/jiffies.h.
-        long jiffies = (-300L * hz & 0xffffffffL) + upSeconds * hz & 0xffffffffL;
-        assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));
-        assertThat(Jiffies.at(jiffies, upSeconds * 1_000_000_000L + 50_000_000L))
+        long jiffies = (-300L * hz & 0xffffffffL) + uptimeSeconds * hz & 0xffffffffL;
+        assertThat(Jiffies.calibrate(jiffies, uptimeSeconds * 1_000_000_000L)).isEqualTo(new Jiffies(hz));
+        assertThat(Jiffies.calibrate(jiffies, uptimeSeconds * 1_000_000_000L + 50_000_000L))
                 .isEqualTo(new Jiffies(hz));
     }
 
     @Test
     void advancing_a_jiffies_value_wraps_at_32_bits() {
-        assertThat(new Jiffies(250).later(100, 2_500_000_000L)).isEqualTo(725);
-        assertThat(new Jiffies(1000).later(0xffffffffL, 1_000_000L)).isZero();
+        assertThat(new Jiffies(250).plusNanos(100, 2_500_000_000L)).isEqualTo(725);
+        assertThat(new Jiffies(1000).plusNanos(0xffffffffL, 1_000_000L)).isZero();
     }
 
     @Test

@@ -24,7 +24,7 @@ class ReasonsTest {
      * {@code refuse()}, but these packets are dropped elsewhere, for example by a NIC. The BPF function {@code
      * is_drop()} covers only the drops in {@code refuse()}, so it returns false for these codes.
      */
-    private static final Set<Reason> NEVER_REFUSED =
+    private static final Set<Reason> DROPPED_ELSEWHERE =
             Set.of(Reason.REDIRECT_LOST, Reason.REJECTED, Reason.HELLO_REJECTED);
 
     @Test
@@ -43,7 +43,7 @@ class ReasonsTest {
 
     @Test
     void the_C_verdict_DROPPED_ELSEWHERE_becomes_DROPPED_in_Java() {
-        assertThat(NEVER_REFUSED).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
+        assertThat(DROPPED_ELSEWHERE).extracting(Reason::verdict).containsOnly(Reason.Verdict.DROPPED);
     }
 
     /**
@@ -58,11 +58,11 @@ class ReasonsTest {
                         void check_%1$s(void) { if (is_drop(REASON_%1$s) != %2$d) wrong_%1$s(); }
                         """.formatted(reason.name(), isDrop(reason) ? 1 : 0))
                 .collect(Collectors.joining());
-        assertThatCode(() -> Clang.object("#include \"hook/step.h\"\n" + checks))
+        assertThatCode(() -> Clang.compileBpf("#include \"hook/step.h\"\n" + checks))
                 .doesNotThrowAnyException();
     }
 
     private static boolean isDrop(Reason reason) {
-        return reason.verdict() == Reason.Verdict.DROPPED && !NEVER_REFUSED.contains(reason);
+        return reason.verdict() == Reason.Verdict.DROPPED && !DROPPED_ELSEWHERE.contains(reason);
     }
 }

@@ -25,9 +25,9 @@ class VipFilterTest {
     @Test
     void the_vip_filter_passes_all_addresses_once_a_wildcard_listener_is_added() {
         VipFilter filter = VipFilter.of(List.of(Optional.of(V4)));
-        assertThat(filter.isEmpty()).isFalse();
+        assertThat(filter.matchesAll()).isFalse();
         filter.add(Optional.empty());
-        assertThat(filter.isEmpty()).isTrue();
+        assertThat(filter.matchesAll()).isTrue();
     }
 
     /**
@@ -36,7 +36,7 @@ class VipFilterTest {
      */
     private static boolean excludes(VipFilter filter, IpAddress address) {
         byte[] bytes = address.bytes();
-        int bit = IntStream.range(0, bytes.length).map(at -> bytes[at]).reduce(0, (one, other) -> one ^ other) & 127;
+        int bit = IntStream.range(0, bytes.length).map(i -> bytes[i]).reduce(0, (a, b) -> a ^ b) & 127;
         return (filter.word(bit / 32) >>> bit % 32 & 1) == 1;
     }
 }

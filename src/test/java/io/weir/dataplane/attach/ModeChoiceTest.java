@@ -29,8 +29,8 @@ class ModeChoiceTest {
         "GENERIC, '', virtio, GENERIC",
         "TC, '', pci, TC",
     })
-    void xdp_is_chosen_automatically_only_for_nics_and_bonds(XdpMode wanted, String kind, String bus, XdpMode mode) {
-        assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), wanted, true)
+    void xdp_is_chosen_automatically_only_for_nics_and_bonds(XdpMode requested, String kind, String bus, XdpMode mode) {
+        assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_ETHER, kind, bus), requested, true)
                         .mode())
                 .isEqualTo(mode);
     }
@@ -38,8 +38,8 @@ class ModeChoiceTest {
     @Test
     void auto_mode_chooses_tc_for_the_loopback_interface() {
         assertThat(ModeChoice.of(link(NetworkInterfaces.ARPHRD_LOOPBACK, "", ""), XdpMode.AUTO, false))
-                .satisfies(chosen -> assertThat(chosen.mode()).isEqualTo(XdpMode.TC))
-                .satisfies(chosen -> assertThat(chosen.why()).contains("not a physical NIC: loopback"));
+                .satisfies(attachment -> assertThat(attachment.mode()).isEqualTo(XdpMode.TC))
+                .satisfies(attachment -> assertThat(attachment.reason()).contains("not a physical NIC: loopback"));
     }
 
     /**
@@ -84,10 +84,10 @@ class ModeChoiceTest {
     }
 
     private static NetworkLink link(int hardwareType, String kind, String bus) {
-        return new NetworkLink(2, "eth0", hardwareType, name(kind), 1, 1500, 0, 0, true, false, name(bus));
+        return new NetworkLink(2, "eth0", hardwareType, nonEmpty(kind), 1, 1500, 0, 0, true, false, nonEmpty(bus));
     }
 
-    private static Optional<String> name(String text) {
+    private static Optional<String> nonEmpty(String text) {
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
     }
 }

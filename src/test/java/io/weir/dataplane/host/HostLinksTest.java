@@ -21,26 +21,26 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the flags and MAC addresses that the data path gets for stacked interfaces. */
 class HostLinksTest {
 
-    private static final long CARD_MAC = 0x0102_0304_0502L;
+    private static final long NIC_MAC = 0x0102_0304_0502L;
     private static final long VIRTUAL_MAC = 0x3301_005e_0000L;
 
-    private static final NetworkLink CARD = link(2, "eth0", "", CARD_MAC, 0, 0);
+    private static final NetworkLink NIC = link(2, "eth0", "", NIC_MAC, 0, 0);
     private static final NetworkLink MEMBER = link(3, "eth1", "", 11, 0, 5);
     private static final NetworkLink OTHER_MEMBER = link(4, "eth2", "", 12, 0, 5);
     private static final NetworkLink BOND = link(5, "bond0", "bond", 11, 0, 0);
-    private static final NetworkLink VLAN = link(6, "eth0.7", "vlan", CARD_MAC, 2, 0);
+    private static final NetworkLink VLAN = link(6, "eth0.7", "vlan", NIC_MAC, 2, 0);
     private static final NetworkLink VRRP = link(7, "vrrp.51", "macvlan", VIRTUAL_MAC, 2, 0);
     private static final NetworkLink BRIDGE = link(8, "br0", "bridge", 13, 0, 0);
     private static final NetworkLink PORT = link(9, "eth3", "", 14, 0, 8);
 
-    private static final List<NetworkLink> ALL = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
+    private static final List<NetworkLink> ALL = List.of(NIC, MEMBER, OTHER_MEMBER, BOND, VLAN, VRRP, BRIDGE, PORT);
 
     @Test
     void bonds_vlans_and_bridges_are_flagged_as_stacked_but_their_lower_devices_are_not() {
         HostLinks host = host(_ -> false);
         assertThat(ALL.stream().filter(host::isStacked)).containsExactly(BOND, VLAN, VRRP, BRIDGE);
         assertThat(host.flags(VLAN)).isEqualTo(LINK_STACKED);
-        assertThat(host.flags(CARD)).isEqualTo(LINK_REDIRECT | LINK_SCATTERED);
+        assertThat(host.flags(NIC)).isEqualTo(LINK_REDIRECT | LINK_SCATTERED);
         assertThat(host.flags(PORT)).isZero();
     }
 
@@ -48,23 +48,23 @@ class HostLinksTest {
     void a_nic_gets_the_tag_stripping_flag_only_if_it_has_a_vlan() {
         // The NIC eth0 has a VLAN device, and the bridge port eth3 has none. host(_ -> true) simulates a host whose
         // NICs all strip VLAN tags.
-        assertThat(host(_ -> true).flags(CARD) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
+        assertThat(host(_ -> true).flags(NIC) & LINK_UNTAGS).isEqualTo(LINK_UNTAGS);
         assertThat(host(_ -> true).flags(PORT) & LINK_UNTAGS).isZero();
-        assertThat(host(_ -> false).flags(CARD) & LINK_UNTAGS).isZero();
+        assertThat(host(_ -> false).flags(NIC) & LINK_UNTAGS).isZero();
     }
 
     @Test
     void a_vlan_on_a_bond_marks_the_bond_and_its_members_as_stripping_vlan_tags() {
         NetworkLink onBond = link(10, "bond0.7", "vlan", 11, BOND.index(), 0);
-        NetworkLink elsewhere = link(10, "eth9.7", "vlan", 15, 0, 0);
-        assertThat(untagging(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);
-        assertThat(untagging(elsewhere)).isEmpty();
+        NetworkLink unrelatedVlan = link(10, "eth9.7", "vlan", 15, 0, 0);
+        assertThat(tagStrippingLinks(onBond)).containsExactlyInAnyOrder(MEMBER, OTHER_MEMBER, BOND);
+        assertThat(tagStrippingLinks(unrelatedVlan)).isEmpty();
     }
 
-    private static List<NetworkLink> untagging(NetworkLink vlan) {
-        List<NetworkLink> all = List.of(CARD, MEMBER, OTHER_MEMBER, BOND, vlan);
-        HostLinks host = HostLinks.of(all, Map.of(), _ -> true);
-        return all.stream()
+    private static List<NetworkLink> tagStrippingLinks(NetworkLink vlan) {
+        List<NetworkLink> links = List.of(NIC, MEMBER, OTHER_MEMBER, BOND, vlan);
+        HostLinks host = HostLinks.of(links, Map.of(), _ -> true);
+        return links.stream()
                 .filter(link -> (host.flags(link) & LINK_UNTAGS) != 0)
                 .toList();
     }
@@ -75,30 +75,30 @@ class HostLinksTest {
         assertThat(host.bond(MEMBER)).isEqualTo(BOND.index());
         assertThat(host.bond(OTHER_MEMBER)).isEqualTo(BOND.index());
         assertThat(host.bond(PORT)).isZero();
-        assertThat(host.bond(CARD)).isZero();
+        assertThat(host.bond(NIC)).isZero();
     }
 
     @Test
     void an_interface_accepts_its_own_mac_and_the_macs_of_devices_stacked_on_it() {
         assertThat(host(_ -> false).localMacs())
                 .containsExactlyInAnyOrder(
-                        at(CARD, CARD_MAC),
-                        at(CARD, VIRTUAL_MAC),
-                        at(VLAN, CARD_MAC),
-                        at(VRRP, VIRTUAL_MAC),
-                        at(MEMBER, 11),
-                        at(OTHER_MEMBER, 12),
-                        at(OTHER_MEMBER, 11),
-                        at(BOND, 11),
-                        at(BRIDGE, 13),
-                        at(PORT, 13),
-                        at(PORT, 14),
-                        anywhere(CARD_MAC),
-                        anywhere(VIRTUAL_MAC),
-                        anywhere(11),
-                        anywhere(12),
-                        anywhere(13),
-                        anywhere(14));
+                        macKey(NIC, NIC_MAC),
+                        macKey(NIC, VIRTUAL_MAC),
+                        macKey(VLAN, NIC_MAC),
+                        macKey(VRRP, VIRTUAL_MAC),
+                        macKey(MEMBER, 11),
+                        macKey(OTHER_MEMBER, 12),
+                        macKey(OTHER_MEMBER, 11),
+                        macKey(BOND, 11),
+                        macKey(BRIDGE, 13),
+                        macKey(PORT, 13),
+                        macKey(PORT, 14),
+                        wildcardMacKey(NIC_MAC),
+                        wildcardMacKey(VIRTUAL_MAC),
+                        wildcardMacKey(11),
+                        wildcardMacKey(12),
+                        wildcardMacKey(13),
+                        wildcardMacKey(14));
     }
 
     @ParameterizedTest
@@ -112,19 +112,19 @@ class HostLinksTest {
         "802.1Q VLAN Support, true, false",
     })
     void on_old_kernels_redirect_support_is_inferred_from_the_driver_name_and_the_xdp_mode(
-            String driver, boolean runsNative, boolean takes) {
-        assertThat(HostLinks.takesFrames(driver, runsNative)).isEqualTo(takes);
+            String driver, boolean runsNative, boolean acceptsRedirects) {
+        assertThat(HostLinks.acceptsRedirects(driver, runsNative)).isEqualTo(acceptsRedirects);
     }
 
     private static HostLinks host(Predicate<NetworkLink> stripsTags) {
-        return HostLinks.of(ALL, Map.of(CARD.index(), new XdpFeatures(4 | 64)), stripsTags);
+        return HostLinks.of(ALL, Map.of(NIC.index(), new XdpFeatures(4 | 64)), stripsTags);
     }
 
-    private static long at(NetworkLink link, long mac) {
+    private static long macKey(NetworkLink link, long mac) {
         return Abi.localMacKey(link.index(), mac);
     }
 
-    private static long anywhere(long mac) {
+    private static long wildcardMacKey(long mac) {
         return Abi.localMacKey(0, mac);
     }
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HostRecordTest {
 
     private static final String NAME = "weir-record-" + ProcessHandle.current().pid();
-    private static final Path PINS = Path.of("/sys/fs/bpf", NAME);
+    private static final Path PIN_PATH = Path.of("/sys/fs/bpf", NAME);
     private static final Path FILE = Path.of("/run/weir/data-paths", "sys%2ffs%2fbpf%2f" + NAME);
 
     @TempDir
@@ -38,7 +38,7 @@ class HostRecordTest {
     private static HostRecord record(String... lines) throws IOException {
         Files.createDirectories(FILE.getParent());
         Files.write(FILE, List.of(lines));
-        return new HostRecord(PINS);
+        return new HostRecord(PIN_PATH);
     }
 
     @ParameterizedTest
@@ -56,10 +56,10 @@ class HostRecordTest {
         "../kernel/core_pattern, 1, false",
         "/etc/passwd, 0, false"
     })
-    void a_sysctl_entry_needs_a_supported_name_and_a_valid_value(String setting, String value, boolean isTaken)
+    void a_sysctl_entry_needs_a_supported_name_and_a_valid_value(String setting, String value, boolean isAccepted)
             throws IOException {
         assertThat(record("sysctl\t" + setting + "\t" + value).has(Sysctls.KIND, setting))
-                .isEqualTo(isTaken);
+                .isEqualTo(isAccepted);
     }
 
     @Test
@@ -84,7 +84,7 @@ class HostRecordTest {
         Files.createDirectories(FILE.getParent());
         Files.writeString(FILE, "sysctl\tipv4/conf/lo/forwarding\t0\n");
         Files.setAttribute(FILE, "unix:uid", 65534, LinkOption.NOFOLLOW_LINKS);
-        assertThatThrownBy(() -> new HostRecord(PINS))
+        assertThatThrownBy(() -> new HostRecord(PIN_PATH))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining(FILE + " belongs to the user nobody");
     }

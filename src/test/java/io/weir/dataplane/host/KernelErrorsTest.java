@@ -24,17 +24,17 @@ class KernelErrorsTest {
             5.14.0-503.el9 | ""                   |
             """)
     void the_error_for_an_unsupported_kernel_names_the_missing_features_and_a_remedy(
-            String release, String missing, String unmet) {
+            String release, String missing, String expectedPrefix) {
         List<KernelFeature> features = Stream.of(KernelFeature.values())
                 .filter(feature -> missing.contains(feature.name()))
                 .toList();
-        KernelRequirements needs = new KernelRequirements(release, () -> Optional.of(features));
+        KernelRequirements requirements = new KernelRequirements(release, () -> Optional.of(features));
         KernelException refusal = new KernelException("loading weir_expire", ENOTSUPP);
-        DataplaneException failure = KernelErrors.translate(needs, refusal);
+        DataplaneException failure = KernelErrors.translate(requirements, refusal);
         assertThat(failure)
-                .hasMessage(unmet == null ? refusal.getMessage() : unmet + "; " + refusal.getMessage())
+                .hasMessage(expectedPrefix == null ? refusal.getMessage() : expectedPrefix + "; " + refusal.getMessage())
                 .hasCause(refusal);
-        assertThat(failure.errno()).isEqualTo(unmet == null ? ENOTSUPP : Errno.EOPNOTSUPP);
+        assertThat(failure.errno()).isEqualTo(expectedPrefix == null ? ENOTSUPP : Errno.EOPNOTSUPP);
     }
 
     @ParameterizedTest
@@ -46,11 +46,11 @@ class KernelErrorsTest {
         Errno.EBUSY + ",false",
         Errno.EEXIST + ",false"
     })
-    void an_error_message_blames_the_kernel_version_only_if_an_upgrade_could_help(int errno, boolean blamed) {
-        KernelRequirements old = new KernelRequirements("5.14", () -> Optional.of(List.of(KernelFeature.TIMERS)));
+    void an_error_message_blames_the_kernel_version_only_if_an_upgrade_could_help(int errno, boolean blamesKernel) {
+        KernelRequirements oldKernel = new KernelRequirements("5.14", () -> Optional.of(List.of(KernelFeature.TIMERS)));
         DataplaneException failure =
-                KernelErrors.translate(old, new KernelException("attaching weir_xdp to eth0", errno));
-        assertThat(failure.errno()).isEqualTo(blamed ? Errno.EOPNOTSUPP : errno);
-        assertThat(failure.getMessage().startsWith("this kernel, 5.14, ")).isEqualTo(blamed);
+                KernelErrors.translate(oldKernel, new KernelException("attaching weir_xdp to eth0", errno));
+        assertThat(failure.errno()).isEqualTo(blamesKernel ? Errno.EOPNOTSUPP : errno);
+        assertThat(failure.getMessage().startsWith("this kernel, 5.14, ")).isEqualTo(blamesKernel);
     }
 }

@@ -18,12 +18,12 @@ class PinDirectoryTest {
 
     private static final Path ROOT =
             Path.of("/sys/fs/bpf", "weir-modes-" + ProcessHandle.current().pid());
-    private static final Path SET = ROOT.resolve("0123456789ab");
+    private static final Path MAP_SET = ROOT.resolve("0123456789ab");
     private static final Path LINKS = ROOT.resolve("links");
 
     @AfterEach
     void clean() throws IOException {
-        for (Path directory : List.of(SET, LINKS, ROOT)) {
+        for (Path directory : List.of(MAP_SET, LINKS, ROOT)) {
             Files.deleteIfExists(directory);
         }
     }
@@ -34,23 +34,23 @@ class PinDirectoryTest {
 
     @Test
     void the_map_directory_is_made_private_and_the_link_directory_is_made_readable() throws IOException {
-        Files.createDirectories(SET);
+        Files.createDirectories(MAP_SET);
         Files.setPosixFilePermissions(ROOT, PosixFilePermissions.fromString("rwxr-xr-x"));
-        Files.setPosixFilePermissions(SET, PosixFilePermissions.fromString("rwxrwxrwx")); // as with umask 0
+        Files.setPosixFilePermissions(MAP_SET, PosixFilePermissions.fromString("rwxrwxrwx")); // as with umask 0
 
         new PinDirectory(ROOT).prepare();
 
-        assertThat(List.of(mode(ROOT), mode(SET), mode(LINKS))).containsExactly("rwx--x--x", "rwx------", "rwxr-xr-x");
+        assertThat(List.of(mode(ROOT), mode(MAP_SET), mode(LINKS))).containsExactly("rwx--x--x", "rwx------", "rwxr-xr-x");
     }
 
     @Test
     void directory_owned_by_another_user_is_refused() throws IOException {
-        Files.createDirectories(SET);
-        for (Path theirs : List.of(SET, ROOT)) {
-            Files.setAttribute(theirs, "unix:uid", 65534);
+        Files.createDirectories(MAP_SET);
+        for (Path foreignDirectory : List.of(MAP_SET, ROOT)) {
+            Files.setAttribute(foreignDirectory, "unix:uid", 65534);
             assertThatThrownBy(() -> new PinDirectory(ROOT).prepare())
                     .isInstanceOf(DataplaneException.class)
-                    .hasMessageContaining(theirs + " belongs to the user nobody");
+                    .hasMessageContaining(foreignDirectory + " belongs to the user nobody");
         }
     }
 }

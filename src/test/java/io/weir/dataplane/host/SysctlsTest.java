@@ -12,28 +12,28 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SysctlsTest {
 
-    private static final Path OWN = Path.of("/proc/sys/net");
+    private static final Path DEFAULT_ROOT = Path.of("/proc/sys/net");
     private static final String SETTING = "ipv4/conf/eth0/forwarding";
 
     @TempDir
-    private Path mounted;
+    private Path hostMount;
 
     @Test
     void the_hosts_sysctl_directory_is_used_if_it_is_mounted_into_the_container() {
-        assertThat(Sysctls.root(mounted)).isEqualTo(mounted);
-        assertThat(Sysctls.root(mounted.resolve("absent"))).isEqualTo(OWN);
+        assertThat(Sysctls.root(hostMount)).isEqualTo(hostMount);
+        assertThat(Sysctls.root(hostMount.resolve("absent"))).isEqualTo(DEFAULT_ROOT);
     }
 
     /** The error must not suggest mounting the host's /proc/sys/net if it is mounted already. */
     @Test
     void a_failed_sysctl_write_suggests_a_volume_mount_only_if_the_file_system_is_read_only() {
         FileSystemException readOnly = new FileSystemException(SETTING, null, "Read-only file system");
-        assertThat(Sysctls.refused(OWN, SETTING, readOnly))
+        assertThat(Sysctls.accessError(DEFAULT_ROOT, SETTING, readOnly))
                 .hasMessageContainingAll("net.ipv4.conf.eth0.forwarding", "--volume /proc/sys/net:/host/proc/sys/net");
-        assertThat(Sysctls.refused(mounted, SETTING, readOnly)).hasMessageNotContaining("--volume");
-        assertThat(Sysctls.refused(OWN, SETTING, new AccessDeniedException(SETTING)))
+        assertThat(Sysctls.accessError(hostMount, SETTING, readOnly)).hasMessageNotContaining("--volume");
+        assertThat(Sysctls.accessError(DEFAULT_ROOT, SETTING, new AccessDeniedException(SETTING)))
                 .hasMessageNotContaining("--volume");
-        assertThat(Sysctls.refused(OWN, SETTING, new NoSuchFileException(SETTING)))
+        assertThat(Sysctls.accessError(DEFAULT_ROOT, SETTING, new NoSuchFileException(SETTING)))
                 .hasMessageNotContaining("--volume");
     }
 }

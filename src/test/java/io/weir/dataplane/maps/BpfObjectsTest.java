@@ -28,7 +28,7 @@ class BpfObjectsTest {
 
     @BeforeAll
     static void load() {
-        objects = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
+        objects = LoadedObjects.load(ObjectFiles.bundled(), SIZES, Map.of());
     }
 
     @AfterAll
@@ -38,11 +38,11 @@ class BpfObjectsTest {
 
     @Test
     void all_bpf_programs_load_and_share_one_set_of_maps() {
-        int settings = objects.map(MapShape.SETTINGS).info().id();
+        int settingsMapId = objects.map(MapShape.SETTINGS).info().id();
         for (String program : List.of(BpfObjects.XDP, BpfObjects.INGRESS, BpfObjects.EGRESS, BpfObjects.EXPIRE)) {
-            assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settings);
+            assertThat(MapIds.usedBy(objects.program(program))).as(program).contains(settingsMapId);
         }
-        assertThat(MapIds.usedBy(objects.program(BpfObjects.ORDER)))
+        assertThat(MapIds.usedBy(objects.program(BpfObjects.FLOW_COMMANDS)))
                 .contains(objects.map(MapShape.EXPIRY_STATE).info().id());
         Abi.maps().forEach(shape -> {
             MapInfo info = objects.map(shape.name()).info();
@@ -87,22 +87,22 @@ class BpfObjectsTest {
         packet[12] = 0x08;
         packet[13] = 0x06; // ARP
         assertThat(io.weir.linux.bpf.TestRun.packet(packet)
-                        .on(objects.program(BpfObjects.XDP))
+                        .run(objects.program(BpfObjects.XDP))
                         .action())
                 .isEqualTo(2);
     }
 
     @Test
     void close_unloads_preloaded_programs_and_later_loads_fail() {
-        BpfObjects closed = LoadedObjects.load(ObjectFiles.shipped(), SIZES, Map.of());
-        int settings = closed.map(MapShape.SETTINGS).info().id();
+        BpfObjects closed = LoadedObjects.load(ObjectFiles.bundled(), SIZES, Map.of());
+        int settingsMapId = closed.map(MapShape.SETTINGS).info().id();
         closed.preload(BpfObjects.XDP);
 
         closed.close();
 
         Await.until(
                 "no program holds the maps",
-                () -> catchThrowable(() -> MapIds.open(settings).close()) != null);
+                () -> catchThrowable(() -> MapIds.open(settingsMapId).close()) != null);
         assertThatThrownBy(() -> closed.program(BpfObjects.XDP).close()).isInstanceOf(IllegalStateException.class);
     }
 }

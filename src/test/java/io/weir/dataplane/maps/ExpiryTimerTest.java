@@ -13,28 +13,28 @@ import org.junit.jupiter.api.Test;
 
 class ExpiryTimerTest {
 
-    private final Deque<Integer> answers = new ArrayDeque<>();
-    private final List<Long> pauses = new ArrayList<>();
+    private final Deque<Integer> errnos = new ArrayDeque<>();
+    private final List<Long> pausesNanos = new ArrayList<>();
     private int attempts;
 
     @Test
     void a_successful_timer_start_is_not_retried() {
         start();
         assertThat(attempts).isEqualTo(1);
-        assertThat(pauses).isEmpty();
+        assertThat(pausesNanos).isEmpty();
     }
 
     @Test
     void starting_the_timer_is_retried_with_backoff_after_temporary_errors() {
-        answers.addAll(List.of(Errno.ENOMEM, Errno.EBUSY, Errno.EAGAIN));
+        errnos.addAll(List.of(Errno.ENOMEM, Errno.EBUSY, Errno.EAGAIN));
         start();
         assertThat(attempts).isEqualTo(4);
-        assertThat(pauses).containsExactly(1_000_000L, 2_000_000L, 4_000_000L);
+        assertThat(pausesNanos).containsExactly(1_000_000L, 2_000_000L, 4_000_000L);
     }
 
     @Test
     void starting_the_timer_fails_without_a_retry_if_the_error_is_permanent() {
-        answers.add(Errno.EPERM);
+        errnos.add(Errno.EPERM);
         assertThatThrownBy(this::start)
                 .isInstanceOfSatisfying(
                         KernelException.class,
@@ -46,7 +46,7 @@ class ExpiryTimerTest {
     @Test
     void starting_the_timer_fails_if_a_temporary_error_persists_through_all_retries() {
         for (int i = 0; i < 100; i++) {
-            answers.add(Errno.ENOMEM);
+            errnos.add(Errno.ENOMEM);
         }
         assertThatThrownBy(this::start).hasMessageStartingWith("starting the expiry timer failed: ENOMEM");
         assertThat(attempts).isEqualTo(BpfObjects.TIMER_ATTEMPTS);
@@ -56,8 +56,8 @@ class ExpiryTimerTest {
         BpfObjects.armExpiryTimer(
                 () -> {
                     attempts++;
-                    return answers.isEmpty() ? 0 : answers.remove();
+                    return errnos.isEmpty() ? 0 : errnos.remove();
                 },
-                pauses::add);
+                pausesNanos::add);
     }
 }

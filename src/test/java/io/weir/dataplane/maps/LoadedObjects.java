@@ -12,13 +12,13 @@ public final class LoadedObjects {
 
     /** Loads the BPF maps and programs, and waits until the kernel has accepted the programs. */
     public static BpfObjects load(ObjectFiles files, Sizes sizes, Map<String, BpfMap> existing) {
-        BpfObjects objects = BpfObjects.begin(files, sizes, existing);
+        BpfObjects objects = BpfObjects.startLoading(files, sizes, existing);
         try {
             objects.awaitPrograms();
             return objects;
-        } catch (RuntimeException refused) {
+        } catch (RuntimeException e) {
             objects.close();
-            throw refused;
+            throw e;
         }
     }
 }

@@ -16,7 +16,7 @@ public final class StubPrograms {
      *
      * <p>A "?" before a section name tells libbpf to load the program only on request.
      */
-    private static final byte[] STUBS = Clang.object("""
+    private static final byte[] STUBS = Clang.compileBpf("""
             #include <linux/pkt_cls.h>
             #include "abi/diagnosis_maps.h"
             #define STUB(section, name, verdict) \\

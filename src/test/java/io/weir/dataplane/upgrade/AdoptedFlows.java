@@ -23,8 +23,8 @@ public final class AdoptedFlows {
     private AdoptedFlows() {}
 
     /** Creates a flow whose first and last packets both arrived the given number of jiffies ago. */
-    public static EarlierFlow flow(String client, int port, Endpoint target, int index, long jiffies) {
-        return new EarlierFlow(
+    public static OldFlow flow(String client, int port, Endpoint target, int targetIndex, long ageJiffies) {
+        return new OldFlow(
                 new Flow.Peer(IpAddress.parse(client), port),
                 new Flow.Peer(IpAddress.parse("10.0.1.1"), 80),
                 new Flow.Peer(target.address(), target.port()),
@@ -33,23 +33,23 @@ public final class AdoptedFlows {
                 0,
                 0,
                 0,
-                index,
+                targetIndex,
                 0,
                 0,
-                -jiffies,
-                -jiffies,
-                EarlierFlow.UNCOUNTED,
-                EarlierFlow.Translation.NONE);
+                -ageJiffies,
+                -ageJiffies,
+                OldFlow.NO_TOTALS,
+                OldFlow.Translation.NONE);
     }
 
     /** Inserts flows into the flow table that is pinned in the given directory. */
-    public static void put(Path set, List<EarlierFlow> flows) {
-        Map<String, BpfMap> maps = MapSets.open(set);
+    public static void put(Path mapDirectory, List<OldFlow> flows) {
+        Map<String, BpfMap> maps = MapSets.open(mapDirectory);
         ObjectFiles files = new ObjectFiles(List.of("weir_order"), Map.of());
         try (BpfObjects objects = LoadedObjects.load(files, new Sizes(1), maps);
                 FlowCommands commands = new FlowCommands(objects)) {
-            FlowCommands.Batch<EarlierFlow> batch =
-                    commands.batch((flow, order) -> flow.write(order, flow.state(), 0), (flow, result) -> {
+            FlowCommands.Batch<OldFlow> batch =
+                    commands.batch((flow, command) -> flow.write(command, flow.state(), 0), (flow, result) -> {
                         if (result != FlowCommandAbi.ORDER_DONE) {
                             throw new AssertionError("the result for " + flow + " is " + result);
                         }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 class MigrationTest {
 
     /** The C source of an older layout of the BPF map expiry_state, with the flow count at a different offset. */
-    private static final String EARLIER = """
+    private static final String OLD_EXPIRY_SOURCE = """
             #include <linux/bpf.h>
             #include <bpf/bpf_helpers.h>
             struct expiry { __u64 examined[3]; __s64 flows; };
@@ -54,14 +54,14 @@ class MigrationTest {
 
     @Test
     void migration_reads_the_flow_count_from_an_expiry_map_with_an_older_layout() {
-        try (BpfObject earlier = BpfObject.open("earlier", Clang.object(EARLIER));
+        try (BpfObject oldObject = BpfObject.open("earlier", Clang.compileBpf(OLD_EXPIRY_SOURCE));
                 Arena arena = Arena.ofConfined()) {
-            earlier.load();
-            try (BpfMap expiry = earlier.map(MapShape.EXPIRY_STATE).loaded()) {
+            oldObject.load();
+            try (BpfMap expiry = oldObject.map(MapShape.EXPIRY_STATE).loaded()) {
                 MemorySegment value = arena.allocate(expiry.valueSize(), 8);
                 value.set(ValueLayout.JAVA_LONG, 24, 7);
                 expiry.update(arena.allocate(4, 4), value);
-                assertThat(Migration.flows(new MapSets.Opened(Map.of(MapShape.EXPIRY_STATE, expiry), false)))
+                assertThat(Migration.flowCount(new MapSets.Opened(Map.of(MapShape.EXPIRY_STATE, expiry), false)))
                         .isEqualTo(7);
             }
         }
@@ -69,15 +69,15 @@ class MigrationTest {
 
     @Test
     void current_and_released_flow_layouts_are_recognized_but_unknown_layouts_are_not() {
-        assertThat(RecordedFlows.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
-        assertThat(RecordedFlows.isKnown(releasedRecord("scales"))).isTrue();
-        assertThat(RecordedFlows.isKnown(releasedRecord("pad"))).isTrue();
-        assertThat(RecordedFlows.isKnown(releasedRecord("colour"))).isFalse();
+        assertThat(FlowRecordReader.isKnown(FlowAbi.Flow.LAYOUT)).isTrue();
+        assertThat(FlowRecordReader.isKnown(releasedLayout("scales"))).isTrue();
+        assertThat(FlowRecordReader.isKnown(releasedLayout("pad"))).isTrue();
+        assertThat(FlowRecordReader.isKnown(releasedLayout("colour"))).isFalse();
     }
 
     @Test
     void the_flow_struct_stays_compatible_with_the_second_release() {
-        assertThat(releasedRecord("scales").fields())
+        assertThat(releasedLayout("scales").fields())
                 .filteredOn(field -> !Set.of("hop", "asked").contains(field.name()))
                 .isSubsetOf(FlowAbi.Flow.LAYOUT.fields());
     }
@@ -85,7 +85,7 @@ class MigrationTest {
     @Test
     void the_flow_layout_of_the_third_release_is_recognized() {
         Layout released =
-                Layout.of(Btf.ofObject(Clang.object("""
+                Layout.of(Btf.ofObject(Clang.compileBpf("""
                 #include <linux/types.h>
                 struct flow {
                     __be32 client; __be16 client_port; __u8 state, flags; __be32 vip; __be16 vip_port; __u8 protocol, family;
@@ -97,18 +97,18 @@ class MigrationTest {
                     __be16 source_port; __u8 source, mode; __u16 hop_checked; __u8 answered, scales;
                 } record;
                 """)).struct("flow").orElseThrow());
-        assertThat(RecordedFlows.isKnown(released)).isTrue();
+        assertThat(FlowRecordReader.isKnown(released)).isTrue();
     }
 
-    private static Layout releasedRecord(String lastByte) {
-        return Layout.of(Btf.ofObject(Clang.object("""
+    private static Layout releasedLayout(String lastField) {
+        return Layout.of(Btf.ofObject(Clang.compileBpf("""
                 #include <linux/types.h>
                 struct flow {
                     __be32 client; __be16 client_port; __u8 state, flags; __be32 vip; __be16 vip_port; __u8 protocol, family;
                     __be32 address; __be16 port; __u16 target; __u32 seen, created, acknowledgment; __u8 proxy[3], owner;
                     struct hop { __u32 words[5]; } hop; __u16 asked; __u8 answered, %s;
                 } record;
-                """.formatted(lastByte)))
+                """.formatted(lastField)))
                 .struct("flow")
                 .orElseThrow());
     }
@@ -119,15 +119,15 @@ class MigrationTest {
                 FlowCommands commands = new FlowCommands(objects)) {
             long now = commands.now();
             Jiffies jiffies = initialize(objects, now);
-            long idle = 2L * jiffies.hz();
-            insert(objects, commands, FlowState.SYN_SENT, now - idle);
+            long idleJiffies = 2L * jiffies.hz();
+            insert(objects, commands, FlowState.SYN_SENT, now - idleJiffies);
             Migration migration = new Migration(new MapSets.Opened(objects.maps(), true), objects, commands);
             migration.copyFlows();
-            migration.complete(0);
-            List<Long> seen = new ArrayList<>();
-            FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> seen.add(stored.get(FlowAbi.Flow.SEEN)));
-            assertThat(seen).hasSize(1);
-            assertThat((int) (commands.now() - seen.getFirst())).isGreaterThanOrEqualTo((int) idle);
+            migration.copyChangedFlows(0);
+            List<Long> lastSeen = new ArrayList<>();
+            FlowTable.walkRecords(objects.map(MapShape.FLOWS), stored -> lastSeen.add(stored.get(FlowAbi.Flow.SEEN)));
+            assertThat(lastSeen).hasSize(1);
+            assertThat((int) (commands.now() - lastSeen.getFirst())).isGreaterThanOrEqualTo((int) idleJiffies);
         }
     }
 
@@ -152,17 +152,17 @@ class MigrationTest {
     }
 
     private static Jiffies initialize(BpfObjects objects, long now) {
-        Jiffies jiffies = Jiffies.at(now, System.nanoTime());
+        Jiffies jiffies = Jiffies.calibrate(now, System.nanoTime());
         try (SettingsTable settings = new SettingsTable(objects.map(MapShape.SETTINGS))) {
             settings.writeTimeouts(Settings.Timeouts.DEFAULT, jiffies);
-            settings.begin(
+            settings.initialize(
                     jiffies, new Sizes(1), objects.map(MapShape.FLOWS).info().maxEntries());
         }
         return jiffies;
     }
 
     /** Inserts a connection whose only packet arrived at the given time. */
-    private static void insert(BpfObjects objects, FlowCommands commands, FlowState state, long seen) {
+    private static void insert(BpfObjects objects, FlowCommands commands, FlowState state, long lastSeen) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment target = TargetAbi.Target.LAYOUT.allocate(arena);
             TargetAbi.Target.FAMILY.set(target, BaseAbi.FAMILY_V4);
@@ -170,7 +170,7 @@ class MigrationTest {
         }
         Flow.Peer client = new Flow.Peer(IpAddress.parse("10.0.1.2"), 40000);
         Flow.Peer vip = new Flow.Peer(IpAddress.parse("10.0.1.1"), 80);
-        EarlierFlow flow = new EarlierFlow(
+        OldFlow flow = new OldFlow(
                 client,
                 vip,
                 vip,
@@ -182,14 +182,14 @@ class MigrationTest {
                 0,
                 0,
                 0,
-                seen,
-                seen,
-                EarlierFlow.UNCOUNTED,
-                EarlierFlow.Translation.NONE);
+                lastSeen,
+                lastSeen,
+                OldFlow.NO_TOTALS,
+                OldFlow.Translation.NONE);
         List<Integer> results = new ArrayList<>();
         long now = commands.now();
-        FlowCommands.Batch<EarlierFlow> batch = commands.batch(
-                (about, order) -> about.write(order, about.state(), now), (about, result) -> results.add(result));
+        FlowCommands.Batch<OldFlow> batch = commands.batch(
+                (entry, command) -> entry.write(command, entry.state(), now), (entry, result) -> results.add(result));
         batch.add(flow);
         batch.run();
         assertThat(results).containsExactly(FlowCommandAbi.ORDER_DONE);

@@ -46,17 +46,17 @@ class ConfiguredTargetsTest {
                 "web 1 / 2 / 3 / 2   | web 1 / 3 / 2       | ''",
             })
     void a_target_counts_as_removed_if_the_new_configuration_no_longer_contains_it(
-            String before, String after, String left) {
-        Desired earlier = desired(before, new Desired(List.of(), Settings.DEFAULT));
-        Desired later = desired(after, earlier);
-        Set<ProxyTarget> gone = new HashSet<>(ConfiguredTargets.of(earlier, Observed.NOTHING));
-        gone.removeAll(ConfiguredTargets.of(later, Observed.NOTHING));
-        assertThat(ConfiguredTargets.missing(ConfiguredTargets.of(earlier, Observed.NOTHING), later, Observed.NOTHING))
-                .isEqualTo(gone);
-        assertThat(ConfiguredTargets.removed(earlier, later, Observed.NOTHING))
-                .isEqualTo(gone)
-                .extracting(stray -> stray.proxy() + " " + octet(stray.endpoint()))
-                .containsExactlyInAnyOrder(left.isEmpty() ? new String[0] : left.split(", "));
+            String before, String after, String expectedRemoved) {
+        Desired oldConfig = desired(before, new Desired(List.of(), Settings.DEFAULT));
+        Desired newConfig = desired(after, oldConfig);
+        Set<ProxyTarget> removed = new HashSet<>(ConfiguredTargets.of(oldConfig, Observed.EMPTY));
+        removed.removeAll(ConfiguredTargets.of(newConfig, Observed.EMPTY));
+        assertThat(ConfiguredTargets.missing(ConfiguredTargets.of(oldConfig, Observed.EMPTY), newConfig, Observed.EMPTY))
+                .isEqualTo(removed);
+        assertThat(ConfiguredTargets.removed(oldConfig, newConfig, Observed.EMPTY))
+                .isEqualTo(removed)
+                .extracting(target -> target.proxy() + " " + octet(target.endpoint()))
+                .containsExactlyInAnyOrder(expectedRemoved.isEmpty() ? new String[0] : expectedRemoved.split(", "));
     }
 
     private static long octet(Endpoint endpoint) {
@@ -70,26 +70,26 @@ class ConfiguredTargetsTest {
     private static Desired desired(String text, Desired before) {
         return new Desired(
                 Arrays.stream(text.strip().split("; "))
-                        .map(proxy -> kept(proxy(proxy.strip(), before), before))
+                        .map(proxy -> reuseIfUnchanged(proxy(proxy.strip(), before), before))
                         .toList(),
                 Settings.DEFAULT);
     }
 
-    private static Proxy kept(Proxy proxy, Desired before) {
+    private static Proxy reuseIfUnchanged(Proxy proxy, Desired before) {
         return before.proxies().stream().filter(proxy::equals).findFirst().orElse(proxy);
     }
 
     private static Proxy proxy(String text, Desired before) {
         String name = text.substring(0, text.indexOf(' '));
         String[] groups = text.substring(name.length()).split("/");
-        List<SourceRoute> known = before.proxies().stream()
+        List<SourceRoute> oldRoutes = before.proxies().stream()
                 .filter(proxy -> proxy.name().equals(name))
                 .flatMap(proxy -> proxy.sourceRoutes().stream())
                 .toList();
         List<SourceRoute> routes = IntStream.range(1, groups.length)
                 .mapToObj(i -> new SourceRoute(
                         new Source.Prefix(Cidr.parse("10.9." + groups[i].strip() + ".0/24")), group(groups[i]), false))
-                .map(route -> known.stream().filter(route::equals).findFirst().orElse(route))
+                .map(route -> oldRoutes.stream().filter(route::equals).findFirst().orElse(route))
                 .toList();
         Listen listen = new Listen(List.of("eth0"), 80, Optional.empty(), Set.of(Protocol.TCP));
         return new Proxy(name, listen, group(groups[0]), routes, List.of(), false, Optional.empty());

@@ -32,7 +32,7 @@ class SetWeightTest {
     @CsvSource({", , 7, 5, 5", "10.7.0.0/16, , 5, 7, 5", ", api.test, 5, 5, 7"})
     void an_optional_target_stays_optional_when_another_target_gets_a_new_weight(
             String source, String hostname, int defaultWeight, int sourceWeight, int sniWeight) {
-        State before = StateFold.fold(State.UNKNOWN, new Event.Apply(desired(5, 5, 5)), 0);
+        State before = StateFold.fold(State.INITIAL, new Event.Apply(desired(5, 5, 5)), 0);
         Event change = new Event.SetWeight(
                 "web",
                 Optional.ofNullable(source).map(prefix -> new Source.Prefix(Cidr.parse(prefix))),

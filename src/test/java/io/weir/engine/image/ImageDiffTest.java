@@ -12,7 +12,7 @@ import io.weir.model.IpAddress;
 import io.weir.model.Protocol;
 import io.weir.model.Proxy;
 import io.weir.model.Settings;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,22 +51,22 @@ class ImageDiffTest {
 
     @Test
     void the_most_specific_route_is_added_first() {
-        assertThat(keys(EMPTY, image(List.of(), ROUTES))).isEqualTo(ROUTES);
+        assertThat(writtenKeys(EMPTY, image(List.of(), ROUTES))).isEqualTo(ROUTES);
     }
 
     @Test
     void the_most_specific_route_is_removed_last() {
-        assertThat(keys(image(List.of(), ROUTES), EMPTY)).isEqualTo(ROUTES.reversed());
+        assertThat(writtenKeys(image(List.of(), ROUTES), EMPTY)).isEqualTo(ROUTES.reversed());
     }
 
     @Test
     void the_most_specific_listener_is_added_first() {
-        assertThat(keys(EMPTY, image(LISTENERS, List.of()))).isEqualTo(LISTENERS);
+        assertThat(writtenKeys(EMPTY, image(LISTENERS, List.of()))).isEqualTo(LISTENERS);
     }
 
     @Test
     void the_most_specific_listener_is_removed_last() {
-        assertThat(keys(image(LISTENERS, List.of()), EMPTY)).isEqualTo(LISTENERS.reversed());
+        assertThat(writtenKeys(image(LISTENERS, List.of()), EMPTY)).isEqualTo(LISTENERS.reversed());
     }
 
     private static RouteKey prefix(String text) {
@@ -74,7 +74,7 @@ class ImageDiffTest {
     }
 
     private static Image image(List<ServiceKey> listeners, List<Match> routes) {
-        Proxy proxy = Edns.desired(PROXY, "").proxies().getFirst();
+        Proxy proxy = EdnFixtures.desired(PROXY, "").proxies().getFirst();
         Image.Service service = new Image.Service(1, 1, ServiceOptions.of(proxy, Protocol.TCP, Settings.DEFAULT));
         return new Image(
                 Map.of(),
@@ -88,8 +88,8 @@ class ImageDiffTest {
     }
 
     /** Returns the keys of the listeners and routes in the order in which they are written. */
-    private static List<Object> keys(Image installed, Image wanted) {
-        return ImageDiff.diff(installed, wanted).stream()
+    private static List<Object> writtenKeys(Image installed, Image desired) {
+        return ImageDiff.diff(installed, desired).stream()
                 .map(ImageDiffTest::key)
                 .toList();
     }

@@ -19,7 +19,7 @@ class SharedMapTest {
         for (int round = 0; round < 200; round++) {
             SharedMap<Integer, String> before = shared;
             Map<Integer, String> plainBefore = Map.copyOf(plain);
-            shared = changed(shared, plain);
+            shared = editRandomly(shared, plain);
 
             assertThat(shared).isEqualTo(plain).hasSameSizeAs(plain);
             assertThat(before).isEqualTo(plainBefore);
@@ -30,11 +30,11 @@ class SharedMapTest {
     void the_difference_of_two_maps_contains_every_changed_entry() {
         SharedMap<Integer, String> before = SharedMap.empty();
         for (int round = 0; round < 200; round++) {
-            SharedMap<Integer, String> after = changed(before, new HashMap<>());
-            Map<Integer, String> rest = SharedMap.without(after, before);
+            SharedMap<Integer, String> after = editRandomly(before, new HashMap<>());
+            Map<Integer, String> difference = SharedMap.mayDiffer(after, before);
             for (Map.Entry<Integer, String> entry : after.entrySet()) {
                 if (!entry.getValue().equals(before.get(entry.getKey()))) {
-                    assertThat(rest).contains(entry);
+                    assertThat(difference).contains(entry);
                 }
             }
             before = after;
@@ -48,26 +48,26 @@ class SharedMapTest {
         edit.put(1, "one");
         edit.remove(3);
 
-        assertThat(edit.done()).isSameAs(before);
-        assertThat(SharedMap.without(before, before)).isEmpty();
+        assertThat(edit.build()).isSameAs(before);
+        assertThat(SharedMap.mayDiffer(before, before)).isEmpty();
     }
 
     @Test
     void changing_one_entry_copies_less_than_one_percent_of_a_large_map() {
-        Map<Integer, String> all = new HashMap<>();
+        Map<Integer, String> entries = new HashMap<>();
         for (int i = 0; i < 10_000; i++) {
-            all.put(i, "same");
+            entries.put(i, "same");
         }
-        SharedMap<Integer, String> before = SharedMap.copyOf(all);
+        SharedMap<Integer, String> before = SharedMap.copyOf(entries);
         SharedMap.Edit<Integer, String> edit = before.edit();
         edit.put(77, "other");
 
-        assertThat(SharedMap.without(edit.done(), before))
+        assertThat(SharedMap.mayDiffer(edit.build(), before))
                 .containsEntry(77, "other")
                 .hasSizeLessThan(100);
     }
 
-    private SharedMap<Integer, String> changed(SharedMap<Integer, String> before, Map<Integer, String> plain) {
+    private SharedMap<Integer, String> editRandomly(SharedMap<Integer, String> before, Map<Integer, String> plain) {
         SharedMap.Edit<Integer, String> edit = before.edit();
         for (int i = random.nextInt(8); i >= 0; i--) {
             int key = random.nextInt(3_000);
@@ -80,6 +80,6 @@ class SharedMapTest {
                 plain.remove(key);
             }
         }
-        return edit.done();
+        return edit.build();
     }
 }

@@ -7,7 +7,7 @@ import io.weir.engine.facts.Event;
 import io.weir.model.Endpoint;
 import io.weir.model.ProxyTarget;
 import io.weir.policy.HealthTrack;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,7 +24,7 @@ class BackupsTest {
     private static final String TARGETS =
             "[\"10.0.0.1:80\" \"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true} {:ip \"10.0.0.4\" :port 80 :backup true}]";
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
     /**
      * The columns are the proxy options, the events, and the targets in use afterwards ("12" means targets 1 and 2).
@@ -53,11 +53,11 @@ class BackupsTest {
             :failback false                   | d1 d2 u1          | 1
             """)
     void traffic_moves_between_primary_and_backup_targets_as_their_states_change(
-            String keys, String events, String serving) {
+            String keys, String events, String expectedTargets) {
         apply(":default-target " + TARGETS + " " + Objects.requireNonNullElse(keys, ""));
-        Stream.of(events.split(" ")).forEach(this::happen);
+        Stream.of(events.split(" ")).forEach(this::applyEvent);
 
-        assertThat(serving(0)).isEqualTo(serving);
+        assertThat(activeTargets(0)).isEqualTo(expectedTargets);
     }
 
     @Test
@@ -65,10 +65,10 @@ class BackupsTest {
         apply(
                 ":default-target \"10.0.0.1:80\" :source-routes [{:source \"10.9.0.0/16\" :targets [\"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]"
                         + " :sni-routes [{:sni-hostname \"a.test\" :targets [\"10.0.0.4:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]");
-        happen("-2");
-        assertThat(List.of(serving(0), serving(1), serving(2))).containsExactly("1", "3", "4");
-        happen("-4");
-        assertThat(serving(2)).isEqualTo("3");
+        applyEvent("-2");
+        assertThat(List.of(activeTargets(0), activeTargets(1), activeTargets(2))).containsExactly("1", "3", "4");
+        applyEvent("-4");
+        assertThat(activeTargets(2)).isEqualTo("3");
     }
 
     @Test
@@ -77,47 +77,47 @@ class BackupsTest {
         // backup, so it uses 10.0.0.1 again.
         apply(
                 ":failback false :default-target [\"10.0.0.1:80\" {:ip \"10.0.0.3\" :port 80 :backup true}] :source-routes [{:source \"10.9.0.0/16\" :target \"10.0.0.1:80\"}]");
-        happen("-1");
-        happen("+1");
-        assertThat(List.of(serving(0), serving(1))).containsExactly("3", "1");
+        applyEvent("-1");
+        applyEvent("+1");
+        assertThat(List.of(activeTargets(0), activeTargets(1))).containsExactly("3", "1");
     }
 
     @Test
     void a_target_with_weight_0_gets_no_connections_even_if_all_other_targets_have_failed() {
         apply(":default-target [{:ip \"10.0.0.1\" :port 80 :weight 1} {:ip \"10.0.0.2\" :port 80 :weight 0}]");
-        happen("-1");
-        assertThat(serving(0)).isEqualTo("1");
+        applyEvent("-1");
+        assertThat(activeTargets(0)).isEqualTo("1");
     }
 
     private void apply(String keys) {
-        rig.dataplane.emptyGroups = true;
-        rig.links("eth0=2");
-        rig.submit(new Event.Apply(Edns.desired(
+        fixture.dataplane.allowsEmptyGroups = true;
+        fixture.setLinks("eth0=2");
+        fixture.submit(new Event.Apply(EdnFixtures.desired(
                         "{:name \"db\" :listen {:interfaces [\"eth0\"] :port 80} :health-check {} " + keys + "}",
                         ":recovery-step-sec 0")))
                 .join();
-        Stream.of("+1", "+2", "+3", "+4").forEach(this::happen);
+        Stream.of("+1", "+2", "+3", "+4").forEach(this::applyEvent);
     }
 
-    private void happen(String event) {
+    private void applyEvent(String event) {
         Endpoint target = Endpoint.of("10.0.0." + event.charAt(1), 80);
         switch (event.charAt(0)) {
             case 'd' ->
-                rig.submit(new Event.StartDrain(Optional.empty(), target, Optional.empty()))
+                fixture.submit(new Event.StartDrain(Optional.empty(), target, Optional.empty()))
                         .join();
-            case 'u' -> rig.submit(new Event.Undrain(Optional.empty(), target)).join();
+            case 'u' -> fixture.submit(new Event.Undrain(Optional.empty(), target)).join();
             default ->
-                rig.tell(new Event.HealthChanged(Map.of(
+                fixture.report(new Event.HealthChanged(Map.of(
                         new ProxyTarget("db", target),
-                        Optional.of(new Event.HealthChanged.Checked(
+                        Optional.of(new Event.HealthChanged.Result(
                                 event.startsWith("+") ? HealthTrack.Status.HEALTHY : HealthTrack.Status.UNHEALTHY,
                                 "")))));
         }
-        rig.pass(1000);
+        fixture.advance(1000);
     }
 
-    private String serving(int group) {
-        return rig.engine.snapshot().proxies().getFirst().groups().toList().get(group).stream()
+    private String activeTargets(int group) {
+        return fixture.engine.snapshot().proxies().getFirst().groups().toList().get(group).stream()
                 .filter(target -> target.weight() > 0)
                 .map(target ->
                         target.endpoint().orElseThrow().address().toString().substring("10.0.0.".length()))

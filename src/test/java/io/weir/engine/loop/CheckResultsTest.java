@@ -9,7 +9,7 @@ import io.weir.engine.Snapshot;
 import io.weir.engine.Tally;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.Dataplane;
 import io.weir.engine.image.TargetCounters;
@@ -30,7 +30,7 @@ import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
-import io.weir.testing.CheckedSettings;
+import io.weir.testing.SettingsWithHealthChecks;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -50,56 +50,56 @@ class CheckResultsTest {
 
     private static final NodeId SELF = new NodeId("lb-1");
     private static final NodeId PEER = new NodeId("lb-2");
-    private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
-    private static final String TWO = " -> 10.0.0.1:80*50 10.0.0.2:80*50";
-    private static final String THREE = " -> 10.0.0.1:80*40 10.0.0.2:80*40 10.0.0.3:80*20";
+    private static final Settings WITH_CHECKS = SettingsWithHealthChecks.of(HealthCheck.DEFAULT);
+    private static final String TWO_TARGETS = " -> 10.0.0.1:80*50 10.0.0.2:80*50";
+    private static final String THREE_TARGETS = " -> 10.0.0.1:80*40 10.0.0.2:80*40 10.0.0.3:80*20";
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
     @BeforeEach
-    void links() {
-        rig.dataplane.emptyGroups = true;
-        rig.links("eth0=2");
+    void setUp() {
+        fixture.dataplane.allowsEmptyGroups = true;
+        fixture.setLinks("eth0=2");
     }
 
     @Test
     void a_new_target_has_weight_zero_until_it_passes_its_first_health_check() {
-        healthy("web: eth0 80" + TWO);
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
 
-        rig.apply(CHECKED, "web: eth0 80" + THREE);
+        fixture.apply(WITH_CHECKS, "web: eth0 80" + THREE_TARGETS);
         assertThat(weights()).containsExactly(50, 50, 0);
-        assertThat(why(3)).isEqualTo("unhealthy: not checked yet");
+        assertThat(weightReason(3)).isEqualTo("unhealthy: not checked yet");
 
-        found(3, Status.HEALTHY, "");
+        localResult(3, Status.HEALTHY, "");
         assertThat(weights()).containsExactly(40, 40, 20);
     }
 
     @Test
     void a_new_address_from_dns_gets_no_traffic_before_its_first_health_check() {
-        names("10.0.0.1");
-        rig.apply(CHECKED, "web: eth0 80 -> db.example:80");
-        found(1, Status.HEALTHY, "");
+        resolve("10.0.0.1");
+        fixture.apply(WITH_CHECKS, "web: eth0 80 -> db.example:80");
+        localResult(1, Status.HEALTHY, "");
 
-        names("10.0.0.1", "10.0.0.2");
+        resolve("10.0.0.1", "10.0.0.2");
 
         assertThat(weights()).containsExactly(100, 0);
     }
 
     @Test
     void a_new_target_in_a_route_gets_no_traffic_until_it_is_health_checked() {
-        healthy("web: eth0 80 reject" + TWO);
+        applyHealthy("web: eth0 80 reject" + TWO_TARGETS);
 
-        rig.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
+        fixture.submit(new Event.AddRoute("web", ProxyText.route("192.168.0.0/16 -> 10.0.0.1:80*50 10.0.0.3:80*50")));
 
         assertThat(weights()).containsExactly(50, 50, 100, 0);
     }
 
     @Test
     void if_no_target_is_healthy_traffic_goes_to_the_targets_that_are_not_checked_yet() {
-        rig.apply(CHECKED, "web: eth0 80" + THREE);
+        fixture.apply(WITH_CHECKS, "web: eth0 80" + THREE_TARGETS);
         assertThat(weights()).containsExactly(40, 40, 20);
 
-        found(1, Status.UNHEALTHY, "connection refused");
+        localResult(1, Status.UNHEALTHY, "connection refused");
 
         assertThat(weights()).containsExactly(0, 67, 33);
     }
@@ -107,36 +107,36 @@ class CheckResultsTest {
     /** Without "reject", the proxy would fall back to unchecked targets when no target is healthy. */
     @Test
     void an_unchecked_target_gets_no_traffic_even_if_a_peer_reports_it_as_healthy() {
-        rig.apply(CHECKED, "web: eth0 80 reject" + TWO);
+        fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + TWO_TARGETS);
         assertThat(weights()).containsExactly(0, 0);
 
-        reported(1, true, 1);
-        found(2, Status.UNKNOWN, "this host could not check: Too many open files");
+        peerReport(1, true, 1);
+        localResult(2, Status.UNKNOWN, "this host could not check: Too many open files");
 
         assertThat(weights()).containsExactly(0, 0);
-        assertThat(rig.engine.state().checks().awaitsFirstCheck(target(1))).isTrue();
-        assertThat(rig.engine.state().checks().awaitsFirstCheck(target(2))).isFalse();
+        assertThat(fixture.engine.state().checks().awaitsFirstCheck(target(1))).isTrue();
+        assertThat(fixture.engine.state().checks().awaitsFirstCheck(target(2))).isFalse();
     }
 
     @Test
     void a_new_target_gets_connections_at_once_if_it_has_no_check_or_is_forced_healthy() {
-        HealthCheck like = HealthCheck.DEFAULT;
-        HealthCheck none = new HealthCheck(
+        HealthCheck defaults = HealthCheck.DEFAULT;
+        HealthCheck disabledCheck = new HealthCheck(
                 HealthCheck.Type.NONE,
-                like.path(),
-                like.interval(),
-                like.timeout(),
+                defaults.path(),
+                defaults.interval(),
+                defaults.timeout(),
                 2,
                 3,
-                like.expectedCodes(),
+                defaults.expectedCodes(),
                 Optional.empty(),
                 Optional.empty(),
                 false);
-        rig.apply(CheckedSettings.of(none), "web: eth0 80 reject" + TWO);
+        fixture.apply(SettingsWithHealthChecks.of(disabledCheck), "web: eth0 80 reject" + TWO_TARGETS);
         assertThat(weights()).containsExactly(50, 50);
 
-        rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
-        rig.submit(new Event.ForceHealth("web", target(3).endpoint(), Optional.of(true)));
+        fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + THREE_TARGETS);
+        fixture.submit(new Event.ForceHealth("web", target(3).endpoint(), Optional.of(true)));
 
         assertThat(weights()).containsExactly(40, 40, 20);
     }
@@ -145,20 +145,20 @@ class CheckResultsTest {
     void enabling_health_checks_keeps_the_existing_targets_in_service() {
         // The second apply() enables health checks and adds a third target. The new target has weight 0 until it is
         // checked.
-        rig.apply("web: eth0 80 reject" + TWO);
-        rig.apply(CHECKED, "web: eth0 80 reject" + THREE);
+        fixture.apply("web: eth0 80 reject" + TWO_TARGETS);
+        fixture.apply(WITH_CHECKS, "web: eth0 80 reject" + THREE_TARGETS);
         assertThat(weights()).containsExactly(50, 50, 0);
 
-        rig.apply("web: eth0 80 reject" + THREE);
+        fixture.apply("web: eth0 80 reject" + THREE_TARGETS);
 
         assertThat(weights()).containsExactly(40, 40, 20);
     }
 
     @Test
     void the_event_for_a_target_failure_names_the_peer_that_reported_it() throws InterruptedException {
-        healthy("web: eth0 80" + TWO);
-        try (Subscription<Notice> notices = rig.engine.subscribe(8)) {
-            reported(1, false, 1);
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
+        try (Subscription<Notice> notices = fixture.engine.subscribe(8)) {
+            peerReport(1, false, 1);
             assertThat(notices.next(Duration.ZERO))
                     .contains(new Notice.HealthNotice(target(1), Status.UNHEALTHY, "timeout (seen by name of lb-2)"));
         }
@@ -166,17 +166,17 @@ class CheckResultsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", " reject"})
-    void the_alert_blames_this_hosts_routing_only_if_no_target_has_a_route(String whenNone) {
-        healthy("web: eth0 80" + whenNone + TWO);
-        foundNoRoute(1);
+    void the_alert_blames_this_hosts_routing_only_if_no_target_has_a_route(String whenNoTarget) {
+        applyHealthy("web: eth0 80" + whenNoTarget + TWO_TARGETS);
+        localNoRoute(1);
         assertThat(emptyGroups()).isEmpty();
 
-        found(2, Status.UNHEALTHY, "timeout");
+        localResult(2, Status.UNHEALTHY, "timeout");
         assertThat(emptyGroups())
                 .map(Outage::text)
                 .containsExactly("every target of web has failed or is out of service: 'weir health web' shows why");
 
-        foundNoRoute(2);
+        localNoRoute(2);
         assertThat(emptyGroups())
                 .map(Outage::text)
                 .containsExactly(
@@ -185,186 +185,186 @@ class CheckResultsTest {
 
     @Test
     void a_successful_local_check_overrides_a_failure_report_from_a_peer() {
-        healthy("web: eth0 80" + TWO);
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
 
-        reported(1, false, 1);
+        peerReport(1, false, 1);
         assertThat(weights()).containsExactly(0, 100);
-        assertThat(why(1)).isEqualTo("unhealthy: timeout (seen by name of lb-2)");
-        assertThat(rig.engine.state().checks().awaitingCheck()).containsOnlyKeys(target(1));
+        assertThat(weightReason(1)).isEqualTo("unhealthy: timeout (seen by name of lb-2)");
+        assertThat(fixture.engine.state().checks().awaitingCheck()).containsOnlyKeys(target(1));
 
-        found(1, Status.HEALTHY, "");
+        localResult(1, Status.HEALTHY, "");
         assertThat(weights()).containsExactly(50, 50);
 
-        reported(1, false, 1); // the peer repeats its outdated report that target 1 is unhealthy
+        peerReport(1, false, 1); // the peer repeats its outdated report that target 1 is unhealthy
         assertThat(weights()).containsExactly(50, 50);
-        assertThat(rig.engine.state().checks().isUndisputed(target(1))).isFalse();
+        assertThat(fixture.engine.state().checks().isUndisputed(target(1))).isFalse();
     }
 
     @Test
     void a_failed_local_check_overrides_a_healthy_report_from_a_peer() {
-        healthy("web: eth0 80" + TWO);
-        reported(1, false, 1);
-        found(1, Status.UNHEALTHY, "connection refused");
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
+        peerReport(1, false, 1);
+        localResult(1, Status.UNHEALTHY, "connection refused");
 
-        reported(1, true, 2);
-        assertThat(why(1)).isEqualTo("unhealthy: connection refused");
+        peerReport(1, true, 2);
+        assertThat(weightReason(1)).isEqualTo("unhealthy: connection refused");
 
-        found(1, Status.HEALTHY, "");
-        assertThat(why(1)).isEqualTo("recovering 25 %");
+        localResult(1, Status.HEALTHY, "");
+        assertThat(weightReason(1)).isEqualTo("recovering 25 %");
     }
 
     @Test
     void failure_reports_from_peers_are_ignored_if_they_would_leave_no_target() {
-        healthy("web: eth0 80 reject" + TWO);
+        applyHealthy("web: eth0 80 reject" + TWO_TARGETS);
 
-        reported(1, false, 1);
-        reported(2, false, 2);
+        peerReport(1, false, 1);
+        peerReport(2, false, 2);
         assertThat(weights()).containsExactly(50, 50);
 
-        found(1, Status.UNHEALTHY, "timeout");
-        found(2, Status.UNHEALTHY, "timeout");
+        localResult(1, Status.UNHEALTHY, "timeout");
+        localResult(2, Status.UNHEALTHY, "timeout");
         assertThat(weights()).containsExactly(0, 0);
     }
 
     @Test
     void a_missing_route_is_not_reported_to_peers_as_a_target_failure() {
-        withBreaker();
+        applyWithBreaker();
 
-        foundNoRoute(1);
+        localNoRoute(1);
         timeOutHandshakes();
 
         assertThat(weights()).containsExactly(0, 100);
         assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
-        assertThat(rig.decisions).containsExactly(new Decision.Unchecked(target(1)));
+        assertThat(fixture.decisions).containsExactly(new Decision.Unchecked(target(1)));
     }
 
     @Test
     void an_open_circuit_breaker_is_reported_to_peers_unless_health_checks_opened_it() {
-        withBreaker();
+        applyWithBreaker();
 
-        rig.tell(new Event.ChecksFailed(Map.of(target(1), 5L)));
+        fixture.report(new Event.ChecksFailed(Map.of(target(1), 5L)));
         assertThat(circuit()).isEqualTo(CircuitStatus.State.OPEN);
-        assertThat(rig.decisions).isEmpty();
+        assertThat(fixture.decisions).isEmpty();
 
-        rig.submit(new Event.ForceCircuit(Optional.empty(), target(1).endpoint(), Event.CircuitAction.RESET));
+        fixture.submit(new Event.ForceCircuit(Optional.empty(), target(1).endpoint(), Event.CircuitAction.RESET));
         timeOutHandshakes();
-        assertThat(rig.decisions).last().isInstanceOf(Decision.Opened.class);
+        assertThat(fixture.decisions).last().isInstanceOf(Decision.Opened.class);
     }
 
     @Test
     void peers_keep_a_health_override_when_this_node_removes_the_target() {
-        healthy("web: eth0 80" + TWO);
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
 
-        rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
-        rig.submit(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(true)));
-        rig.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.empty()));
-        rig.apply(CHECKED, "web: eth0 80 -> 10.0.0.1:80");
+        fixture.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.of(false)));
+        fixture.submit(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(true)));
+        fixture.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.empty()));
+        fixture.apply(WITH_CHECKS, "web: eth0 80 -> 10.0.0.1:80");
 
-        assertThat(rig.forced).isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
+        assertThat(fixture.healthOverrides).isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
     }
 
     @Test
     void restoring_a_drain_at_startup_does_not_announce_a_new_drain_to_peers() {
-        Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), rig.now);
+        Drain drain = Drain.start(new Drain.Event.Start(Duration.ofSeconds(30), 0), fixture.nowMs);
         Conditions stored = Conditions.NONE.withDrains(Map.of(target(1), drain)).withForced(Map.of(target(2), false));
 
-        rig.engine.report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
-        rig.apply("web: eth0 80" + THREE);
+        fixture.engine.report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
+        fixture.apply("web: eth0 80" + THREE_TARGETS);
 
         assertThat(weights()).containsExactly(0, 0, 100);
-        assertThat(rig.decisions).isEmpty();
-        assertThat(rig.forced).isEmpty();
+        assertThat(fixture.decisions).isEmpty();
+        assertThat(fixture.healthOverrides).isEmpty();
     }
 
     @Test
     void restored_health_is_not_lost_if_the_first_configuration_arrives_at_the_same_time() {
         Engine[] engine = new Engine[1];
-        Dataplane interrupted = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
+        Dataplane intercepting = (Dataplane) java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {Dataplane.class}, (_, method, arguments) -> {
                     if (method.getName().equals("networkChanged")) {
                         Conditions stored = Conditions.NONE.withForced(Map.of(target(1), false));
                         engine[0].report(new Event.Restored(stored, Map.of(), Map.of(), Map.of(), Set.of()));
                         engine[0].submit(new Event.Apply(
-                                new Desired(List.of(ProxyText.proxy("web: eth0 80" + TWO)), Settings.DEFAULT)));
+                                new Desired(List.of(ProxyText.proxy("web: eth0 80" + TWO_TARGETS)), Settings.DEFAULT)));
                     }
-                    return method.invoke(rig.dataplane, arguments);
+                    return method.invoke(fixture.dataplane, arguments);
                 });
-        engine[0] = new Engine(interrupted, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> rig.now, Outbox.NONE);
-        rig.engine = engine[0];
-        rig.links("eth0=2");
+        engine[0] = new Engine(intercepting, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> fixture.nowMs, Outbox.NONE);
+        fixture.engine = engine[0];
+        fixture.setLinks("eth0=2");
 
-        rig.tell(new Event.NetworkChanged());
+        fixture.report(new Event.NetworkChanged());
 
         assertThat(weights()).containsExactly(0, 100);
     }
 
     @Test
     void a_circuit_breaker_ignores_errors_that_occurred_while_it_was_disabled() {
-        withBreaker();
+        applyWithBreaker();
         int index = targets().getFirst().index();
-        rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));
-        rig.pass(1_000);
-        healthy("web: eth0 80" + TWO);
-        rig.tallies.put(index, new Tally(0, 20, 0, 20, 0, 0));
-        rig.pass(1_000);
+        fixture.counters.put(index, new Tally(0, 0, 0, 0, 0, 0));
+        fixture.advance(1_000);
+        applyHealthy("web: eth0 80" + TWO_TARGETS);
+        fixture.counters.put(index, new Tally(0, 20, 0, 20, 0, 0));
+        fixture.advance(1_000);
 
-        withBreaker();
-        rig.pass(1_000);
+        applyWithBreaker();
+        fixture.advance(1_000);
         assertThat(weights()).containsExactly(50, 50);
 
-        rig.tallies.put(index, new Tally(0, 40, 0, 40, 0, 0));
-        rig.pass(1_000);
+        fixture.counters.put(index, new Tally(0, 40, 0, 40, 0, 0));
+        fixture.advance(1_000);
         assertThat(weights()).containsExactly(0, 100);
     }
 
-    private void healthy(String proxy) {
-        rig.apply(CHECKED, proxy);
-        found(1, Status.HEALTHY, "");
-        found(2, Status.HEALTHY, "");
+    private void applyHealthy(String proxy) {
+        fixture.apply(WITH_CHECKS, proxy);
+        localResult(1, Status.HEALTHY, "");
+        localResult(2, Status.HEALTHY, "");
     }
 
-    private void withBreaker() {
-        Proxy plain = ProxyText.proxy("web: eth0 80" + TWO);
+    private void applyWithBreaker() {
+        Proxy plain = ProxyText.proxy("web: eth0 80" + TWO_TARGETS);
         CircuitBreaker breaker =
                 new CircuitBreaker(true, 5, 0.5, 3, Duration.ofSeconds(30), 10, Duration.ofSeconds(60));
         Proxy proxy = new Proxy(
                 "web", plain.listen(), plain.defaultGroup(), List.of(), List.of(), false, Optional.of(breaker));
-        rig.submit(new Event.Apply(new Desired(List.of(proxy), CHECKED)));
-        found(1, Status.HEALTHY, "");
-        found(2, Status.HEALTHY, "");
-        rig.decisions.clear();
+        fixture.submit(new Event.Apply(new Desired(List.of(proxy), WITH_CHECKS)));
+        localResult(1, Status.HEALTHY, "");
+        localResult(2, Status.HEALTHY, "");
+        fixture.decisions.clear();
     }
 
     private void timeOutHandshakes() {
         int index = targets().getFirst().index();
-        rig.tallies.put(index, new Tally(0, 0, 0, 0, 0, 0));
-        rig.pass(1_000);
-        rig.tallies.put(index, new Tally(20, 0, 0, 20, 0, 0));
-        rig.pass(1_000);
+        fixture.counters.put(index, new Tally(0, 0, 0, 0, 0, 0));
+        fixture.advance(1_000);
+        fixture.counters.put(index, new Tally(20, 0, 0, 20, 0, 0));
+        fixture.advance(1_000);
     }
 
-    private void names(String... addresses) {
-        rig.tell(new Event.NamesResolved(
+    private void resolve(String... addresses) {
+        fixture.report(new Event.NamesResolved(
                 Map.of("db.example", Stream.of(addresses).map(IpAddress::parse).toList())));
     }
 
-    private void found(int number, Status status, String error) {
-        rig.tell(new Event.HealthChanged(Map.of(target(number), Optional.of(new Checked(status, error)))));
+    private void localResult(int number, Status status, String error) {
+        fixture.report(new Event.HealthChanged(Map.of(target(number), Optional.of(new Result(status, error)))));
     }
 
-    private void foundNoRoute(int number) {
-        rig.tell(new Event.HealthChanged(
-                Map.of(target(number), Optional.of(new Checked(Status.UNHEALTHY, "no route", true)))));
+    private void localNoRoute(int number) {
+        fixture.report(new Event.HealthChanged(
+                Map.of(target(number), Optional.of(new Result(Status.UNHEALTHY, "no route", true)))));
     }
 
     private List<Outage> emptyGroups() {
         return EmptyGroups.find(
-                rig.engine.snapshot(), rig.engine.state().checks().localFaults());
+                fixture.engine.snapshot(), fixture.engine.state().checks().localFaults());
     }
 
-    private void reported(int number, boolean healthy, long at) {
-        SharedFact.Health fact = new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(at, 0, PEER));
-        rig.tell(new ClusterUpdate(
+    private void peerReport(int number, boolean healthy, long millis) {
+        SharedFact.Health fact = new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(millis, 0, PEER));
+        fixture.report(new ClusterUpdate(
                 SELF,
                 Map.of(target(number), fact),
                 Map.of(),
@@ -381,18 +381,18 @@ class CheckResultsTest {
     }
 
     private List<Snapshot.TargetStatus> targets() {
-        return rig.engine.snapshot().proxies().getFirst().allTargets().toList();
+        return fixture.engine.snapshot().proxies().getFirst().allTargets().toList();
     }
 
     private List<Integer> weights() {
         return targets().stream().map(Snapshot.TargetStatus::weight).toList();
     }
 
-    private String why(int number) {
+    private String weightReason(int number) {
         return targets().get(number - 1).reason().text();
     }
 
     private CircuitStatus.State circuit() {
-        return rig.engine.snapshot().conditions().circuit(target(1)).state();
+        return fixture.engine.snapshot().conditions().circuit(target(1)).state();
     }
 }

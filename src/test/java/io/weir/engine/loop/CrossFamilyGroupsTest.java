@@ -28,58 +28,58 @@ class CrossFamilyGroupsTest {
     private static final String V4 = "10.0.0.1";
     private static final String V6 = "2001:db8::1";
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
     @BeforeEach
-    void run() {
-        rig.links("eth0=2");
+    void setUp() {
+        fixture.setLinks("eth0=2");
     }
 
     @Test
     void ipv6_clients_use_ipv4_targets_only_if_the_cross_family_option_is_set() {
         String web = "web: eth0 80 tcp -> 10.0.0.1:80*70 10.0.0.2:80*30";
         apply(web, Optional.empty());
-        assertThat(hosts(Family.V6)).isEmpty();
+        assertThat(slotAddresses(Family.V6)).isEmpty();
 
         apply(web, Optional.of(true));
-        assertThat(hosts(Family.V6)).contains(V4, "10.0.0.2").isEqualTo(hosts(Family.V4));
+        assertThat(slotAddresses(Family.V6)).contains(V4, "10.0.0.2").isEqualTo(slotAddresses(Family.V4));
 
         apply(web, Optional.of(false));
-        assertThat(hosts(Family.V6)).isEmpty();
-        assertThat(hosts(Family.V4)).contains(V4, "10.0.0.2");
+        assertThat(slotAddresses(Family.V6)).isEmpty();
+        assertThat(slotAddresses(Family.V4)).contains(V4, "10.0.0.2");
     }
 
     @Test
     void an_ipv4_VIP_with_only_ipv6_targets_works_without_the_cross_family_option() {
         apply("web: eth0 10.9.0.1 80 tcp -> [2001:db8::1]:80", Optional.empty());
 
-        assertThat(hosts(Family.V4)).containsOnly(V6);
+        assertThat(slotAddresses(Family.V4)).containsOnly(V6);
     }
 
     @Test
     void ipv6_clients_do_not_fall_back_to_ipv4_targets_while_their_ipv6_target_is_down() {
         apply("web: eth0 80 tcp reject -> 10.0.0.1:80 [2001:db8::1]:80", Optional.of(true));
-        assertThat(hosts(Family.V6)).containsOnly(V6);
+        assertThat(slotAddresses(Family.V6)).containsOnly(V6);
 
-        rig.submit(new Event.ForceHealth("web", Endpoint.of(V6, 80), Optional.of(false)));
-        assertThat(hosts(Family.V6)).isEmpty();
-        assertThat(hosts(Family.V4)).containsOnly(V4);
+        fixture.submit(new Event.ForceHealth("web", Endpoint.of(V6, 80), Optional.of(false)));
+        assertThat(slotAddresses(Family.V6)).isEmpty();
+        assertThat(slotAddresses(Family.V4)).containsOnly(V4);
     }
 
     @Test
     void a_failed_target_is_removed_from_both_the_ipv4_and_the_ipv6_lookup_table() {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 10.0.0.2:80", Optional.of(true));
-        rig.submit(new Event.ForceHealth("web", Endpoint.of("10.0.0.2", 80), Optional.of(false)));
+        fixture.submit(new Event.ForceHealth("web", Endpoint.of("10.0.0.2", 80), Optional.of(false)));
 
-        assertThat(hosts(Family.V6)).containsOnly(V4);
+        assertThat(slotAddresses(Family.V6)).containsOnly(V4);
     }
 
     @Test
     void ipv4_ipv6_translation_is_decided_separately_for_each_target_group() {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 [2001:db8::1]:80; 2001:db8:c::/48 -> 10.0.0.9:80", Optional.of(true));
 
-        assertThat(hosts(Family.V6)).containsOnly(V6);
-        assertThat(hosts(rig.dataplane.routes.values().iterator().next().group(), Family.V6))
+        assertThat(slotAddresses(Family.V6)).containsOnly(V6);
+        assertThat(slotAddresses(fixture.dataplane.routes.values().iterator().next().group(), Family.V6))
                 .containsOnly("10.0.0.9");
     }
 
@@ -87,58 +87,58 @@ class CrossFamilyGroupsTest {
     void ipv6_clients_are_sent_to_an_ipv6_target_once_dns_returns_one() {
         resolve(V4);
         apply("web: eth0 80 tcp -> app.example:80", Optional.of(true));
-        assertThat(hosts(Family.V6)).containsOnly(V4);
+        assertThat(slotAddresses(Family.V6)).containsOnly(V4);
 
         resolve(V4, V6);
-        assertThat(hosts(Family.V6)).containsOnly(V6);
+        assertThat(slotAddresses(Family.V6)).containsOnly(V6);
     }
 
     @Test
     void weir_attaches_to_lo_if_a_cross_family_proxy_has_a_loopback_target() {
-        rig.links("lo=1 eth0=2");
-        rig.tell(new Event.PathsChanged(Map.of()));
+        fixture.setLinks("lo=1 eth0=2");
+        fixture.report(new Event.PathsChanged(Map.of()));
         String web = "web: eth0 80 tcp -> 127.0.0.1:8080";
 
         apply(web, Optional.empty());
-        assertThat(attached()).containsExactly("eth0");
+        assertThat(attachedInterfaces()).containsExactly("eth0");
 
         apply(web, Optional.of(true));
-        assertThat(attached()).containsExactlyInAnyOrder("eth0", "lo");
+        assertThat(attachedInterfaces()).containsExactlyInAnyOrder("eth0", "lo");
     }
 
-    private Stream<String> attached() {
-        return rig.engine.snapshot().hooks().stream()
+    private Stream<String> attachedInterfaces() {
+        return fixture.engine.snapshot().hooks().stream()
                 .filter(hook -> hook.attached().isPresent())
                 .map(hook -> hook.interfaceName());
     }
 
     private void resolve(String... addresses) {
-        rig.tell(new Event.NamesResolved(
+        fixture.report(new Event.NamesResolved(
                 Map.of("app.example", Stream.of(addresses).map(IpAddress::parse).toList()), Map.of()));
     }
 
     private void apply(String text, Optional<Boolean> crossFamily) {
         Proxy proxy =
                 ProxyText.proxy(text).with(ProxyOption.MODE, Mode.FULL_NAT).with(ProxyOption.CROSS_FAMILY, crossFamily);
-        assertThat(rig.submit(new Event.Apply(new Desired(List.of(proxy), Settings.DEFAULT))))
+        assertThat(fixture.submit(new Event.Apply(new Desired(List.of(proxy), Settings.DEFAULT))))
                 .isCompleted();
     }
 
-    private List<String> hosts(Family clients) {
-        return hosts(rig.dataplane.services.values().iterator().next().group(), clients);
+    private List<String> slotAddresses(Family clientFamily) {
+        return slotAddresses(fixture.dataplane.services.values().iterator().next().group(), clientFamily);
     }
 
     /**
      * Returns the target address in each slot of a group's lookup table. The list is empty if the group has no table
      * for the clients' address family.
      */
-    private List<String> hosts(int group, Family clients) {
-        return Optional.ofNullable(rig.dataplane.groups.get(new GroupKey(group, clients)))
-                .map(rig.dataplane.slots::get)
+    private List<String> slotAddresses(int group, Family clientFamily) {
+        return Optional.ofNullable(fixture.dataplane.groups.get(new GroupKey(group, clientFamily)))
+                .map(fixture.dataplane.slots::get)
                 .map(Slots::toArray)
                 .stream()
                 .flatMapToInt(Arrays::stream)
-                .mapToObj(rig.dataplane.targets::get)
+                .mapToObj(fixture.dataplane.targets::get)
                 .map(Endpoint::scopedAddress)
                 .toList();
     }

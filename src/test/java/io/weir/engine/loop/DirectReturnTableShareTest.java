@@ -18,22 +18,22 @@ import org.junit.jupiter.api.Test;
  */
 class DirectReturnTableShareTest {
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
     @Test
     void direct_server_return_may_use_the_whole_flow_table_only_if_all_proxies_use_that_mode() {
-        rig.links("eth0=2");
-        Proxy direct = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
-        Proxy translated = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");
+        fixture.setLinks("eth0=2");
+        Proxy dsrProxy = ProxyText.proxy("web: eth0 10.9.0.1 80 -> 10.0.0.1:80").with(ProxyOption.MODE, Mode.DSR);
+        Proxy natProxy = ProxyText.proxy("mail: eth0 10.9.0.1 25 -> 10.0.0.2:25");
 
-        assertThat(getsWholeTable(direct)).isTrue();
-        assertThat(getsWholeTable(direct, translated)).isFalse();
-        assertThat(getsWholeTable(direct)).isTrue();
+        assertThat(getsWholeTable(dsrProxy)).isTrue();
+        assertThat(getsWholeTable(dsrProxy, natProxy)).isFalse();
+        assertThat(getsWholeTable(dsrProxy)).isTrue();
         assertThat(getsWholeTable()).isFalse();
     }
 
     private boolean getsWholeTable(Proxy... proxies) {
-        rig.submit(new Event.Apply(new Desired(List.of(proxies), Settings.DEFAULT)));
-        return rig.dataplane.parameters.onlyDsr();
+        fixture.submit(new Event.Apply(new Desired(List.of(proxies), Settings.DEFAULT)));
+        return fixture.dataplane.parameters.onlyDsr();
     }
 }

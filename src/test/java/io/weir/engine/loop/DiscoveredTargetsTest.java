@@ -15,7 +15,7 @@ import io.weir.model.Subscription;
 import io.weir.policy.HealthTrack.Status;
 import io.weir.policy.HybridTime;
 import io.weir.policy.SharedFact;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -31,39 +31,39 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the weights of targets that are discovered from DNS SRV records or from a file. */
 class DiscoveredTargetsTest {
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
-    private static Endpoint server(int number) {
+    private static Endpoint endpoint(int number) {
         return Endpoint.of("10.0.0." + number, 80);
     }
 
     private static Listing.Member member(int number, int weight, int tier) {
-        return new Listing.Member(server(number), weight, tier, Optional.empty());
+        return new Listing.Member(endpoint(number), weight, tier, Optional.empty());
     }
 
-    private void list(Set<Endpoint> former, Listing.Member... members) {
-        rig.tell(new Event.Discovered(Map.of("srv:a", new Listing(List.of(members), former))));
+    private void discover(Set<Endpoint> recentlyRemoved, Listing.Member... members) {
+        fixture.report(new Event.Discovered(Map.of("srv:a", new Listing(List.of(members), recentlyRemoved))));
     }
 
     private void apply(String keys, Listing.Member... members) {
-        rig.dataplane.emptyGroups = true;
-        rig.links("eth0=2");
-        list(Set.of(), members);
-        rig.submit(new Event.Apply(Edns.desired(
+        fixture.dataplane.allowsEmptyGroups = true;
+        fixture.setLinks("eth0=2");
+        discover(Set.of(), members);
+        fixture.submit(new Event.Apply(EdnFixtures.desired(
                         "{:name \"db\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.1\" :port 80} " + keys + "}",
                         "")))
                 .join();
     }
 
-    private void checked(Status status, Integer... numbers) {
+    private void reportHealth(Status status, Integer... numbers) {
         Stream.of(numbers)
-                .forEach(number -> rig.tell(new Event.HealthChanged(Map.of(
-                        new ProxyTarget("db", server(number)),
-                        Optional.of(new Event.HealthChanged.Checked(status, ""))))));
+                .forEach(number -> fixture.report(new Event.HealthChanged(Map.of(
+                        new ProxyTarget("db", endpoint(number)),
+                        Optional.of(new Event.HealthChanged.Result(status, ""))))));
     }
 
     private List<TargetStatus> targets() {
-        return rig.engine.snapshot().proxies().getFirst().targets();
+        return fixture.engine.snapshot().proxies().getFirst().targets();
     }
 
     private List<Integer> weights() {
@@ -93,24 +93,24 @@ class DiscoveredTargetsTest {
                 member(2, 100, 1),
                 member(3, 100, 1),
                 member(1, 100, 2));
-        checked(Status.HEALTHY, 1, 2, 3, 4, 9);
+        reportHealth(Status.HEALTHY, 1, 2, 3, 4, 9);
         assertThat(weights().stream().map(Integer::signum)).containsExactly(1, 0, 0, 0, 0);
 
-        checked(Status.UNHEALTHY, 4);
+        reportHealth(Status.UNHEALTHY, 4);
         assertThat(weights().stream().map(Integer::signum)).containsExactly(0, 1, 1, 0, 0);
-        checked(Status.UNHEALTHY, 2, 3);
+        reportHealth(Status.UNHEALTHY, 2, 3);
         assertThat(weights().stream().map(Integer::signum)).containsExactly(0, 0, 0, 1, 0);
-        checked(Status.UNHEALTHY, 1);
+        reportHealth(Status.UNHEALTHY, 1);
         assertThat(weights().stream().map(Integer::signum)).containsExactly(0, 0, 0, 0, 1);
     }
 
     @Test
     void traffic_does_not_return_to_a_recovered_srv_primary_if_failback_is_off() {
         apply(":health-check {} :failback false :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 1));
-        checked(Status.HEALTHY, 1, 2);
+        reportHealth(Status.HEALTHY, 1, 2);
 
-        checked(Status.UNHEALTHY, 1);
-        checked(Status.HEALTHY, 1);
+        reportHealth(Status.UNHEALTHY, 1);
+        reportHealth(Status.HEALTHY, 1);
 
         assertThat(weights().stream().map(Integer::signum)).containsExactly(0, 1);
     }
@@ -120,38 +120,38 @@ class DiscoveredTargetsTest {
         // Start with one healthy target. A second target is discovered later, and its weight ramps up after its first
         // successful health check.
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
-        checked(Status.HEALTHY, 1);
+        reportHealth(Status.HEALTHY, 1);
         assertThat(lastReason()).isEqualTo("as configured");
 
-        list(Set.of(), member(1, 100, 0), member(2, 100, 0));
-        rig.pass(15_000);
+        discover(Set.of(), member(1, 100, 0), member(2, 100, 0));
+        fixture.advance(15_000);
         assertThat(weights()).containsExactly(200, 0);
 
-        checked(Status.HEALTHY, 2);
+        reportHealth(Status.HEALTHY, 2);
         assertThat(lastReason()).isEqualTo("recovering 25 %");
-        rig.pass(30_000);
+        fixture.advance(30_000);
         assertThat(weights()).containsExactly(100, 100);
     }
 
     @Test
     void if_all_targets_are_replaced_the_new_targets_get_traffic_before_their_first_health_check() {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0));
-        checked(Status.HEALTHY, 1);
+        reportHealth(Status.HEALTHY, 1);
 
-        list(Set.of(server(1)), member(2, 100, 0), member(3, 100, 0));
+        discover(Set.of(endpoint(1)), member(2, 100, 0), member(3, 100, 0));
         assertThat(weights()).containsExactly(100, 100);
 
-        checked(Status.HEALTHY, 3);
+        reportHealth(Status.HEALTHY, 3);
         assertThat(weights()).containsExactly(0, 200);
     }
 
     @Test
     void a_target_stays_healthy_when_it_moves_from_an_srv_record_to_a_target_file() {
         apply(":health-check {} :default-target [{:srv \"a\"} {:file \"b\"}]", member(1, 100, 0), member(2, 100, 1));
-        checked(Status.HEALTHY, 1, 2);
+        reportHealth(Status.HEALTHY, 1, 2);
 
-        rig.tell(new Event.Discovered(Map.of(
-                "srv:a", new Listing(List.of(member(1, 100, 0)), Set.of(server(2))),
+        fixture.report(new Event.Discovered(Map.of(
+                "srv:a", new Listing(List.of(member(1, 100, 0)), Set.of(endpoint(2))),
                 "file:b", new Listing(List.of(member(2, 100, 0)), Set.of()))));
 
         assertThat(weights()).containsExactly(100, 100);
@@ -163,14 +163,14 @@ class DiscoveredTargetsTest {
             strings = {"", ":algorithm :round-robin", ":algorithm :least-connections", ":session-persistence true"})
     void one_group_can_hold_1024_targets_from_srv_records_and_1024_from_a_file(String keys) {
         apply(keys + " :default-target [{:srv \"a\"} {:file \"b\"}]");
-        IntFunction<Listing> full = host -> new Listing(
+        IntFunction<Listing> fullListing = host -> new Listing(
                 IntStream.rangeClosed(1, 1024)
                         .mapToObj(port ->
                                 new Listing.Member(Endpoint.of("10.0.0." + host, port), 65535, 0, Optional.empty()))
                         .toList(),
                 Set.of());
 
-        rig.tell(new Event.Discovered(Map.of("srv:a", full.apply(1), "file:b", full.apply(2))));
+        fixture.report(new Event.Discovered(Map.of("srv:a", fullListing.apply(1), "file:b", fullListing.apply(2))));
 
         assertThat(weights()).hasSize(2048).doesNotContain(0);
     }
@@ -178,15 +178,15 @@ class DiscoveredTargetsTest {
     @Test
     void a_drained_target_stays_drained_if_it_is_only_briefly_missing_from_the_srv_records() {
         apply(":default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
-        rig.submit(new Event.StartDrain(Optional.empty(), server(2), Optional.empty()))
+        fixture.submit(new Event.StartDrain(Optional.empty(), endpoint(2), Optional.empty()))
                 .join();
 
-        list(Set.of(server(2)), member(1, 100, 0));
-        list(Set.of(), member(1, 100, 0), member(2, 100, 0));
+        discover(Set.of(endpoint(2)), member(1, 100, 0));
+        discover(Set.of(), member(1, 100, 0), member(2, 100, 0));
         assertThat(lastReason()).isEqualTo("drained");
 
-        list(Set.of(), member(1, 100, 0));
-        assertThat(rig.engine.snapshot().conditions().drains()).isEmpty();
+        discover(Set.of(), member(1, 100, 0));
+        assertThat(fixture.engine.snapshot().conditions().drains()).isEmpty();
     }
 
     @Test
@@ -207,14 +207,14 @@ class DiscoveredTargetsTest {
     @Test
     void no_health_event_is_published_for_a_target_that_was_removed_from_the_srv_records() throws InterruptedException {
         apply(":health-check {} :default-target {:srv \"a\"}", member(1, 100, 0), member(2, 100, 0));
-        checked(Status.UNHEALTHY, 1, 2);
-        ProxyTarget removed = new ProxyTarget("db", server(2));
+        reportHealth(Status.UNHEALTHY, 1, 2);
+        ProxyTarget removed = new ProxyTarget("db", endpoint(2));
         var withdrawal = new SharedFact.Health(true, "", new HybridTime(1, 0, new NodeId("lb-2")));
 
-        try (Subscription<HealthNotice> notices = rig.engine.subscribe(8, HealthNotice.class)) {
-            list(Set.of(server(2)), member(1, 100, 0));
-            rig.tell(new Event.HealthChanged(Map.of(removed, Optional.empty())));
-            rig.tell(new ClusterUpdate(
+        try (Subscription<HealthNotice> notices = fixture.engine.subscribe(8, HealthNotice.class)) {
+            discover(Set.of(endpoint(2)), member(1, 100, 0));
+            fixture.report(new Event.HealthChanged(Map.of(removed, Optional.empty())));
+            fixture.report(new ClusterUpdate(
                     new NodeId("lb-1"),
                     Map.of(removed, withdrawal),
                     Map.of(),
@@ -224,10 +224,10 @@ class DiscoveredTargetsTest {
                     Optional.empty(),
                     Set.of(),
                     NodeId::name));
-            checked(Status.HEALTHY, 1);
+            reportHealth(Status.HEALTHY, 1);
 
             assertThat(notices.next(Duration.ZERO))
-                    .contains(new HealthNotice(new ProxyTarget("db", server(1)), Status.HEALTHY, ""));
+                    .contains(new HealthNotice(new ProxyTarget("db", endpoint(1)), Status.HEALTHY, ""));
         }
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.engine.facts.ClusterUpdate;
 import io.weir.engine.facts.Event;
 import io.weir.engine.facts.Event.Fact;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.model.Endpoint;
 import io.weir.model.IpAddress;
 import io.weir.model.NodeId;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that {@link Fact#after}, which merges two queued engine events, is associative. The engine's queue, {@link
+ * Tests that {@link Fact#mergeWith}, which merges two queued engine events, is associative. The engine's queue, {@link
  * Mailbox}, relies on this.
  */
 class FactMergeTest {
@@ -43,38 +43,38 @@ class FactMergeTest {
 
     @Test
     void merging_queued_engine_events_is_associative() {
-        Seed.times(400, random -> {
-            List<Fact> first = facts(random);
-            List<Fact> second = facts(random);
-            List<Fact> third = facts(random);
+        Seed.runCases(400, random -> {
+            List<Fact> first = randomFacts(random);
+            List<Fact> second = randomFacts(random);
+            List<Fact> third = randomFacts(random);
             for (int type = 0; type < first.size(); type++) {
                 Fact a = first.get(type);
                 Fact b = second.get(type);
                 Fact c = third.get(type);
-                assertThat(c.after(b).after(a)).isEqualTo(c.after(b.after(a)));
+                assertThat(c.mergeWith(b).mergeWith(a)).isEqualTo(c.mergeWith(b.mergeWith(a)));
             }
         });
     }
 
-    /** Returns one random event of each type that supports merging with {@link Fact#after}. */
-    private static List<Fact> facts(Random random) {
+    /** Returns one random event of each type that supports merging with {@link Fact#mergeWith}. */
+    private static List<Fact> randomFacts(Random random) {
         IntFunction<List<IpAddress>> addresses = n -> List.of(IpAddress.parse("10.0.0." + n));
         return List.of(
-                new Event.NamesResolved(some(random, HOSTS, addresses), some(random, HOSTS, addresses)),
-                new Event.ReplicasStored(some(random, ENDPOINTS, n -> n).keySet()),
+                new Event.NamesResolved(randomMap(random, HOSTS, addresses), randomMap(random, HOSTS, addresses)),
+                new Event.ReplicasStored(randomMap(random, ENDPOINTS, n -> n).keySet()),
                 new Event.HealthChanged(
-                        some(random, TARGETS, n -> Optional.of(new Checked(Status.UNHEALTHY, "error " + n)))),
-                new Event.ChecksFailed(some(random, TARGETS, n -> (long) n)),
+                        randomMap(random, TARGETS, n -> Optional.of(new Result(Status.UNHEALTHY, "error " + n)))),
+                new Event.ChecksFailed(randomMap(random, TARGETS, n -> (long) n)),
                 new ClusterUpdate(
                         NODE,
-                        some(random, TARGETS, n -> new SharedFact.Health(true, "", false, false, time(n))),
-                        some(random, TARGETS, n -> new SharedFact.Circuit(n, true, false, "", time(n))),
-                        some(
+                        randomMap(random, TARGETS, n -> new SharedFact.Health(true, "", false, false, time(n))),
+                        randomMap(random, TARGETS, n -> new SharedFact.Circuit(n, true, false, "", time(n))),
+                        randomMap(
                                 random,
                                 TARGETS,
                                 n -> new SharedFact.Drain(time(n), Duration.ofSeconds(30), Optional.empty())),
-                        some(random, TARGETS, n -> new SharedFact.Forced(Optional.of(true), time(n))),
-                        some(random, TARGETS, n -> new ClusterUpdate.PeersCounted(time(n), Map.of())),
+                        randomMap(random, TARGETS, n -> new SharedFact.Forced(Optional.of(true), time(n))),
+                        randomMap(random, TARGETS, n -> new ClusterUpdate.PeerCounts(time(n), Map.of())),
                         Optional.of(Set.of(new NodeId("lb-" + random.nextInt(9))))
                                 .filter(_ -> random.nextBoolean()),
                         Stream.of(SharedFact.Kind.values())
@@ -84,7 +84,7 @@ class FactMergeTest {
     }
 
     /** Returns a map with a random subset of the keys and random values. */
-    private static <K, V> Map<K, V> some(Random random, List<K> keys, IntFunction<V> value) {
+    private static <K, V> Map<K, V> randomMap(Random random, List<K> keys, IntFunction<V> value) {
         Map<K, V> map = new HashMap<>();
         for (K key : keys) {
             if (random.nextBoolean()) {

@@ -42,16 +42,16 @@ class IncrementalPlanTest {
 
     @Test
     void incremental_map_updates_match_a_full_recomputation() {
-        Seed.times(20, random -> {
-            Rig rig = new Rig();
-            rig.dataplane.emptyGroups = true; // allow empty groups, because the test may drain all targets
-            rig.links(LINKS.getFirst());
-            rig.tell(new Event.PathsChanged(Map.of()));
-            resolve(rig, random);
-            assertThat(rig.apply(PROXIES.toArray(String[]::new))).isCompleted();
+        Seed.runCases(20, random -> {
+            EngineFixture fixture = new EngineFixture();
+            fixture.dataplane.allowsEmptyGroups = true; // allow empty groups, because the test may drain all targets
+            fixture.setLinks(LINKS.getFirst());
+            fixture.report(new Event.PathsChanged(Map.of()));
+            resolve(fixture, random);
+            assertThat(fixture.apply(PROXIES.toArray(String[]::new))).isCompleted();
             for (int i = 0; i < 50; i++) {
-                change(rig, random);
-                assertMatchesNewPlan(rig);
+                applyRandomChange(fixture, random);
+                assertMatchesNewPlan(fixture);
             }
         });
     }
@@ -60,55 +60,55 @@ class IncrementalPlanTest {
      * Makes one random change. The change may be invalid, such as removing a missing route, and the engine then refuses
      * it.
      */
-    private static void change(Rig rig, Random random) {
+    private static void applyRandomChange(EngineFixture fixture, Random random) {
         String proxy = pick(List.of("web", "api"), random);
         Source source = ProxyText.source(pick(SOURCES, random));
         Optional<Source> route = random.nextBoolean() ? Optional.of(source) : Optional.empty();
-        Endpoint target = Endpoint.of(address(random).toString(), 80);
+        Endpoint target = Endpoint.of(randomAddress(random).toString(), 80);
         switch (random.nextInt(10)) {
-            case 0 -> rig.links(pick(LINKS, random));
-            case 1 -> resolve(rig, random);
-            case 2 -> rig.submit(new Event.AddRoute(proxy, new SourceRoute(source, group(random), false)));
-            case 3 -> rig.submit(new Event.RemoveRoute(proxy, source));
-            case 4 -> rig.submit(new Event.ReplaceTargets(proxy, route, group(random)));
+            case 0 -> fixture.setLinks(pick(LINKS, random));
+            case 1 -> resolve(fixture, random);
+            case 2 -> fixture.submit(new Event.AddRoute(proxy, new SourceRoute(source, randomGroup(random), false)));
+            case 3 -> fixture.submit(new Event.RemoveRoute(proxy, source));
+            case 4 -> fixture.submit(new Event.ReplaceTargets(proxy, route, randomGroup(random)));
             case 5 ->
-                rig.submit(new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
-            case 6 -> rig.submit(new Event.ForceHealth(proxy, target, Optional.of(random.nextBoolean())));
-            case 7 -> rig.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty()));
-            case 8 -> rig.submit(new Event.Undrain(Optional.of(proxy), target));
-            default -> rig.pass(random.nextInt(30_000));
+                fixture.submit(new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
+            case 6 -> fixture.submit(new Event.ForceHealth(proxy, target, Optional.of(random.nextBoolean())));
+            case 7 -> fixture.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty()));
+            case 8 -> fixture.submit(new Event.Undrain(Optional.of(proxy), target));
+            default -> fixture.advance(random.nextInt(30_000));
         }
     }
 
-    private static void resolve(Rig rig, Random random) {
-        rig.tell(new Event.NamesResolved(
-                Map.of("app.example", List.of(address(random)), "pc.example", List.of(address(random))), Map.of()));
+    private static void resolve(EngineFixture fixture, Random random) {
+        fixture.report(new Event.NamesResolved(
+                Map.of("app.example", List.of(randomAddress(random)), "pc.example", List.of(randomAddress(random))), Map.of()));
     }
 
-    private static IpAddress address(Random random) {
+    private static IpAddress randomAddress(Random random) {
         return IpAddress.parse("10.0.0." + random.nextInt(1, 5));
     }
 
-    private static Group group(Random random) {
+    private static Group randomGroup(Random random) {
         String other = pick(List.of("10.0.0.9:80", "app.example:80", "[fe80::1%eth1]:80"), random);
-        return ProxyText.group(address(random) + ":80 " + other);
+        return ProxyText.group(randomAddress(random) + ":80 " + other);
     }
 
     private static String pick(List<String> choices, Random random) {
         return choices.get(random.nextInt(choices.size()));
     }
 
-    private static void assertMatchesNewPlan(Rig rig) {
-        Image installed = rig.dataplane.read();
+    private static void assertMatchesNewPlan(EngineFixture fixture) {
+        Image installed = fixture.dataplane.read();
         Image empty = Image.empty(installed.parameters());
         ImagePlan fresh = ImagePlanner.derive(
-                rig.engine.state(),
-                ImagePlan.recovered(empty, 0, rig.now),
+                fixture.engine.state(),
+                ImagePlan.recovered(empty, 0, fixture.nowMs),
                 new Installed(empty, Set.of(), Set.of(), Map::of, false),
-                rig.now);
+                fixture.nowMs);
 
         assertThat(forwarding(installed)).isEqualTo(forwarding(fresh.image()));
-        assertThat(weights(rig.engine.snapshot().proxies().stream())).isEqualTo(weights(fresh.statuses()));
+        assertThat(weights(fixture.engine.snapshot().proxies().stream())).isEqualTo(weights(fresh.statuses()));
     }
 
     private static List<String> weights(Stream<ProxyStatus> proxies) {
@@ -124,12 +124,12 @@ class IncrementalPlanTest {
     private static Map<Object, Object> forwarding(Image image) {
         Map<Object, Object> forwarding = new HashMap<>();
         image.services().forEach((listener, service) -> {
-            forwarding.put(listener, List.of(service.options(), tables(image, service.group())));
+            forwarding.put(listener, List.of(service.options(), tableHashes(image, service.group())));
             image.routes().forEach((match, route) -> {
                 if (match.proxy() == service.proxy()) {
                     forwarding.put(
                             List.of(listener, withoutProxy(match)),
-                            List.of(route.persistent(), tables(image, route.group())));
+                            List.of(route.persistent(), tableHashes(image, route.group())));
                 }
             });
         });
@@ -144,7 +144,7 @@ class IncrementalPlanTest {
     }
 
     /** Hashes the contents of a target group's IPv4 and IPv6 lookup tables, and returns one hash per table. */
-    private static List<String> tables(Image image, int group) {
+    private static List<String> tableHashes(Image image, int group) {
         List<String> tables = new ArrayList<>();
         for (IpAddress.Family family : IpAddress.Family.values()) {
             Image.Slice slice = image.groups().get(new Image.GroupKey(group, family));

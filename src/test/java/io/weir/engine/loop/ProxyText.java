@@ -96,14 +96,14 @@ final class ProxyText {
 
     private static Target target(String text) {
         int star = text.indexOf('*');
-        String place = star < 0 ? text : text.substring(0, star);
+        String hostAndPort = star < 0 ? text : text.substring(0, star);
         int weight = star < 0 ? 100 : Integer.parseInt(text.substring(star + 1));
-        Destination destination = place.matches("[a-z].*")
+        Destination destination = hostAndPort.matches("[a-z].*")
                 ? new Destination.Named(
-                        place.substring(0, place.indexOf(':')),
-                        Integer.parseInt(place.substring(place.indexOf(':') + 1)),
+                        hostAndPort.substring(0, hostAndPort.indexOf(':')),
+                        Integer.parseInt(hostAndPort.substring(hostAndPort.indexOf(':') + 1)),
                         Duration.ofSeconds(30))
-                : new Destination.Fixed(Endpoint.parseTarget(place));
+                : new Destination.Fixed(Endpoint.parseTarget(hostAndPort));
         return new Target(destination, weight, Optional.empty());
     }
 }

@@ -43,9 +43,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ScenarioTest {
 
     static Stream<Path> scenarios() throws IOException, URISyntaxException {
-        Path folder = Path.of(Objects.requireNonNull(ScenarioTest.class.getResource("/scenarios"))
+        Path directory = Path.of(Objects.requireNonNull(ScenarioTest.class.getResource("/scenarios"))
                 .toURI());
-        try (Stream<Path> files = Files.list(folder)) {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.sorted().toList().stream();
         }
     }
@@ -53,94 +53,94 @@ class ScenarioTest {
     @ParameterizedTest
     @MethodSource("scenarios")
     void the_engine_produces_the_recorded_transcript(Path file) throws IOException {
-        Run run = new Run();
+        Replay replay = new Replay();
         for (String line : Files.readAllLines(file)) {
             if (line.startsWith("#") || line.isBlank()) {
-                run.transcript.append(line).append('\n');
+                replay.transcript.append(line).append('\n');
             } else if (line.startsWith("> ")) {
-                run.transcript.append(line).append('\n');
-                run.happen(line.substring(2));
+                replay.transcript.append(line).append('\n');
+                replay.execute(line.substring(2));
             }
         }
 
-        assertThat(run.transcript.toString()).isEqualTo(Files.readString(file));
+        assertThat(replay.transcript.toString()).isEqualTo(Files.readString(file));
     }
 
-    private static final class Run {
+    private static final class Replay {
         private final StringBuilder transcript = new StringBuilder();
-        private final Rig rig = new Rig();
+        private final EngineFixture fixture = new EngineFixture();
         private Settings settings = Settings.DEFAULT;
 
-        void happen(String line) {
+        void execute(String line) {
             String name = line.contains(" ") ? line.substring(0, line.indexOf(' ')) : line;
             String rest = line.substring(Math.min(line.length(), name.length() + 1));
             switch (name) {
-                case "links" -> rig.links(rest);
-                case "paths" -> rig.tell(new Event.PathsChanged(paths(rest)));
-                case "names" -> rig.tell(new Event.NamesResolved(names(rest)));
+                case "links" -> fixture.setLinks(rest);
+                case "paths" -> fixture.report(new Event.PathsChanged(paths(rest)));
+                case "names" -> fixture.report(new Event.NamesResolved(names(rest)));
                 case "settings" -> settings = settings(rest);
                 case "apply" ->
-                    printAnswer(rest.isBlank() ? rig.apply(settings) : rig.apply(settings, rest.split(" & ")));
-                case "add" -> command(new Event.AddProxy(ProxyText.proxy(rest)));
-                case "remove" -> command(new Event.RemoveProxy(rest));
-                case "route" -> command(new Event.AddRoute(first(rest), ProxyText.route(after(rest))));
-                case "unroute" -> command(new Event.RemoveRoute(first(rest), ProxyText.source(after(rest))));
-                case "add-sni" -> command(new Event.AddSniRoute(first(rest), ProxyText.sniRoute(after(rest))));
-                case "replace-sni" -> command(new Event.ReplaceSniRoute(first(rest), ProxyText.sniRoute(after(rest))));
-                case "remove-sni" -> command(new Event.RemoveSniRoute(first(rest), after(rest)));
+                    printResult(rest.isBlank() ? fixture.apply(settings) : fixture.apply(settings, rest.split(" & ")));
+                case "add" -> submit(new Event.AddProxy(ProxyText.proxy(rest)));
+                case "remove" -> submit(new Event.RemoveProxy(rest));
+                case "route" -> submit(new Event.AddRoute(firstWord(rest), ProxyText.route(tail(rest))));
+                case "unroute" -> submit(new Event.RemoveRoute(firstWord(rest), ProxyText.source(tail(rest))));
+                case "add-sni" -> submit(new Event.AddSniRoute(firstWord(rest), ProxyText.sniRoute(tail(rest))));
+                case "replace-sni" -> submit(new Event.ReplaceSniRoute(firstWord(rest), ProxyText.sniRoute(tail(rest))));
+                case "remove-sni" -> submit(new Event.RemoveSniRoute(firstWord(rest), tail(rest)));
                 case "targets" ->
-                    command(new Event.ReplaceTargets(
-                            first(rest), Optional.empty(), ProxyText.group(after(after(rest)))));
-                case "attach" -> command(new Event.SetAttached(List.of(rest.split(" ")), true));
-                case "detach" -> command(new Event.SetAttached(List.of(rest.split(" ")), false));
-                case "wait" -> rig.pass(Long.parseLong(rest.replace(" s", "")) * 1000);
-                case "check" -> rig.tell(new Event.HealthChanged(Map.of(target(rest), Optional.of(checked(rest)))));
-                case "unchecked" -> rig.tell(new Event.HealthChanged(Map.of(target(rest), Optional.empty())));
+                    submit(new Event.ReplaceTargets(
+                            firstWord(rest), Optional.empty(), ProxyText.group(tail(tail(rest)))));
+                case "attach" -> submit(new Event.SetAttached(List.of(rest.split(" ")), true));
+                case "detach" -> submit(new Event.SetAttached(List.of(rest.split(" ")), false));
+                case "wait" -> fixture.advance(Long.parseLong(rest.replace(" s", "")) * 1000);
+                case "check" -> fixture.report(new Event.HealthChanged(Map.of(target(rest), Optional.of(checkResult(rest)))));
+                case "unchecked" -> fixture.report(new Event.HealthChanged(Map.of(target(rest), Optional.empty())));
                 case "failures" ->
-                    rig.tell(new Event.ChecksFailed(Map.of(target(rest), Long.valueOf(after(after(rest))))));
+                    fixture.report(new Event.ChecksFailed(Map.of(target(rest), Long.valueOf(tail(tail(rest))))));
                 case "force" ->
-                    command(new Event.ForceHealth(
-                            target(rest).proxy(), target(rest).endpoint(), forced(after(after(rest)))));
+                    submit(new Event.ForceHealth(
+                            target(rest).proxy(), target(rest).endpoint(), healthOverride(tail(tail(rest)))));
                 case "drain" ->
-                    command(new Event.StartDrain(proxy(rest), target(rest).endpoint(), timeout(rest)));
+                    submit(new Event.StartDrain(proxy(rest), target(rest).endpoint(), timeout(rest)));
                 case "undrain" ->
-                    command(new Event.Undrain(proxy(rest), target(rest).endpoint()));
+                    submit(new Event.Undrain(proxy(rest), target(rest).endpoint()));
                 case "circuit" ->
-                    command(new Event.ForceCircuit(
+                    submit(new Event.ForceCircuit(
                             proxy(rest),
                             target(rest).endpoint(),
-                            Event.CircuitAction.valueOf(after(after(rest)).toUpperCase(Locale.ROOT))));
-                case "limit" -> command(new Event.LimitRates(limits(rest)));
-                case "unlimit" -> command(new Event.ClearRateLimits());
+                            Event.CircuitAction.valueOf(tail(tail(rest)).toUpperCase(Locale.ROOT))));
+                case "limit" -> submit(new Event.SetRateLimits(limits(rest)));
+                case "unlimit" -> submit(new Event.ClearRateLimits());
 
-                case "tally" -> tally(rest);
+                case "tally" -> setCounters(rest);
                 case "flows-of" -> {
                     String[] words = rest.split(" ");
-                    rig.flowsByProxy.put(words[0] + " to " + words[1], Long.valueOf(words[2]));
+                    fixture.flowsByProxy.put(words[0] + " to " + words[1], Long.valueOf(words[2]));
                 }
-                case "oldest-flow-begins" -> rig.flowsSince.put(Integer.valueOf(rest), rig.now);
-                case "flows-end" -> rig.flowsSince.remove(Integer.valueOf(rest));
-                case "flows" -> rig.flows.put(Integer.valueOf(first(rest)), Long.valueOf(after(rest)));
+                case "oldest-flow-begins" -> fixture.oldestFlowStartMs.put(Integer.valueOf(rest), fixture.nowMs);
+                case "flows-end" -> fixture.oldestFlowStartMs.remove(Integer.valueOf(rest));
+                case "flows" -> fixture.flows.put(Integer.valueOf(firstWord(rest)), Long.valueOf(tail(rest)));
                 case "refuse" ->
-                    rig.dataplane.refuses = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
-                case "empty" -> rig.dataplane.emptyGroups = true; // lets the fake data path accept empty groups
-                case "restart" -> rig.restart();
+                    fixture.dataplane.failsWrite = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
+                case "empty" -> fixture.dataplane.allowsEmptyGroups = true; // lets the fake data path accept empty groups
+                case "restart" -> fixture.restart();
                 case "hooks" ->
-                    rig.engine
+                    fixture.engine
                             .snapshot()
                             .hooks()
                             .forEach(hook -> print(hook.interfaceName() + " "
                                     + hook.purposes() + " "
                                     + hook.attached().map(Object::toString).orElse("-") + ": "
                                     + hook.why()));
-                case "status" -> status();
+                case "status" -> printStatus();
                 default -> throw new IllegalArgumentException("unknown scenario command:" + line);
             }
-            rig.dataplane.takeWrites().forEach(write -> print(WriteText.of(write)));
+            fixture.dataplane.takeWrites().forEach(write -> print(WriteText.of(write)));
         }
 
-        private void status() {
-            Snapshot snapshot = rig.engine.snapshot();
+        private void printStatus() {
+            Snapshot snapshot = fixture.engine.snapshot();
             print(snapshot.synchronised() ? "synchronised" : "not synchronised");
             snapshot.lastError().ifPresent(error -> print("last error: " + error));
             snapshot.proxies()
@@ -166,13 +166,13 @@ class ScenarioTest {
          * Sets a target's counters from a text such as {@code 1 active 5 syns 9}. The first word is the target's index,
          * and the rest are pairs of a counter's name and its value.
          */
-        private void tally(String text) {
+        private void setCounters(String text) {
             Map<String, Long> counts = new HashMap<>();
             String[] words = text.split(" ");
             for (int i = 1; i < words.length; i += 2) {
                 counts.put(words[i], Long.valueOf(words[i + 1]));
             }
-            rig.tallies.put(
+            fixture.counters.put(
                     Integer.valueOf(words[0]),
                     new Tally(
                             counts.getOrDefault("active", 0L),
@@ -202,7 +202,7 @@ class ScenarioTest {
         }
 
         private static Optional<String> proxy(String text) {
-            return Optional.of(first(text)).filter(proxy -> !proxy.equals("*"));
+            return Optional.of(firstWord(text)).filter(proxy -> !proxy.equals("*"));
         }
 
         private static Optional<Duration> timeout(String text) {
@@ -210,13 +210,13 @@ class ScenarioTest {
             return words.length < 3 ? Optional.empty() : Optional.of(Duration.ofSeconds(Long.parseLong(words[2])));
         }
 
-        private static Event.HealthChanged.Checked checked(String text) {
+        private static Event.HealthChanged.Result checkResult(String text) {
             String[] words = text.split(" ", 4);
-            return new Event.HealthChanged.Checked(
+            return new Event.HealthChanged.Result(
                     HealthTrack.Status.valueOf(words[2].toUpperCase(Locale.ROOT)), words.length < 4 ? "" : words[3]);
         }
 
-        private static Optional<Boolean> forced(String text) {
+        private static Optional<Boolean> healthOverride(String text) {
             return switch (text) {
                 case "healthy" -> Optional.of(true);
                 case "down" -> Optional.of(false);
@@ -224,15 +224,15 @@ class ScenarioTest {
             };
         }
 
-        private void command(Command command) {
-            printAnswer(rig.submit(command));
+        private void submit(Command command) {
+            printResult(fixture.submit(command));
         }
 
-        private void printAnswer(CompletableFuture<Snapshot> answer) {
-            if (!answer.isDone()) {
+        private void printResult(CompletableFuture<Snapshot> result) {
+            if (!result.isDone()) {
                 print("! waits");
-            } else if (answer.isCompletedExceptionally()) {
-                Throwable error = answer.exceptionNow();
+            } else if (result.isCompletedExceptionally()) {
+                Throwable error = result.exceptionNow();
                 Optional<Reason> reason =
                         error instanceof RefusedException refused ? Optional.of(refused.reason()) : Optional.empty();
                 print("! " + reason.map(Object::toString).orElse("DATA PATH") + ": " + error.getMessage());
@@ -250,16 +250,16 @@ class ScenarioTest {
                     case "tc" -> settings.withXdpMode(Settings.XdpMode.TC);
                     case "native" -> settings.withXdpMode(Settings.XdpMode.NATIVE);
                     case "stats" -> settings.withStatsEnabled(true);
-                    case "breakers" -> settings.withControl(breakers(settings.control()));
-                    case "least-connections" -> settings.withControl(Rig.leastConnections(settings.control()));
+                    case "breakers" -> settings.withControl(withBreakers(settings.control()));
+                    case "least-connections" -> settings.withControl(EngineFixture.leastConnections(settings.control()));
                     default -> settings.withReplyInterfaces(Optional.of(List.of(word.split(","))));
                 };
             }
             return settings;
         }
 
-        private static ControlPlane breakers(ControlPlane control) {
-            CircuitBreaker usual = CircuitBreaker.DEFAULT;
+        private static ControlPlane withBreakers(ControlPlane control) {
+            CircuitBreaker defaults = CircuitBreaker.DEFAULT;
             return new ControlPlane(
                     control.health(),
                     control.drains(),
@@ -271,12 +271,12 @@ class ScenarioTest {
                     control.dnsCache(),
                     Optional.of(new CircuitBreaker(
                             true,
-                            usual.errorThreshold(),
-                            usual.errorRateThreshold(),
-                            usual.halfOpenRequests(),
-                            usual.resetTimeout(),
-                            usual.minRequests(),
-                            usual.window())),
+                            defaults.errorThreshold(),
+                            defaults.errorRateThreshold(),
+                            defaults.halfOpenRequests(),
+                            defaults.resetTimeout(),
+                            defaults.minRequests(),
+                            defaults.window())),
                     control.cluster(),
                     control.vrrpNotifyFifo());
         }
@@ -286,7 +286,7 @@ class ScenarioTest {
             Arrays.stream(text.split(" "))
                     .filter(word -> !word.isBlank())
                     .map(word -> word.split("="))
-                    .forEach(sides -> paths.put(Endpoint.parseTarget(sides[0]), sides[1]));
+                    .forEach(parts -> paths.put(Endpoint.parseTarget(parts[0]), parts[1]));
             return paths;
         }
 
@@ -294,19 +294,19 @@ class ScenarioTest {
             Map<String, List<IpAddress>> names = new HashMap<>();
             Arrays.stream(text.split(" "))
                     .map(word -> word.split("="))
-                    .forEach(sides -> names.put(
-                            sides[0],
-                            Arrays.stream(sides[1].split(","))
+                    .forEach(parts -> names.put(
+                            parts[0],
+                            Arrays.stream(parts[1].split(","))
                                     .map(IpAddress::parse)
                                     .toList()));
             return names;
         }
 
-        private static String first(String text) {
+        private static String firstWord(String text) {
             return text.substring(0, text.indexOf(' '));
         }
 
-        private static String after(String text) {
+        private static String tail(String text) {
             return text.substring(text.indexOf(' ') + 1);
         }
     }

@@ -33,23 +33,23 @@ class SessionPersistenceTest {
     private static final String HTTPS =
             "https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:8443*50 10.0.0.2:9000*30 10.0.0.3:8443*20";
 
-    private final Rig rig = new Rig();
+    private final EngineFixture fixture = new EngineFixture();
 
     @BeforeEach
-    void run() {
-        rig.links("eth0=2");
+    void setUp() {
+        fixture.setLinks("eth0=2");
     }
 
     @Test
     void session_persistence_picks_the_same_host_in_two_proxies_with_different_target_ports() {
-        rig.apply(HTTP, HTTPS);
+        fixture.apply(HTTP, HTTPS);
         assertThat(hosts(443)).hasSizeGreaterThan(1000).isEqualTo(hosts(80));
     }
 
     /** Both proxies use the same three hosts: "http" as its default targets, and "ssh" in a source route. */
     @Test
     void session_persistence_picks_the_same_host_with_or_without_a_source_route() {
-        rig.apply(
+        fixture.apply(
                 HTTP,
                 "ssh: eth0 22 -> 10.0.0.9:22; 10.0.0.0/8 persistent -> 10.0.0.1:22*50 10.0.0.2:22*30 10.0.0.3:22*20");
         assertThat(hostsOfRoute()).isEqualTo(hosts(80));
@@ -57,16 +57,16 @@ class SessionPersistenceTest {
 
     @Test
     void without_session_persistence_the_lookup_table_depends_on_the_target_ports() {
-        rig.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
+        fixture.apply(HTTP.replace(" persistent", ""), HTTPS.replace(" persistent", ""));
         assertThat(hosts(443)).hasSameSizeAs(hosts(80)).isNotEqualTo(hosts(80));
     }
 
     @Test
     void enabling_persistence_rebuilds_the_lookup_table_even_if_the_targets_are_unchanged() {
         Proxy https = ProxyText.proxy(HTTPS);
-        Proxy before = new Proxy(
+        Proxy nonPersistent = new Proxy(
                 https.name(), https.listen(), https.defaultGroup(), List.of(), List.of(), false, Optional.empty());
-        apply(before);
+        apply(nonPersistent);
         assertThat(hosts(443)).isNotEqualTo(hosts(80));
         apply(https);
         assertThat(hosts(443)).isEqualTo(hosts(80));
@@ -74,44 +74,44 @@ class SessionPersistenceTest {
 
     @Test
     void direct_server_return_from_an_ipv4_vip_to_ipv6_targets_needs_a_tunnel() {
-        Proxy direct = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
+        Proxy dsrProxy = ProxyText.proxy("https: eth0 10.9.0.2 443 persistent -> 10.0.0.1:443*50 [2001:db8::1]:443*50")
                 .with(ProxyOption.MODE, Mode.DSR);
-        apply(direct);
+        apply(dsrProxy);
         assertThat(Set.copyOf(hosts(443))).hasSize(1);
 
-        apply(direct.with(ProxyOption.ENCAPSULATION, Encapsulation.GUE));
+        apply(dsrProxy.with(ProxyOption.ENCAPSULATION, Encapsulation.GUE));
         assertThat(Set.copyOf(hosts(443))).hasSize(2);
 
-        apply(direct);
+        apply(dsrProxy);
         assertThat(Set.copyOf(hosts(443))).hasSize(1);
     }
 
     @Test
     void a_route_with_persistence_ignores_the_least_connections_algorithm() {
         applySharedGroup();
-        List<String> ofRoute = hostsOfRoute();
-        rig.apply("web: eth0 80 tcp persistent -> 10.0.0.1:80*50 10.0.0.2:80*50");
+        List<String> routeHosts = hostsOfRoute();
+        fixture.apply("web: eth0 80 tcp persistent -> 10.0.0.1:80*50 10.0.0.2:80*50");
 
-        assertThat(ofRoute).isEqualTo(hosts(80));
+        assertThat(routeHosts).isEqualTo(hosts(80));
     }
 
     private void applySharedGroup() {
         Proxy web = ProxyText.proxy("web: eth0 80 tcp -> 10.0.0.1:80*50 10.0.0.2:80*50");
         SourceRoute route = new SourceRoute(ProxyText.source("192.168.0.0/16"), web.defaultGroup(), true);
-        Settings settings = Settings.DEFAULT.withControl(Rig.leastConnections(Settings.DEFAULT.control()));
-        rig.submit(new Event.Apply(new Desired(List.of(web.withSourceRoutes(List.of(route))), settings)));
+        Settings settings = Settings.DEFAULT.withControl(EngineFixture.leastConnections(Settings.DEFAULT.control()));
+        fixture.submit(new Event.Apply(new Desired(List.of(web.withSourceRoutes(List.of(route))), settings)));
     }
 
     private List<String> hostsOfRoute() {
-        return hosts(rig.dataplane.routes.values().iterator().next().group(), Family.V4);
+        return hosts(fixture.dataplane.routes.values().iterator().next().group(), Family.V4);
     }
 
     private void apply(Proxy proxy) {
-        rig.submit(new Event.Apply(new Desired(List.of(ProxyText.proxy(HTTP), proxy), Settings.DEFAULT)));
+        fixture.submit(new Event.Apply(new Desired(List.of(ProxyText.proxy(HTTP), proxy), Settings.DEFAULT)));
     }
 
     private List<String> hosts(int port) {
-        int group = rig.dataplane.services.entrySet().stream()
+        int group = fixture.dataplane.services.entrySet().stream()
                 .filter(service -> service.getKey().port() == port)
                 .findFirst()
                 .orElseThrow()
@@ -123,10 +123,10 @@ class SessionPersistenceTest {
     /** Returns the target address in each slot of a target group's lookup table. */
     private List<String> hosts(int group, Family family) {
         Slots slots =
-                Objects.requireNonNull(rig.dataplane.slots.get(rig.dataplane.groups.get(new GroupKey(group, family))));
+                Objects.requireNonNull(fixture.dataplane.slots.get(fixture.dataplane.groups.get(new GroupKey(group, family))));
         return Arrays.stream(slots.toArray())
                 .boxed()
-                .map(rig.dataplane.targets::get)
+                .map(fixture.dataplane.targets::get)
                 .map(Endpoint::scopedAddress)
                 .toList();
     }

@@ -22,7 +22,7 @@ final class WriteText {
         return switch (write) {
             case Write.PutTarget put -> "target " + put.index() + " = " + put.endpoint();
             case Write.RemoveTarget remove -> "target " + remove.index() + " removed, was " + remove.endpoint();
-            case Write.PutSlots put -> "slots " + slice(put.slice()) + " = " + shares(put.slots());
+            case Write.PutSlots put -> "slots " + slice(put.slice()) + " = " + slotCounts(put.slots());
             case Write.PutGroup put ->
                 "group " + put.group().group() + " " + put.group().family()
                         + (put.slice().equals(Slice.EMPTY) ? " removed" : " = slots " + slice(put.slice()));
@@ -51,16 +51,16 @@ final class WriteText {
         };
     }
 
-    private static String ranges(long near) {
-        return near == 0
+    private static String ranges(long rangeBits) {
+        return rangeBits == 0
                 ? ""
-                : BitSet.valueOf(new long[] {near}).stream()
+                : BitSet.valueOf(new long[] {rangeBits}).stream()
                         .mapToObj(bit -> 1024 * bit + "-" + (1024 * bit + 1023))
                         .collect(Collectors.joining(" ", ", several ports in ", ""));
     }
 
-    private static String limit(String whose, Optional<Rate> limit) {
-        return limit.map(rate -> whose + rate.perSecond() + "/s, " + rate.burst() + " at once")
+    private static String limit(String label, Optional<Rate> limit) {
+        return limit.map(rate -> label + rate.perSecond() + "/s, " + rate.burst() + " at once")
                 .orElse("");
     }
 
@@ -69,14 +69,14 @@ final class WriteText {
     }
 
     /** Returns how many slots of a lookup table each target has. */
-    private static String shares(Image.Slots slots) {
-        Map<Integer, Long> shares = Arrays.stream(slots.toArray())
+    private static String slotCounts(Image.Slots slots) {
+        Map<Integer, Long> counts = Arrays.stream(slots.toArray())
                 .boxed()
                 .collect(Collectors.groupingBy(Function.identity(), TreeMap::new, Collectors.counting()));
-        return shares.entrySet().stream()
-                        .map(share -> share.getKey() + " x " + share.getValue())
+        return counts.entrySet().stream()
+                        .map(entry -> entry.getKey() + " x " + entry.getValue())
                         .collect(Collectors.joining(", "))
-                + slots.staying().stream()
+                + slots.draining().stream()
                         .map(target -> ", " + target + " keeps its datagrams")
                         .collect(Collectors.joining());
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 @LabTest
 class AttachTest {
 
-    private static final byte[] ELF = Clang.object(LibbpfTest.source());
+    private static final byte[] ELF = Clang.compileBpf(LibbpfTest.source());
 
     private final Namespaces namespaces = new Namespaces("link");
     private BpfObject object = BpfObject.open("fixture", ELF);
@@ -31,8 +31,8 @@ class AttachTest {
     @BeforeEach
     void prepare() {
         object.load();
-        namespaces.make("a");
-        namespaces.make("b");
+        namespaces.create("a");
+        namespaces.create("b");
         namespaces.connect("a", "left", "b", "right");
     }
 
@@ -48,30 +48,30 @@ class AttachTest {
                 Path.of("/sys/fs/bpf/weirtest-link-" + ProcessHandle.current().pid());
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded()) {
-            inside(() -> {
-                int index = NetworkInterfaces.index("left").orElseThrow();
-                try (BpfLink link = BpfLink.xdp(second, index, Xdp.Mode.NATIVE)) {
+            inNamespace(() -> {
+                int ifindex = NetworkInterfaces.index("left").orElseThrow();
+                try (BpfLink link = BpfLink.xdp(second, ifindex, Xdp.Mode.NATIVE)) {
                     link.pin(pin);
                 }
-                assertThat(Xdp.query(index))
+                assertThat(Xdp.query(ifindex))
                         .contains(new Xdp.Attached(second.info().id(), Xdp.Mode.NATIVE));
                 try (BpfLink adopted = BpfLink.open(pin);
-                        BpfObject again = BpfObject.open("again", ELF)) {
-                    again.load();
-                    try (BpfProgram next = again.program("second").loaded()) {
-                        adopted.update(next);
+                        BpfObject reopened = BpfObject.open("again", ELF)) {
+                    reopened.load();
+                    try (BpfProgram replacement = reopened.program("second").loaded()) {
+                        adopted.update(replacement);
                         assertThat(adopted.info())
                                 .isEqualTo(new LinkInfo(
                                         LinkInfo.XDP,
                                         adopted.info().id(),
-                                        next.info().id(),
-                                        index,
+                                        replacement.info().id(),
+                                        ifindex,
                                         0));
                     }
-                    assertThatThrownBy(() -> BpfLink.xdp(first, index, Xdp.Mode.NATIVE))
+                    assertThatThrownBy(() -> BpfLink.xdp(first, ifindex, Xdp.Mode.NATIVE))
                             .hasMessageContaining("EBUSY");
                     adopted.detach();
-                    assertThat(Xdp.query(index)).isEmpty();
+                    assertThat(Xdp.query(ifindex)).isEmpty();
                 }
                 return null;
             });
@@ -83,13 +83,13 @@ class AttachTest {
     @Test
     void a_generic_xdp_link_is_reported_as_generic() throws Exception {
         try (BpfProgram second = object.program("second").loaded()) {
-            inside(() -> {
-                int index = NetworkInterfaces.index("left").orElseThrow();
-                try (BpfLink link = BpfLink.xdp(second, index, Xdp.Mode.GENERIC)) {
-                    assertThat(Xdp.query(index).map(Xdp.Attached::mode)).contains(Xdp.Mode.GENERIC);
-                    assertThat(link.info().interfaceIndex()).isEqualTo(index);
+            inNamespace(() -> {
+                int ifindex = NetworkInterfaces.index("left").orElseThrow();
+                try (BpfLink link = BpfLink.xdp(second, ifindex, Xdp.Mode.GENERIC)) {
+                    assertThat(Xdp.query(ifindex).map(Xdp.Attached::mode)).contains(Xdp.Mode.GENERIC);
+                    assertThat(link.info().interfaceIndex()).isEqualTo(ifindex);
                 }
-                assertThat(Xdp.query(index)).isEmpty();
+                assertThat(Xdp.query(ifindex)).isEmpty();
                 return null;
             });
         }
@@ -99,10 +99,10 @@ class AttachTest {
     void tcx_attaches_to_ingress_and_egress() throws Exception {
         assumeTrue(BpfLink.hasTcx(), "lacks TCX");
         try (BpfProgram marked = object.program("marked").loaded()) {
-            inside(() -> {
-                int index = NetworkInterfaces.index("left").orElseThrow();
-                try (BpfLink in = BpfLink.tcx(marked, index, TcDirection.INGRESS);
-                        BpfLink out = BpfLink.tcx(marked, index, TcDirection.EGRESS)) {
+            inNamespace(() -> {
+                int ifindex = NetworkInterfaces.index("left").orElseThrow();
+                try (BpfLink in = BpfLink.tcx(marked, ifindex, TcDirection.INGRESS);
+                        BpfLink out = BpfLink.tcx(marked, ifindex, TcDirection.EGRESS)) {
                     assertThat(in.info().attachType()).isEqualTo(46);
                     assertThat(out.info().attachType()).isEqualTo(47);
                     assertThat(out.info().type()).isEqualTo(LinkInfo.TCX);
@@ -115,12 +115,12 @@ class AttachTest {
     @Test
     void a_tc_filter_on_a_clsact_qdisc_can_be_queried_replaced_and_detached() throws Exception {
         try (BpfProgram marked = object.program("marked").loaded()) {
-            inside(() -> {
-                int index = NetworkInterfaces.index("left").orElseThrow();
-                TcFilter filter = new TcFilter(index, TcDirection.EGRESS, 77, 1);
+            inNamespace(() -> {
+                int ifindex = NetworkInterfaces.index("left").orElseThrow();
+                TcFilter filter = new TcFilter(ifindex, TcDirection.EGRESS, 77, 1);
                 assertThat(filter.query()).isEmpty();
-                assertThat(TcFilter.createClsact(index)).isTrue();
-                assertThat(TcFilter.createClsact(index)).isFalse();
+                assertThat(TcFilter.createClsact(ifindex)).isTrue();
+                assertThat(TcFilter.createClsact(ifindex)).isFalse();
                 assertThat(filter.query()).isEmpty();
                 filter.attach(marked);
                 filter.attach(marked);
@@ -128,8 +128,8 @@ class AttachTest {
                 filter.detach();
                 filter.detach();
                 assertThat(filter.query()).isEmpty();
-                TcFilter.destroyClsact(index);
-                assertThat(TcFilter.createClsact(index)).isTrue();
+                TcFilter.destroyClsact(ifindex);
+                assertThat(TcFilter.createClsact(ifindex)).isTrue();
                 return null;
             });
         }
@@ -138,9 +138,9 @@ class AttachTest {
     @Test
     void a_bpf_program_sees_the_given_ingress_interface_during_a_test_run() throws Exception {
         try (BpfProgram first = object.program("first").loaded()) {
-            inside(() -> {
-                int index = NetworkInterfaces.index("left").orElseThrow();
-                assertThat(TestRun.xdp(new byte[64], index).on(first).packet()).startsWith(index);
+            inNamespace(() -> {
+                int ifindex = NetworkInterfaces.index("left").orElseThrow();
+                assertThat(TestRun.xdp(new byte[64], ifindex).run(first).packet()).startsWith(ifindex);
                 return null;
             });
         }
@@ -148,7 +148,7 @@ class AttachTest {
 
     @Test
     void only_interfaces_in_the_current_network_namespace_are_visible() throws Exception {
-        inside(() -> {
+        inNamespace(() -> {
             assertThat(NetworkInterfaces.all()).containsOnlyKeys("lo", "left");
             assertThat(NetworkInterfaces.name(NetworkInterfaces.index("left").orElseThrow()))
                     .contains("left");
@@ -162,30 +162,30 @@ class AttachTest {
 
     @Test
     void adding_an_address_wakes_a_thread_that_waits_for_network_changes() throws Exception {
-        NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
-        CompletableFuture<Boolean> told = CompletableFuture.supplyAsync(changes::await);
-        namespaces.in("a", "ip address add 10.9.8.1/24 dev left");
-        assertThat(told.get(10, TimeUnit.SECONDS)).isTrue();
+        NetworkChanges changes = inNamespace(() -> new NetworkChanges(NetworkChanges.ALL));
+        CompletableFuture<Boolean> notified = CompletableFuture.supplyAsync(changes::await);
+        namespaces.run("a", "ip address add 10.9.8.1/24 dev left");
+        assertThat(notified.get(10, TimeUnit.SECONDS)).isTrue();
         // Closing NetworkChanges must wake a thread that is blocked in await().
-        CompletableFuture<Void> ended = CompletableFuture.runAsync(() -> {
+        CompletableFuture<Void> loopExit = CompletableFuture.runAsync(() -> {
             while (changes.await()) {
                 // Discard leftover events. Adding one address can cause several events.
             }
             changes.release();
         });
         changes.close();
-        assertThat(ended.get(10, TimeUnit.SECONDS)).isNull();
+        assertThat(loopExit.get(10, TimeUnit.SECONDS)).isNull();
     }
 
     @Test
     void a_network_change_listener_allows_close_after_release() throws Exception {
-        NetworkChanges changes = inside(() -> new NetworkChanges(NetworkChanges.ALL));
+        NetworkChanges changes = inNamespace(() -> new NetworkChanges(NetworkChanges.ALL));
         changes.release();
         changes.close();
         assertThat(changes.await()).isFalse();
     }
 
-    private <T> T inside(Callable<T> work) throws Exception {
+    private <T> T inNamespace(Callable<T> work) throws Exception {
         return NetworkNamespace.run(namespaces.path("a"), work);
     }
 }

@@ -17,7 +17,7 @@ class BtfTest {
 
     @BeforeAll
     static void compile() {
-        elf = Clang.object(LibbpfTest.source());
+        elf = Clang.compileBpf(LibbpfTest.source());
     }
 
     @Test
@@ -34,7 +34,7 @@ class BtfTest {
 
     @Test
     void big_endian_fields_are_recognized_by_their_type_name() {
-        Btf types = Btf.ofObject(Clang.object("""
+        Btf types = Btf.ofObject(Clang.compileBpf("""
                 #include <linux/types.h>
                 struct endpoint {
                     const __be32 address[4];

@@ -65,7 +65,7 @@ class KernelProbesTest {
     }
 
     private static String report(String... wrapper) {
-        return Run.command(Stream.concat(Stream.of(wrapper), BuiltProgram.wordsOfClass(Report.class).stream())
+        return Run.command(Stream.concat(Stream.of(wrapper), BuiltProgram.commandForClass(Report.class).stream())
                         .toArray(String[]::new))
                 .strip();
     }

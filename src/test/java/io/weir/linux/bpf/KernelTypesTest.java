@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @KernelTest
 class KernelTypesTest {
 
-    private static final byte[] PROBE = Clang.object("""
+    private static final byte[] PROBE = Clang.compileBpf("""
             #include <linux/bpf.h>
             #include <bpf/bpf_core_read.h>
             #include <bpf/bpf_helpers.h>
@@ -67,7 +67,7 @@ class KernelTypesTest {
         assertThat(Pattern.compile("(?i)bpf_core_\\w+\\([^,)]*|preserve_\\w+")
                         .matcher(sources)
                         .results()
-                        .map(found -> found.group()))
+                        .map(match -> match.group()))
                 .containsOnly(
                         "bpf_core_type_exists(struct " + KernelTypes.X86_ONLY,
                         "bpf_core_enum_value_exists(enum " + KernelTypes.HELPER_IDS);

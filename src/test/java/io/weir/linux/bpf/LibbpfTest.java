@@ -34,7 +34,7 @@ class LibbpfTest {
 
     @BeforeAll
     static void compile() {
-        elf = Clang.object(source());
+        elf = Clang.compileBpf(source());
     }
 
     static String source() {
@@ -84,12 +84,12 @@ class LibbpfTest {
                         assertThat(full.category()).isEqualTo(Errno.Category.FULL);
                         assertThat(full).hasMessageContaining("writing map shapes");
                     });
-            TreeSet<Integer> seen = new TreeSet<>();
+            TreeSet<Integer> visitedKeys = new TreeSet<>();
             shapes.forEach((key, entry) -> {
-                seen.add(key.get(JAVA_INT, 0));
+                visitedKeys.add(key.get(JAVA_INT, 0));
                 assertThat(entry.get(JAVA_LONG, 0)).isEqualTo(3L * key.get(JAVA_INT, 0));
             });
-            assertThat(seen).hasSize(1000).last().isEqualTo(999);
+            assertThat(visitedKeys).hasSize(1000).last().isEqualTo(999);
             assertThat(shapes.lookup(key(7), value)).isTrue();
             assertThat(value.get(JAVA_LONG, 0)).isEqualTo(21);
             assertThat(shapes.delete(key(7))).isTrue();
@@ -117,7 +117,7 @@ class LibbpfTest {
         object.load();
         try (BpfMap counts = object.map("counts").loaded();
                 BpfProgram first = object.program("first").loaded()) {
-            TestRun.packet(new byte[64]).repeat(10).on(first);
+            TestRun.packet(new byte[64]).repeat(10).run(first);
             MemorySegment value = arena.allocate(counts.valueSize(), 8);
             assertThat(counts.valueSize()).isEqualTo(8 * Cpus.possible());
             assertThat(counts.lookup(key(1), value)).isTrue();
@@ -133,16 +133,16 @@ class LibbpfTest {
     void a_bpf_program_copies_values_from_a_memory_mapped_array_to_a_ring_buffer() {
         object.load();
         try (BpfMap numbers = object.map("numbers").loaded();
-                BpfMap told = object.map("told").loaded();
+                BpfMap ringMap = object.map("told").loaded();
                 MappedArray mapped = numbers.map();
-                RingBuffer ring = new RingBuffer(told);
+                RingBuffer ring = new RingBuffer(ringMap);
                 BpfProgram first = object.program("first").loaded()) {
             List<Long> received = new ArrayList<>();
             assertThat(mapped.stride()).isEqualTo(8);
             // Write many times more than the 4,096-byte ring buffer holds, so that it wraps around.
             for (int i = 0; i < 2000; i++) {
                 mapped.writeInt(1, 0, i);
-                TestRun.packet(new byte[64]).on(first);
+                TestRun.packet(new byte[64]).run(first);
                 assertThat(ring.consume(record -> received.add(record.get(JAVA_LONG, 0)), 100))
                         .isEqualTo(1);
                 assertThat(received.getLast()).isEqualTo(i);
@@ -167,9 +167,9 @@ class LibbpfTest {
             MemorySegment value = arena.allocate(4, 4);
             for (int i : new int[] {0, 1, 2, 4_096, 4_097, 9_997, 9_998, 9_999}) {
                 assertThat(numbers.lookup(key(i), value)).isTrue();
-                boolean inside = i > 0 && i < 9_998;
-                assertThat(value.get(JAVA_SHORT, 0)).isEqualTo((short) (inside ? 4 * i : i == 9_998 ? 39_992 : 0));
-                assertThat(value.get(JAVA_SHORT, 2)).isEqualTo((short) (inside ? 4 * i + 1 : i == 9_998 ? 39_993 : 0));
+                boolean isWritten = i > 0 && i < 9_998;
+                assertThat(value.get(JAVA_SHORT, 0)).isEqualTo((short) (isWritten ? 4 * i : i == 9_998 ? 39_992 : 0));
+                assertThat(value.get(JAVA_SHORT, 2)).isEqualTo((short) (isWritten ? 4 * i + 1 : i == 9_998 ? 39_993 : 0));
             }
             assertThat(mapped.readShort(39_993)).isEqualTo((short) 39_993);
             assertThat(mapped.readShort(39_994)).isZero();
@@ -183,15 +183,15 @@ class LibbpfTest {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram marked = object.program("marked").loaded();
-                BpfProgram called = object.program("called").loaded()) {
+                BpfProgram syscallProgram = object.program("called").loaded()) {
             byte[] packet = new byte[60];
             packet[0] = 99;
             packet[59] = 42;
-            TestRun.Result result = TestRun.packet(packet).on(first);
+            TestRun.Result result = TestRun.packet(packet).run(first);
             assertThat(result.action()).isEqualTo(3);
             assertThat(result.packet()).hasSize(60).startsWith(1).endsWith(42);
-            assertThat(TestRun.packet(packet).on(marked).action()).isEqualTo(7);
-            assertThat(TestRun.syscall().on(called).action()).isEqualTo(42);
+            assertThat(TestRun.packet(packet).run(marked).action()).isEqualTo(7);
+            assertThat(TestRun.syscall().run(syscallProgram).action()).isEqualTo(42);
         }
     }
 
@@ -200,12 +200,12 @@ class LibbpfTest {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
-                BpfMap calls = object.map("calls").loaded()) {
+                BpfMap tailCalls = object.map("calls").loaded()) {
             // The kernel refuses the second program, because its BPF_F_XDP_HAS_FRAGS flag differs from the first
             // program's. All programs that share a tail call map must agree on this flag.
-            assertThatThrownBy(() -> second.putInto(calls, 0)).hasMessageContaining("EINVAL");
-            first.putInto(calls, 0);
-            assertThat(TestRun.packet(new byte[64]).on(first).action()).isEqualTo(3);
+            assertThatThrownBy(() -> second.putInto(tailCalls, 0)).hasMessageContaining("EINVAL");
+            first.putInto(tailCalls, 0);
+            assertThat(TestRun.packet(new byte[64]).run(first).action()).isEqualTo(3);
         }
     }
 
@@ -216,9 +216,9 @@ class LibbpfTest {
         object.load();
         try (BpfProgram first = object.program("first").loaded();
                 BpfProgram second = object.program("second").loaded();
-                BpfMap calls = object.map("calls").loaded()) {
-            second.putInto(calls, 0);
-            assertThat(TestRun.packet(new byte[64]).on(first).action()).isZero();
+                BpfMap tailCalls = object.map("calls").loaded()) {
+            second.putInto(tailCalls, 0);
+            assertThat(TestRun.packet(new byte[64]).run(first).action()).isZero();
         }
     }
 

@@ -11,12 +11,12 @@ import java.lang.foreign.MemorySegment;
 /** Finds maps by their ids in the kernel. */
 public final class MapIds {
 
-    private static final NativeFunction BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
+    private static final NativeFunction GET_FD_BY_ID = NativeFunction.libbpfInt("bpf_map_get_fd_by_id", JAVA_INT);
 
     private MapIds() {}
 
     public static BpfMap open(int id) {
-        return new BpfMap(BY_ID.check("opening map " + id, id));
+        return new BpfMap(GET_FD_BY_ID.check("opening map " + id, id));
     }
 
     /** The ids of the maps that a program uses. */

@@ -39,7 +39,7 @@ class MapWalkTest {
 
     @BeforeAll
     static void compile() {
-        elf = Clang.object(SOURCE);
+        elf = Clang.compileBpf(SOURCE);
     }
 
     @ParameterizedTest

@@ -28,29 +28,29 @@ class OptionLayoutTest {
     @Test
     void every_hard_coded_struct_offset_matches_the_c_headers() {
         List<String> expressions = new ArrayList<>();
-        List<Integer> ours = new ArrayList<>();
+        List<Integer> javaValues = new ArrayList<>();
         rows().forEach(row -> {
             expressions.add(row.expression());
-            ours.add(row.ours());
+            javaValues.add(row.javaValue());
         });
         StringBuilder source = new StringBuilder(HEADERS).append("int main(void) {\n");
         expressions.forEach(expression ->
                 source.append("printf(\"%d\\n\", (int)(").append(expression).append("));\n"));
-        List<Integer> theirs = Clang.printed(source.append("}\n").toString())
+        List<Integer> cValues = Clang.compileAndRun(source.append("}\n").toString())
                 .lines()
                 .map(Integer::valueOf)
                 .toList();
-        for (int i = 0; i < ours.size(); i++) {
-            assertThat(ours.get(i)).as(expressions.get(i)).isEqualTo(theirs.get(i));
+        for (int i = 0; i < javaValues.size(); i++) {
+            assertThat(javaValues.get(i)).as(expressions.get(i)).isEqualTo(cValues.get(i));
         }
-        assertThat(theirs).hasSameSizeAs(ours);
+        assertThat(cValues).hasSameSizeAs(javaValues);
     }
 
-    private record Row(String expression, int ours) {}
+    private record Row(String expression, int javaValue) {}
 
     private static List<Row> rows() {
         List<Row> rows = new ArrayList<>();
-        struct(
+        addStructRows(
                 rows,
                 BpfObject.class,
                 "bpf_object_open_opts",
@@ -59,7 +59,7 @@ class OptionLayoutTest {
                 "BTF_PATH btf_custom_path",
                 "LOG_BUFFER kernel_log_buf",
                 "LOG_SIZE kernel_log_size");
-        struct(
+        addStructRows(
                 rows,
                 TestRun.class,
                 "bpf_test_run_opts",
@@ -76,7 +76,7 @@ class OptionLayoutTest {
                 "REPEAT repeat",
                 "DURATION duration",
                 "FLAGS flags");
-        struct(
+        addStructRows(
                 rows,
                 BpfProgram.class,
                 "bpf_test_run_opts",
@@ -84,11 +84,11 @@ class OptionLayoutTest {
                 "DATA_IN data_in",
                 "DATA_SIZE_IN data_size_in",
                 "RETURN_VALUE retval");
-        struct(rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
-        struct(rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
-        struct(rows, BpfLink.class, "bpf_link_create_opts", "OPTIONS_BYTES", "FLAGS flags");
-        struct(rows, TcFilter.class, "bpf_tc_hook", "HOOK_BYTES", "HOOK_INTERFACE ifindex", "HOOK_POINT attach_point");
-        struct(
+        addStructRows(rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
+        addStructRows(rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
+        addStructRows(rows, BpfLink.class, "bpf_link_create_opts", "OPTIONS_BYTES", "FLAGS flags");
+        addStructRows(rows, TcFilter.class, "bpf_tc_hook", "HOOK_BYTES", "HOOK_INTERFACE ifindex", "HOOK_POINT attach_point");
+        addStructRows(
                 rows,
                 TcFilter.class,
                 "bpf_tc_opts",
@@ -98,7 +98,7 @@ class OptionLayoutTest {
                 "PROGRAM_ID prog_id",
                 "HANDLE handle",
                 "PRIORITY priority");
-        struct(
+        addStructRows(
                 rows,
                 Xdp.class,
                 "bpf_xdp_query_opts",
@@ -116,24 +116,24 @@ class OptionLayoutTest {
         rows.add(new Row("sizeof(struct nlmsghdr)", 16));
         rows.add(new Row("sizeof(struct ndmsg)", 12));
         rows.add(new Row("offsetof(struct ndmsg, ndm_ifindex)", 4));
-        struct(rows, XdpSocket.class, "xdp_umem_reg", "MEMORY_BYTES", "MEMORY_LENGTH len", "MEMORY_CHUNK chunk_size");
-        struct(
+        addStructRows(rows, XdpSocket.class, "xdp_umem_reg", "MEMORY_BYTES", "MEMORY_LENGTH len", "MEMORY_CHUNK chunk_size");
+        addStructRows(
                 rows,
                 XdpSocket.class,
                 "sockaddr_xdp",
                 "ADDRESS_BYTES",
                 "ADDRESS_FLAGS sxdp_flags",
                 "ADDRESS_INTERFACE sxdp_ifindex");
-        struct(rows, XdpSocket.class, "xdp_mmap_offsets", "OFFSETS_BYTES", "SENT tx", "COMPLETED cr");
-        struct(rows, XdpSocket.class, "xdp_desc", "DESCRIPTOR_BYTES", "DESCRIPTOR_LENGTH len");
+        addStructRows(rows, XdpSocket.class, "xdp_mmap_offsets", "OFFSETS_BYTES", "SENT tx", "COMPLETED cr");
+        addStructRows(rows, XdpSocket.class, "xdp_desc", "DESCRIPTOR_BYTES", "DESCRIPTOR_LENGTH len");
         rows.add(new Row("offsetof(struct xdp_ring_offset, producer)", XdpSocket.PRODUCER));
         rows.add(new Row("offsetof(struct xdp_ring_offset, consumer)", XdpSocket.CONSUMER));
         rows.add(new Row("offsetof(struct xdp_ring_offset, desc)", XdpSocket.DESCRIPTORS));
-        kernelInfo(rows);
+        addKernelInfoRows(rows);
         return rows;
     }
 
-    private static void kernelInfo(List<Row> rows) {
+    private static void addKernelInfoRows(List<Row> rows) {
         rows.add(new Row("sizeof(struct bpf_map_info)", KernelInfo.MAP_BYTES));
         rows.add(new Row("sizeof(struct bpf_prog_info)", KernelInfo.PROGRAM_BYTES));
         rows.add(new Row("sizeof(struct bpf_link_info)", KernelInfo.LINK_BYTES));
@@ -174,11 +174,11 @@ class OptionLayoutTest {
      * Adds test rows for the size and the field offsets of one C struct. Each string in {@code fields} names a Java
      * constant and the matching C field, separated by a space.
      */
-    private static void struct(List<Row> rows, Class<?> type, String struct, String size, String... fields) {
-        rows.add(new Row("sizeof(struct " + struct + ")", constant(type, size)));
+    private static void addStructRows(List<Row> rows, Class<?> type, String struct, String sizeConstant, String... fields) {
+        rows.add(new Row("sizeof(struct " + struct + ")", constant(type, sizeConstant)));
         for (String field : fields) {
-            String[] words = field.split(" ");
-            rows.add(new Row("offsetof(struct " + struct + ", " + words[1] + ")", constant(type, words[0])));
+            String[] names = field.split(" ");
+            rows.add(new Row("offsetof(struct " + struct + ", " + names[1] + ")", constant(type, names[0])));
         }
     }
 

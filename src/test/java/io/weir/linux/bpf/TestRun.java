@@ -15,11 +15,11 @@ import java.lang.foreign.MemorySegment;
  *
  * @param packet the input packet; empty if the program takes no packet
  * @param context the context struct, such as xdp_md or __sk_buff; empty if the program needs no context
- * @param room the size in bytes of the buffer for the output packet
+ * @param outputBytes the size in bytes of the buffer for the output packet
  * @param repeat the number of runs; 0 if the program type does not support repetition
  * @param flags a combination of BPF_F_TEST_* flags
  */
-public record TestRun(byte[] packet, byte[] context, int room, int repeat, int flags) {
+public record TestRun(byte[] packet, byte[] context, int outputBytes, int repeat, int flags) {
 
     /** BPF_F_TEST_XDP_LIVE_FRAMES, which makes the kernel really transmit the packet {@code repeat} times. */
     public static final int LIVE_FRAMES = 2;
@@ -48,7 +48,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     private static final int SKB_INTERFACE = 40;
 
     /** Extra bytes in the output buffer, because a program may add headers of up to 256 bytes to the packet. */
-    private static final int GROWTH = 256;
+    private static final int MAX_GROWTH_BYTES = 256;
 
     private static final NativeFunction RUN = NativeFunction.libbpfInt("bpf_prog_test_run_opts", JAVA_INT, ADDRESS);
 
@@ -64,7 +64,7 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
 
     /** Creates a test run for a packet, without a context struct and therefore without an ingress interface. */
     public static TestRun packet(byte[] packet) {
-        return new TestRun(packet, new byte[0], packet.length + GROWTH, 1, 0);
+        return new TestRun(packet, new byte[0], packet.length + MAX_GROWTH_BYTES, 1, 0);
     }
 
     /**
@@ -79,10 +79,10 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
      * Creates a test run for a TC program.
      *
      * @param interfaceIndex the index of the interface on which the program runs
-     * @param arrival the index of the interface on which the packet entered the host, or 0 for none
+     * @param ingressIfindex the index of the interface on which the packet entered the host, or 0 for none
      */
-    public static TestRun skb(byte[] packet, int interfaceIndex, int arrival) {
-        return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, arrival));
+    public static TestRun skb(byte[] packet, int interfaceIndex, int ingressIfindex) {
+        return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, ingressIfindex));
     }
 
     /** Creates a test run for a {@code SEC("syscall")} program, which takes no packet. */
@@ -91,34 +91,34 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
     }
 
     public TestRun withContext(byte[] struct) {
-        return new TestRun(packet, struct, room, repeat, flags);
+        return new TestRun(packet, struct, outputBytes, repeat, flags);
     }
 
     public TestRun repeat(int times) {
-        return new TestRun(packet, context, room, times, flags);
+        return new TestRun(packet, context, outputBytes, times, flags);
     }
 
     public TestRun withFlags(int bits) {
-        return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : room, repeat, bits);
+        return new TestRun(packet, context, (bits & LIVE_FRAMES) != 0 ? 0 : outputBytes, repeat, bits);
     }
 
     /** Runs the BPF program. Throws only if the system call fails. The program's return value is not checked. */
-    public Result on(BpfProgram program) {
+    public Result run(BpfProgram program) {
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment options = arena.allocate(OPTIONS_BYTES, 8);
-            MemorySegment out = arena.allocate(Math.max(1, room));
+            MemorySegment out = arena.allocate(Math.max(1, outputBytes));
             // The kernel supports no output for LIVE_FRAMES runs and SEC("syscall") programs. Such runs have an output
             // buffer size of 0, and must not ask for the resulting context either.
-            boolean contextOut = context.length > 0 && room > 0;
+            boolean returnsContext = context.length > 0 && outputBytes > 0;
             MemorySegment contextResult = arena.allocate(Math.max(1, context.length), 8);
             options.set(JAVA_LONG, 0, OPTIONS_BYTES);
             put(options, DATA_IN, DATA_SIZE_IN, packet, arena);
             put(options, CONTEXT_IN, CONTEXT_SIZE_IN, context, arena);
-            if (room > 0) {
+            if (outputBytes > 0) {
                 options.set(ADDRESS, DATA_OUT, out);
-                options.set(JAVA_INT, DATA_SIZE_OUT, room);
+                options.set(JAVA_INT, DATA_SIZE_OUT, outputBytes);
             }
-            if (contextOut) {
+            if (returnsContext) {
                 options.set(ADDRESS, CONTEXT_OUT, contextResult);
                 options.set(JAVA_INT, CONTEXT_SIZE_OUT, context.length);
             }
@@ -132,19 +132,19 @@ public record TestRun(byte[] packet, byte[] context, int room, int repeat, int f
                     options);
             return new Result(
                     options.get(JAVA_INT, RETURN_VALUE),
-                    out.asSlice(0, room > 0 ? options.get(JAVA_INT, DATA_SIZE_OUT) : 0)
+                    out.asSlice(0, outputBytes > 0 ? options.get(JAVA_INT, DATA_SIZE_OUT) : 0)
                             .toArray(JAVA_BYTE),
-                    contextOut ? contextResult.toArray(JAVA_BYTE) : new byte[0],
+                    returnsContext ? contextResult.toArray(JAVA_BYTE) : new byte[0],
                     options.get(JAVA_INT, DURATION));
         }
     }
 
-    private static void put(MemorySegment options, int address, int size, byte[] bytes, Arena arena) {
+    private static void put(MemorySegment options, int pointerOffset, int sizeOffset, byte[] bytes, Arena arena) {
         if (bytes.length > 0) {
             MemorySegment memory = arena.allocate(bytes.length, 8);
             MemorySegment.copy(bytes, 0, memory, JAVA_BYTE, 0, bytes.length);
-            options.set(ADDRESS, address, memory);
-            options.set(JAVA_INT, size, bytes.length);
+            options.set(ADDRESS, pointerOffset, memory);
+            options.set(JAVA_INT, sizeOffset, bytes.length);
         }
     }
 

@@ -61,16 +61,16 @@ public final class XdpSocket implements AutoCloseable {
     private static final int DESCRIPTOR_LENGTH = 8;
 
     /** The maximum number of frames in flight. A veth device drops frames if more than 256 are queued. */
-    private static final int ENTRIES = 128;
+    private static final int RING_ENTRIES = 128;
 
     private static final int CHUNK_BYTES = 2048;
 
     private static final VarHandle INT = JAVA_INT.varHandle();
 
     private static final NativeFunction SOCKET = NativeFunction.libc("socket", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    private static final NativeFunction SET =
+    private static final NativeFunction SETSOCKOPT =
             NativeFunction.libc("setsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
-    private static final NativeFunction GET =
+    private static final NativeFunction GETSOCKOPT =
             NativeFunction.libc("getsockopt", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
     private static final NativeFunction BIND = NativeFunction.libc("bind", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
     private static final NativeFunction SEND =
@@ -79,24 +79,24 @@ public final class XdpSocket implements AutoCloseable {
     private final Arena arena = Arena.ofShared();
     private final Descriptor socket =
             new Descriptor((int) SOCKET.checkErrno("opening an AF_XDP socket", AF_XDP, SOCK_RAW_CLOEXEC, 0));
-    private final MemorySegment produced;
-    private final MemorySegment completed;
-    private final MemorySegment released;
-    private int handed;
+    private final MemorySegment txProducer;
+    private final MemorySegment completionProducer;
+    private final MemorySegment completionConsumer;
+    private int queuedFrames;
 
     /** Opens a socket on an interface in the calling thread's network namespace. */
     public XdpSocket(int interfaceIndex, int frameBytes) {
         try {
-            register();
-            MemorySegment entries = arena.allocateFrom(JAVA_INT, ENTRIES);
+            registerUmem();
+            MemorySegment entries = arena.allocateFrom(JAVA_INT, RING_ENTRIES);
             for (int ring : new int[] {XDP_UMEM_FILL_RING, XDP_UMEM_COMPLETION_RING, XDP_TX_RING}) {
-                set("making a ring", ring, entries);
+                setOption("making a ring", ring, entries);
             }
             // Let one send call transmit more than the default 32 frames. Ignore errors: kernels before 6.17 lack this
             // option, and sending still works there.
-            SET.callErrno(socket.number(), SOL_XDP, XDP_MAX_TX_SKB_BUDGET, entries, Integer.BYTES);
+            SETSOCKOPT.callErrno(socket.number(), SOL_XDP, XDP_MAX_TX_SKB_BUDGET, entries, Integer.BYTES);
             MemorySegment offsets = arena.allocate(OFFSETS_BYTES, 8);
-            GET.checkErrno(
+            GETSOCKOPT.checkErrno(
                     "asking for the rings of an AF_XDP socket",
                     socket.number(),
                     SOL_XDP,
@@ -104,34 +104,34 @@ public final class XdpSocket implements AutoCloseable {
                     offsets,
                     arena.allocateFrom(JAVA_INT, OFFSETS_BYTES));
             long descriptors = offsets.get(JAVA_LONG, SENT + DESCRIPTORS);
-            MemorySegment sending = map(TX_RING_PAGE, descriptors + (long) ENTRIES * DESCRIPTOR_BYTES);
-            for (int i = 0; i < ENTRIES; i++) {
-                sending.set(JAVA_INT, descriptors + (long) i * DESCRIPTOR_BYTES + DESCRIPTOR_LENGTH, frameBytes);
+            MemorySegment txRing = map(TX_RING_PAGE, descriptors + (long) RING_ENTRIES * DESCRIPTOR_BYTES);
+            for (int i = 0; i < RING_ENTRIES; i++) {
+                txRing.set(JAVA_INT, descriptors + (long) i * DESCRIPTOR_BYTES + DESCRIPTOR_LENGTH, frameBytes);
             }
-            MemorySegment done = map(
+            MemorySegment completionRing = map(
                     COMPLETION_RING_PAGE,
-                    offsets.get(JAVA_LONG, COMPLETED + DESCRIPTORS) + (long) ENTRIES * Long.BYTES);
-            produced = sending.asSlice(offsets.get(JAVA_LONG, SENT + PRODUCER), Integer.BYTES);
-            completed = done.asSlice(offsets.get(JAVA_LONG, COMPLETED + PRODUCER), Integer.BYTES);
-            released = done.asSlice(offsets.get(JAVA_LONG, COMPLETED + CONSUMER), Integer.BYTES);
+                    offsets.get(JAVA_LONG, COMPLETED + DESCRIPTORS) + (long) RING_ENTRIES * Long.BYTES);
+            txProducer = txRing.asSlice(offsets.get(JAVA_LONG, SENT + PRODUCER), Integer.BYTES);
+            completionProducer = completionRing.asSlice(offsets.get(JAVA_LONG, COMPLETED + PRODUCER), Integer.BYTES);
+            completionConsumer = completionRing.asSlice(offsets.get(JAVA_LONG, COMPLETED + CONSUMER), Integer.BYTES);
             bind(interfaceIndex);
-        } catch (RuntimeException failed) {
+        } catch (RuntimeException e) {
             close();
-            throw failed;
+            throw e;
         }
     }
 
-    private void register() {
+    private void registerUmem() {
         long page = Libc.pageSize();
         MemorySegment memory = arena.allocate(MEMORY_BYTES, 8);
         memory.set(ADDRESS, 0, arena.allocate(page, page));
         memory.set(JAVA_LONG, MEMORY_LENGTH, page);
         memory.set(JAVA_INT, MEMORY_CHUNK, CHUNK_BYTES);
-        set("registering memory", XDP_UMEM_REG, memory);
+        setOption("registering memory", XDP_UMEM_REG, memory);
     }
 
-    private void set(String what, int option, MemorySegment value) {
-        SET.checkErrno(what + " for an AF_XDP socket", socket.number(), SOL_XDP, option, value, (int) value.byteSize());
+    private void setOption(String operation, int option, MemorySegment value) {
+        SETSOCKOPT.checkErrno(operation + " for an AF_XDP socket", socket.number(), SOL_XDP, option, value, (int) value.byteSize());
     }
 
     private MemorySegment map(long page, long bytes) {
@@ -155,22 +155,22 @@ public final class XdpSocket implements AutoCloseable {
 
     /** Queues up to {@code frames} frames in the TX ring and starts sending. Returns how many fit into the ring. */
     public int send(int frames) {
-        int more = Math.min(frames, ENTRIES - underway());
-        handed += more;
-        INT.setRelease(produced, 0L, handed);
+        int count = Math.min(frames, RING_ENTRIES - inFlight());
+        queuedFrames += count;
+        INT.setRelease(txProducer, 0L, queuedFrames);
         long result = SEND.callErrno(socket.number(), MemorySegment.NULL, 0L, MSG_DONTWAIT);
         // Ignore EAGAIN, EBUSY and ENOBUFS. They only mean that some frames are left for the next call.
         if (result < 0 && result != -Errno.EAGAIN && result != -Errno.EBUSY && result != -Errno.ENOBUFS) {
             throw new KernelException("sending from an AF_XDP socket", (int) result);
         }
-        return more;
+        return count;
     }
 
     /** Empties the completion ring, and returns the number of queued frames that the kernel has not completed yet. */
-    public int underway() {
-        int done = (int) INT.getAcquire(completed, 0L);
-        INT.setRelease(released, 0L, done);
-        return handed - done;
+    public int inFlight() {
+        int completedFrames = (int) INT.getAcquire(completionProducer, 0L);
+        INT.setRelease(completionConsumer, 0L, completedFrames);
+        return queuedFrames - completedFrames;
     }
 
     @Override

@@ -23,12 +23,12 @@ final class FileAccessTest {
 
     @BeforeEach
     void createFile() throws IOException {
-        mode(directory, "rwxr-xr-x");
+        chmod(directory, "rwxr-xr-x");
         folder = Files.createDirectory(directory.resolve("folder"));
         file = Files.writeString(folder.resolve("file"), "");
     }
 
-    private static void mode(Path path, String mode) throws IOException {
+    private static void chmod(Path path, String mode) throws IOException {
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
     }
 
@@ -45,33 +45,33 @@ final class FileAccessTest {
         "rwxrwxrw-, rw-r--r--, false, ''",
     })
     void access_depends_on_the_modes_of_the_file_and_its_directory(
-            String folderMode, String fileMode, boolean readable, String changeable) throws IOException {
-        mode(folder, folderMode);
-        mode(file, fileMode);
-        Optional<Path> expected = Optional.of(changeable)
+            String folderMode, String fileMode, boolean isReadable, String writablePath) throws IOException {
+        chmod(folder, folderMode);
+        chmod(file, fileMode);
+        Optional<Path> expected = Optional.of(writablePath)
                 .filter(name -> !name.isEmpty())
                 .map(name -> (name.equals("file") ? file : folder).toAbsolutePath());
-        assertThat(FileAccess.of(file)).isEqualTo(new FileAccess(readable, expected));
+        assertThat(FileAccess.of(file)).isEqualTo(new FileAccess(isReadable, expected));
     }
 
     @Test
     void other_users_cannot_replace_a_file_in_a_sticky_directory() throws Exception {
-        mode(folder, "rwxrwxrwx");
+        chmod(folder, "rwxrwxrwx");
         Files.setAttribute(folder, "unix:mode", 041777);
-        mode(file, "rw-------");
+        chmod(file, "rw-------");
         assertThat(FileAccess.of(file)).isEqualTo(FileAccess.NONE);
     }
 
     @Test
     void for_a_symlink_the_permissions_of_both_its_directory_and_its_target_are_checked() throws IOException {
-        mode(folder, "rwxr-xr-x");
-        mode(file, "rw-r--r--");
-        Path open = Files.createDirectory(directory.resolve("open"));
-        Path link = Files.createSymbolicLink(open.resolve("link"), file);
-        mode(open, "rwxr-xr-x");
+        chmod(folder, "rwxr-xr-x");
+        chmod(file, "rw-r--r--");
+        Path linkDirectory = Files.createDirectory(directory.resolve("open"));
+        Path link = Files.createSymbolicLink(linkDirectory.resolve("link"), file);
+        chmod(linkDirectory, "rwxr-xr-x");
         assertThat(FileAccess.of(link)).isEqualTo(new FileAccess(true, Optional.empty()));
-        mode(open, "rwxrwxrwx");
-        assertThat(FileAccess.of(link)).isEqualTo(new FileAccess(true, Optional.of(open.toAbsolutePath())));
+        chmod(linkDirectory, "rwxrwxrwx");
+        assertThat(FileAccess.of(link)).isEqualTo(new FileAccess(true, Optional.of(linkDirectory.toAbsolutePath())));
     }
 
     @Test

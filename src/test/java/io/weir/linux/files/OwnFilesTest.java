@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @KernelTest
 class OwnFilesTest {
 
-    private static final int STRANGER = 65534;
+    private static final int NOBODY_UID = 65534;
 
     @TempDir
     private Path root;
@@ -33,7 +33,7 @@ class OwnFilesTest {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
     }
 
-    private static void set(String permissions, Path file) throws IOException {
+    private static void chmod(String permissions, Path file) throws IOException {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(permissions));
     }
 
@@ -42,7 +42,7 @@ class OwnFilesTest {
         Path log = root.resolve("logs/access.log");
         OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
         assertThat(mode(log)).isEqualTo("rw-r-----");
-        set("rw-------", log);
+        chmod("rw-------", log);
         OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
         assertThat(mode(log)).isEqualTo("rw-------");
     }
@@ -53,13 +53,13 @@ class OwnFilesTest {
         Linker linker = Linker.nativeLinker();
         MethodHandle umask = linker.downcallHandle(
                 linker.defaultLookup().find("umask").orElseThrow(), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-        int before = (int) umask.invokeExact(0);
+        int oldUmask = (int) umask.invokeExact(0);
         try {
             OwnFiles.open(root.resolve("new/logs/access.log"), OwnFiles.FOR_GROUP)
                     .channel()
                     .close();
         } finally {
-            int _ = (int) umask.invokeExact(before);
+            int _ = (int) umask.invokeExact(oldUmask);
         }
         assertThat(mode(root.resolve("new"))).isEqualTo("rwxr-xr-x");
         assertThat(mode(root.resolve("new/logs"))).isEqualTo("rwxr-xr-x");
@@ -68,13 +68,13 @@ class OwnFilesTest {
     @Test
     void a_rotated_log_keeps_its_owner_and_group_and_is_not_world_readable() throws IOException {
         Path log = Files.createFile(root.resolve("access.log"));
-        set("rw-r--r--", log);
+        chmod("rw-r--r--", log);
         Files.setAttribute(log, "unix:gid", 4);
-        Files.setAttribute(log, "unix:uid", STRANGER);
-        OwnFiles.renew(log, Optional.of(root.resolve("access.log.1")), OwnFiles.FOR_GROUP);
+        Files.setAttribute(log, "unix:uid", NOBODY_UID);
+        OwnFiles.rotate(log, Optional.of(root.resolve("access.log.1")), OwnFiles.FOR_GROUP);
         assertThat(mode(log)).isEqualTo("rw-r-----");
         assertThat(Files.getAttribute(log, "unix:gid")).isEqualTo(4);
-        assertThat(Files.getAttribute(log, "unix:uid")).isEqualTo(STRANGER);
+        assertThat(Files.getAttribute(log, "unix:uid")).isEqualTo(NOBODY_UID);
     }
 
     @Test
@@ -86,7 +86,7 @@ class OwnFilesTest {
         opened.channel().close();
         assertThat(opened.file()).isEqualTo(victim.toRealPath());
 
-        Files.setAttribute(link, "unix:uid", STRANGER, LinkOption.NOFOLLOW_LINKS);
+        Files.setAttribute(link, "unix:uid", NOBODY_UID, LinkOption.NOFOLLOW_LINKS);
         assertThatThrownBy(() -> OwnFiles.open(link, OwnFiles.FOR_GROUP)).isInstanceOf(UntrustedFileException.class);
         assertThatThrownBy(() -> OwnFiles.read(link, 100)).isInstanceOf(UntrustedFileException.class);
         assertThat(victim).hasContent("as it was");
@@ -96,8 +96,8 @@ class OwnFilesTest {
     void replacing_a_file_never_writes_through_a_symlink_to_another_file() throws IOException {
         Path victim = Files.writeString(root.resolve("victim"), "as it was");
         Path file = Files.createSymbolicLink(root.resolve("record"), victim);
-        Path unfinished = Files.createSymbolicLink(root.resolve("record.new"), victim);
-        Files.setAttribute(unfinished, "unix:uid", STRANGER, LinkOption.NOFOLLOW_LINKS);
+        Path temporaryFile = Files.createSymbolicLink(root.resolve("record.new"), victim);
+        Files.setAttribute(temporaryFile, "unix:uid", NOBODY_UID, LinkOption.NOFOLLOW_LINKS);
 
         OwnFiles.replace(file, "one\ntwo\n", OwnFiles.FOR_OWNER);
 
@@ -105,25 +105,25 @@ class OwnFilesTest {
         assertThat(Files.isSymbolicLink(file)).isFalse();
         assertThat(OwnFiles.read(file, 8)).isEqualTo("one\ntwo\n");
         assertThat(mode(file)).isEqualTo("rw-------");
-        assertThat(unfinished).doesNotExist();
+        assertThat(temporaryFile).doesNotExist();
     }
 
     @Test
     void new_files_get_the_same_safe_permissions_with_any_umask() throws Throwable {
         Path log = root.resolve("logs/old/access.log");
-        Path run = OwnFiles.RUN.resolve("test-" + ProcessHandle.current().pid());
-        Path ready = run.resolve("ready");
-        int before = umask(0);
+        Path runDirectory = OwnFiles.RUN_DIR.resolve("test-" + ProcessHandle.current().pid());
+        Path ready = runDirectory.resolve("ready");
+        int oldUmask = umask(0);
         try {
             OwnFiles.open(log, OwnFiles.FOR_GROUP).channel().close();
             umask(077);
             OwnFiles.replace(ready, "ready\n", OwnFiles.FOR_ALL);
-            assertThat(List.of(mode(log.getParent()), mode(log), mode(run), mode(ready)))
+            assertThat(List.of(mode(log.getParent()), mode(log), mode(runDirectory), mode(ready)))
                     .containsExactly("rwxr-xr-x", "rw-r-----", "rwxr-xr-x", "rw-r--r--");
         } finally {
-            umask(before);
+            umask(oldUmask);
             Files.deleteIfExists(ready);
-            Files.deleteIfExists(run);
+            Files.deleteIfExists(runDirectory);
         }
     }
 
@@ -140,26 +140,26 @@ class OwnFilesTest {
     @Test
     void tightening_permissions_skips_the_files_of_other_users() throws IOException {
         Path directory = Files.createDirectory(root.resolve("records"));
-        Path own = Files.writeString(directory.resolve("own"), "");
-        Path theirs = Files.writeString(directory.resolve("theirs"), "");
-        for (Path open : List.of(own, theirs)) {
-            set("rw-rw-rw-", open);
+        Path ownFile = Files.writeString(directory.resolve("own"), "");
+        Path foreignFile = Files.writeString(directory.resolve("theirs"), "");
+        for (Path path : List.of(ownFile, foreignFile)) {
+            chmod("rw-rw-rw-", path);
         }
-        Files.setAttribute(theirs, "unix:uid", STRANGER);
-        set("rwxrwxrwx", directory);
-        OwnFiles.closeAll(root);
-        assertThat(List.of(mode(directory), mode(own), mode(theirs)))
+        Files.setAttribute(foreignFile, "unix:uid", NOBODY_UID);
+        chmod("rwxrwxrwx", directory);
+        OwnFiles.restrictAll(root);
+        assertThat(List.of(mode(directory), mode(ownFile), mode(foreignFile)))
                 .containsExactly("rwxr-xr-x", "rw-r--r--", "rw-rw-rw-");
-        assertThat(OwnFiles.read(own, 1)).isEmpty();
+        assertThat(OwnFiles.read(ownFile, 1)).isEmpty();
     }
 
     @Test
     void the_permissions_of_a_sticky_directory_are_not_tightened() throws IOException {
-        set("rwxrwxrwx", root);
-        OwnFiles.close(root);
+        chmod("rwxrwxrwx", root);
+        OwnFiles.restrict(root);
         assertThat(mode(root)).isEqualTo("rwxr-xr-x");
         Files.setAttribute(root, "unix:mode", 01777);
-        OwnFiles.close(root);
+        OwnFiles.restrict(root);
         assertThat(mode(root)).isEqualTo("rwxrwxrwx");
     }
 
@@ -168,7 +168,7 @@ class OwnFilesTest {
         Path file = Files.writeString(root.resolve("record"), "12345");
         assertThat(OwnFiles.read(file, 5)).isEqualTo("12345");
         assertThatThrownBy(() -> OwnFiles.read(file, 4)).hasMessageContaining("larger than any file that weir writes");
-        set("rw-rw-rw-", file);
+        chmod("rw-rw-rw-", file);
         assertThatThrownBy(() -> OwnFiles.read(file, 5)).hasMessageStartingWith("other users may write to ");
         assertThatThrownBy(() -> OwnFiles.read(root, 5)).hasMessageContaining("not a regular file");
         assertThatThrownBy(() -> OwnFiles.read(root.resolve("none"), 5)).isInstanceOf(NoSuchFileException.class);

@@ -24,70 +24,70 @@ class RoutingTableTest {
     void createTwoLinks() throws Exception {
         ip("netns add " + NAMESPACE);
         ip("-n " + NAMESPACE + " link set lo up");
-        cable("left", "192.0.2.1/24", "2001:db8:1::1/64");
-        cable("right", "198.51.100.1/24", "2001:db8:2::1/64");
+        addVeth("left", "192.0.2.1/24", "2001:db8:1::1/64");
+        addVeth("right", "198.51.100.1/24", "2001:db8:2::1/64");
         ip("-n " + NAMESPACE + " route add 203.0.113.0/24 via 198.51.100.2");
         ip("-n " + NAMESPACE + " route add unreachable 203.0.113.9");
         ip("-n " + NAMESPACE + " -6 route add default via 2001:db8:2::2");
     }
 
     @AfterEach
-    void remove() throws Exception {
+    void deleteNamespace() throws Exception {
         ip("netns del " + NAMESPACE);
     }
 
     @Test
     void a_packet_leaves_by_the_interface_of_its_most_specific_route() throws Exception {
-        assertThat(to("192.0.2.77")).hasValue(index("left"));
-        assertThat(to("203.0.113.1")).hasValue(index("right"));
-        assertThat(to("2001:db8:1::77")).hasValue(index("left"));
-        assertThat(to("2001:db8:ffff::1")).hasValue(index("right"));
+        assertThat(egressIfindex("192.0.2.77")).hasValue(ifindex("left"));
+        assertThat(egressIfindex("203.0.113.1")).hasValue(ifindex("right"));
+        assertThat(egressIfindex("2001:db8:1::77")).hasValue(ifindex("left"));
+        assertThat(egressIfindex("2001:db8:ffff::1")).hasValue(ifindex("right"));
     }
 
     @Test
     void a_route_lookup_finds_no_interface_for_a_local_or_unreachable_address() throws Exception {
-        assertThat(to("10.0.0.1")).isEmpty();
-        assertThat(to("203.0.113.9")).isEmpty();
-        assertThat(to("192.0.2.1")).isEmpty();
-        assertThat(to("::1")).isEmpty();
+        assertThat(egressIfindex("10.0.0.1")).isEmpty();
+        assertThat(egressIfindex("203.0.113.9")).isEmpty();
+        assertThat(egressIfindex("192.0.2.1")).isEmpty();
+        assertThat(egressIfindex("::1")).isEmpty();
     }
 
     @Test
     void only_addresses_of_this_host_are_reported_as_local() throws Exception {
-        assertThat(own("192.0.2.1", "198.51.100.1", "2001:db8:1::1", "127.0.0.9", "::1"))
+        assertThat(areLocal("192.0.2.1", "198.51.100.1", "2001:db8:1::1", "127.0.0.9", "::1"))
                 .containsOnly(true);
-        assertThat(own("192.0.2.77", "203.0.113.9", "10.0.0.1", "2001:db8:1::77", "192.0.2.255"))
+        assertThat(areLocal("192.0.2.77", "203.0.113.9", "10.0.0.1", "2001:db8:1::77", "192.0.2.255"))
                 .containsOnly(false);
     }
 
-    private static List<Boolean> own(String... addresses) throws Exception {
-        return inside(() -> {
+    private static List<Boolean> areLocal(String... addresses) throws Exception {
+        return inNamespace(() -> {
             try (RoutingTable table = new RoutingTable()) {
                 return Stream.of(addresses)
                         .map(address ->
-                                table.isOwn(InetAddress.ofLiteral(address).getAddress()))
+                                table.isLocal(InetAddress.ofLiteral(address).getAddress()))
                         .toList();
             }
         });
     }
 
-    private static OptionalInt to(String address) throws Exception {
-        return inside(() -> {
+    private static OptionalInt egressIfindex(String address) throws Exception {
+        return inNamespace(() -> {
             try (RoutingTable table = new RoutingTable()) {
                 return table.interfaceTo(InetAddress.ofLiteral(address).getAddress());
             }
         });
     }
 
-    private static int index(String name) throws Exception {
-        return inside(() -> NetworkInterfaces.index(name).orElseThrow());
+    private static int ifindex(String name) throws Exception {
+        return inNamespace(() -> NetworkInterfaces.index(name).orElseThrow());
     }
 
-    private static <T> T inside(java.util.concurrent.Callable<T> work) throws Exception {
+    private static <T> T inNamespace(java.util.concurrent.Callable<T> work) throws Exception {
         return NetworkNamespace.run(Path.of("/run/netns", NAMESPACE), work);
     }
 
-    private static void cable(String name, String v4, String v6) throws Exception {
+    private static void addVeth(String name, String v4, String v6) throws Exception {
         ip("-n " + NAMESPACE + " link add " + name + " type veth peer name " + name + "-peer");
         ip("-n " + NAMESPACE + " link set " + name + "-peer up");
         ip("-n " + NAMESPACE + " link set " + name + " up");

@@ -52,15 +52,15 @@ class BirdTest {
     void a_missing_or_unresponsive_BIRD_daemon_gives_a_helpful_error(@TempDir Path directory) throws Exception {
         Path socket = directory.resolve("bird.ctl");
         assertThatThrownBy(() -> Bird.sessions(socket, List.of())).hasMessageEndingWith("systemctl restart bird");
-        try (ServerSocketChannel silent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
-            silent.bind(UnixDomainSocketAddress.of(socket));
+        try (ServerSocketChannel unresponsive = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            unresponsive.bind(UnixDomainSocketAddress.of(socket));
             assertThatThrownBy(() -> Bird.sessions(socket, List.of())).hasMessageContaining("silent for 2 s");
         }
     }
 
     @Test
     void a_problem_is_reported_if_a_bgp_session_is_down_or_BIRD_does_not_announce_a_VIP() {
-        List<BgpStatus.Vip> one = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
+        List<BgpStatus.Vip> vips = List.of(new BgpStatus.Vip(IpAddress.parse("192.0.2.10"), Optional.empty()));
         Session exporting = new Session("spine", "10.0.0.254", "established", Bird.ownRoutes("""
 Table master4:
 192.0.2.10/32        blackhole [vips_ipv4 10:00:00.000] * (10)
@@ -69,13 +69,13 @@ Table master4:
 """, List.of()), "");
 
         assertThat(exporting.exported()).containsExactly("192.0.2.10");
-        assertThat(new BgpStatus(one, List.of(exporting), Optional.empty()).outages())
+        assertThat(new BgpStatus(vips, List.of(exporting), Optional.empty()).outages())
                 .isEmpty();
-        assertThat(new BgpStatus(one, List.of(exporting, DOWN), Optional.empty()).outages())
+        assertThat(new BgpStatus(vips, List.of(exporting, DOWN), Optional.empty()).outages())
                 .extracting(Outage::subject)
                 .containsExactly("leaf");
         for (List<Session> sessions : List.of(List.of(UP), List.<Session>of())) {
-            assertThat(new BgpStatus(one, sessions, Optional.empty()).outages())
+            assertThat(new BgpStatus(vips, sessions, Optional.empty()).outages())
                     .singleElement()
                     .extracting(Outage::text)
                     .asString()
@@ -96,11 +96,11 @@ Table master4:
                         Optional.empty())
                 .withSources(sources)
                 .outages();
-        String host = "10.9.0.1/32          blackhole [vips_ipv4 10:00:00.000] * (10)\n";
+        String hostRoute = "10.9.0.1/32          blackhole [vips_ipv4 10:00:00.000] * (10)\n";
 
-        assertThat(outages.apply(host + "10.9.0.0/28          blackhole [vips_ipv4 10:00:00.000] * (10)\n"))
+        assertThat(outages.apply(hostRoute + "10.9.0.0/28          blackhole [vips_ipv4 10:00:00.000] * (10)\n"))
                 .isEmpty();
-        assertThat(outages.apply(host))
+        assertThat(outages.apply(hostRoute))
                 .singleElement()
                 .extracting(Outage::text)
                 .asString()

@@ -12,11 +12,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class SourcePrefixesTest {
 
-    private static ConfigFile read(String keys, String settings) {
+    private static ConfigFile read(String proxyOptions, String settings) {
         return ConfigFile.read("""
                 {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target "10.0.0.1:80" %s}]
                  :settings {%s}}
-                """.formatted(keys, settings), "weir.edn");
+                """.formatted(proxyOptions, settings), "weir.edn");
     }
 
     /**
@@ -60,8 +60,8 @@ class SourcePrefixesTest {
             :mode :dsr      | :bgp {:enabled true} | does nothing without :mode :full-nat
             """)
     void setting_source_networks_causes_a_warning_if_bgp_or_full_nat_is_off(
-            String keys, String settings, String warning) {
-        assertThat(read(keys, settings + " :source-networks [\"10.9.0.0/28\"]").warnings())
+            String proxyOptions, String settings, String warning) {
+        assertThat(read(proxyOptions, settings + " :source-networks [\"10.9.0.0/28\"]").warnings())
                 .singleElement()
                 .asString()
                 .contains("settings.source-networks: " + warning);

@@ -28,20 +28,20 @@ class OwnListenersTest {
         "192.0.2.80:80, '', '[:udp]', false",
     })
     void a_health_check_that_connects_to_a_listener_of_this_node_causes_a_warning(
-            String place, String more, String protocols, boolean warned) {
-        Endpoint target = Endpoint.parse(place);
+            String endpoint, String targetOptions, String protocols, boolean expectsWarning) {
+        Endpoint target = Endpoint.parse(endpoint);
         Proxy web = proxy("web", "192.0.2.80", protocols, "{:ip \"10.0.0.1\" :port 80}");
         Proxy other = proxy(
                 "other",
                 "192.0.2.99",
                 "[:tcp]",
-                "{:ip \"" + target.address() + "\" :port " + target.port() + " " + more + "}");
+                "{:ip \"" + target.address() + "\" :port " + target.port() + " " + targetOptions + "}");
         Probe probe = Probe.of(other.defaultGroup().targets().getFirst(), target, HealthCheck.DEFAULT);
         assertThat(new OwnListeners(List.of(new ProxyStatus(web, 1, List.of(), List.of())))
                         .warning(new ProxyTarget("other", target), probe)
                         .filter(text -> text.startsWith(
                                 "other " + target + ": its checks go to 192.0.2.80:80, where proxy web")))
-                .matches(warning -> warning.isPresent() == warned);
+                .matches(warning -> warning.isPresent() == expectsWarning);
     }
 
     private static Proxy proxy(String name, String vip, String protocols, String target) {

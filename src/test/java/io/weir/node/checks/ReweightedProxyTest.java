@@ -4,7 +4,7 @@ package io.weir.node.checks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.model.Proxy;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -38,6 +38,6 @@ class ReweightedProxyTest {
     }
 
     private static Proxy proxy(String text) {
-        return Edns.desired(text, "").proxies().getFirst();
+        return EdnFixtures.desired(text, "").proxies().getFirst();
     }
 }

@@ -44,10 +44,10 @@ class SourceNamesTest {
         Path cache = Files.writeString(directory.resolve("dns"), "web.test 10.0.0.7\n");
         List<Cidr> office = List.of(Cidr.parse("198.51.100.4/32"));
 
-        assertThat(run(cache, Map.of("office.test", List.of("198.51.100.4")))).isEqualTo(office);
+        assertThat(resolvedPrefixes(cache, Map.of("office.test", List.of("198.51.100.4")))).isEqualTo(office);
         assertThat(cache).hasContent("office.test 198.51.100.4\nweb.test 10.0.0.7\n");
 
-        assertThat(run(cache, Map.of("web.test", List.of("10.0.0.8")))).isEqualTo(office);
+        assertThat(resolvedPrefixes(cache, Map.of("web.test", List.of("10.0.0.8")))).isEqualTo(office);
         assertThat(cache).hasContent("office.test 198.51.100.4\nweb.test 10.0.0.8\n");
     }
 
@@ -61,7 +61,7 @@ class SourceNamesTest {
      * Runs a node briefly with these DNS records. Returns the client prefixes that the node has resolved for its source
      * route.
      */
-    private static List<Cidr> run(Path cache, Map<String, List<String>> records) {
+    private static List<Cidr> resolvedPrefixes(Path cache, Map<String, List<String>> records) {
         try (Engine engine = new Engine(new MemoryDataplane(), (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE)
                         .start();
                 TargetProbes probes = new TargetProbes(

@@ -69,7 +69,7 @@ class TargetProbesTest {
     private Operations loadBalancer;
 
     @TempDir
-    Path files;
+    Path directory;
 
     @BeforeEach
     void listen() throws IOException {
@@ -124,12 +124,12 @@ class TargetProbesTest {
 
         // Report a failure with a misleading message. The node must classify the failure by its type,
         // CONNECTION_REFUSED, and not by the message.
-        reporter.result(
+        reporter.onResult(
                 refusing,
                 new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
-        reporter.changed(refusing, unhealthy);
-        reporter.result(unreachable, new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, Duration.ZERO, "any text"));
-        reporter.changed(unreachable, unhealthy);
+        reporter.onChange(refusing, unhealthy);
+        reporter.onResult(unreachable, new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, Duration.ZERO, "any text"));
+        reporter.onChange(unreachable, unhealthy);
 
         await(() -> engine.state().checks().error(unreachable).equals("any text"));
         assertThat(engine.state().checks().localFaults()).containsExactly(unreachable);
@@ -239,7 +239,7 @@ class TargetProbesTest {
             }
 
             @Override
-            public Object localVersion() {
+            public Object hostsFileVersion() {
                 return version.get();
             }
         });
@@ -270,7 +270,7 @@ class TargetProbesTest {
                 .hasMessage("no address is known for the target web.test: no such name");
         probes.close();
 
-        Files.writeString(files.resolve("names"), "web.test 10.0.0.7\n");
+        Files.writeString(directory.resolve("names"), "web.test 10.0.0.7\n");
         start(config(false, target));
         assertThat(targets().getFirst().endpoint()).contains(Endpoint.of("10.0.0.7", 80));
     }
@@ -302,14 +302,14 @@ class TargetProbesTest {
 
     @Test
     void startup_waits_only_for_the_health_checks_of_the_initially_discovered_targets() throws IOException {
-        String hanging = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
-        start(config(true, "{:srv \"a\" :optional true " + hanging + "}"), this::answer);
-        try (ServerSocket later = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {
+        String hangingCheck = ":health-check {:type :http :interval-ms 300000 :timeout-ms 60000}";
+        start(config(true, "{:srv \"a\" :optional true " + hangingCheck + "}"), this::answer);
+        try (ServerSocket laterServer = new ServerSocket(0, 50, InetAddress.ofLiteral(LIVE))) {
             discover(endpoint(LIVE));
-            assertThat(probes.firstChecks()).isPresent();
+            assertThat(probes.startupBlocker()).isPresent();
 
-            discover(Endpoint.of(LIVE, later.getLocalPort()));
-            assertThat(probes.firstChecks()).isEmpty();
+            discover(Endpoint.of(LIVE, laterServer.getLocalPort()));
+            assertThat(probes.startupBlocker()).isEmpty();
         }
     }
 
@@ -327,19 +327,19 @@ class TargetProbesTest {
 
     private void start(Desired desired, NameResolver resolver) {
         probes = new TargetProbes(
-                engine, resolver, Optional.of(files.resolve("names")), NoSources.of(engine), DsrCheckRouter.NONE);
+                engine, resolver, Optional.of(directory.resolve("names")), NoSources.of(engine), DsrCheckRouter.NONE);
         loadBalancer = new EngineOperations(engine, probes, () -> {});
         probes.start(desired, Set.of());
         loadBalancer.apply(desired);
     }
 
     private CompletableFuture<Answer> answer(String host) {
-        Result nothing = Result.nothing("no such name");
+        Result noRecords = Result.notFound("no such name");
         List<IpAddress> found = records.getOrDefault(host, List.of()).stream()
                 .map(IpAddress::parse)
                 .toList();
         return CompletableFuture.completedFuture(
-                new Answer(found.isEmpty() ? nothing : new Result(found, List.of(), "", false), nothing));
+                new Answer(found.isEmpty() ? noRecords : new Result(found, List.of(), "", false), noRecords));
     }
 
     private List<TargetStatus> targets() {
@@ -354,14 +354,14 @@ class TargetProbesTest {
         return Endpoint.of(address, server.getLocalPort());
     }
 
-    private String target(String address, int weight, String more) {
-        return "{:ip \"" + address + "\" :port " + server.getLocalPort() + " :weight " + weight + " " + more + "} ";
+    private String target(String address, int weight, String options) {
+        return "{:ip \"" + address + "\" :port " + server.getLocalPort() + " :weight " + weight + " " + options + "} ";
     }
 
-    private static Desired config(boolean checked, String targets) {
+    private static Desired config(boolean checksEnabled, String targets) {
         return ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80} :default-target [" + targets
-                        + "]}] :settings {:health-check-enabled " + checked
+                        + "]}] :settings {:health-check-enabled " + checksEnabled
                         + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1}}}",
                 "config.edn");
     }

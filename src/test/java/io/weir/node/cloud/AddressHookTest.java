@@ -32,9 +32,9 @@ class AddressHookTest {
         Desired desired = ConfigFile.parse("""
                 {:proxies [{:name "web" :listen {:address "192.0.2.80" :port 80} :default-target ["10.0.0.1:80"]}]
                  :settings {:commands {"cloud" ["/bin/sh" "%s"]} :address-hook "cloud"}}""".formatted(script), "test.edn");
-        MasterAddresses owned = new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, 0);
+        MasterAddresses masterAddresses = new MasterAddresses(Map::of, () -> false, HostAddresses::read, Set::of, 0);
         List<Set<IpAddress>> moves = new ArrayList<>();
-        AddressHook hook = new AddressHook(() -> Optional.of(desired), owned, directory, moves::add);
+        AddressHook hook = new AddressHook(() -> Optional.of(desired), masterAddresses, directory, moves::add);
         try {
             runUntil(hook, calls, "status", "take");
             assertThat(moves).isEmpty();

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class HookScheduleTest {
 
     private final HookSchedule schedule = new HookSchedule(0);
-    private long second;
+    private long clockSeconds;
 
-    private boolean isHere;
+    private boolean isRoutedHere;
     private boolean isApiUp = true;
     private boolean takeHasEffect = true;
 
@@ -24,22 +24,22 @@ class HookScheduleTest {
      */
     private List<String> runUntil(long end) {
         List<String> calls = new ArrayList<>();
-        for (; second <= end; second++) {
-            long now = second * 1_000;
-            for (Optional<Call> call = schedule.due(now); call.isPresent(); call = schedule.due(now)) {
-                calls.add(call.get().word() + " " + second);
-                schedule.ended(answer(call.get()), now);
+        for (; clockSeconds <= end; clockSeconds++) {
+            long nowMs = clockSeconds * 1_000;
+            for (Optional<Call> call = schedule.dueCall(nowMs); call.isPresent(); call = schedule.dueCall(nowMs)) {
+                calls.add(call.get().argument() + " " + clockSeconds);
+                schedule.recordExit(simulateHook(call.get()), nowMs);
             }
         }
         return calls;
     }
 
-    private Optional<String> answer(Call call) {
+    private Optional<String> simulateHook(Call call) {
         if (!isApiUp) {
             return Optional.of("API down");
         }
-        isHere |= call == Call.TAKE && takeHasEffect;
-        return call == Call.TAKE || isHere ? Optional.empty() : Optional.of("elsewhere");
+        isRoutedHere |= call == Call.TAKE && takeHasEffect;
+        return call == Call.TAKE || isRoutedHere ? Optional.empty() : Optional.of("elsewhere");
     }
 
     /**
@@ -56,14 +56,14 @@ class HookScheduleTest {
 
     @Test
     void addresses_that_are_already_routed_to_this_node_are_not_moved_again() {
-        isHere = true;
+        isRoutedHere = true;
         assertThat(runUntil(60)).isNotEmpty().allMatch(call -> call.startsWith("status"));
     }
 
     @Test
     void a_new_master_quickly_takes_its_addresses_back_if_they_are_moved_away() {
         runUntil(1);
-        isHere = false;
+        isRoutedHere = false;
         assertThat(runUntil(4)).containsExactly("status 3", "take 3", "status 4");
         assertThat(schedule.failure()).isEmpty();
     }
@@ -71,7 +71,7 @@ class HookScheduleTest {
     @Test
     void a_periodic_check_makes_the_master_retake_its_addresses_after_a_split_brain() {
         runUntil(95);
-        isHere = false;
+        isRoutedHere = false;
         assertThat(runUntil(116)).containsExactly("status 105", "take 105", "status 106", "status 116");
     }
 
@@ -93,7 +93,7 @@ class HookScheduleTest {
 
     @Test
     void a_timeout_of_the_status_hook_is_reported_as_a_failure_at_once() {
-        schedule.unanswered("it did not end in time", 0);
+        schedule.recordNoResult("it did not end in time", 0);
         assertThat(schedule.failure()).contains("'status' fails (it did not end in time)");
         assertThat(runUntil(1)).containsExactly("take 0", "status 1");
         assertThat(schedule.failure()).isEmpty();

@@ -26,10 +26,10 @@ abstract class DiscoveryFixture {
     @TempDir
     Path directory;
 
-    final Dns dns = new Dns();
-    final AtomicLong clock = new AtomicLong();
+    final FakeDns dns = new FakeDns();
+    final AtomicLong clockMs = new AtomicLong();
 
-    static final class Dns implements NameResolver {
+    static final class FakeDns implements NameResolver {
         final Map<String, String> hosts = new ConcurrentHashMap<>();
         volatile ServiceAnswer answer = new ServiceAnswer.Failed("down");
 
@@ -38,7 +38,7 @@ abstract class DiscoveryFixture {
             Result v4 = Optional.ofNullable(hosts.get(host))
                     .map(address -> NameResolver.of(List.of(IpAddress.parse(address)), ""))
                     .orElse(Result.failed("down"));
-            return CompletableFuture.completedFuture(new Answer(v4, Result.nothing("none")));
+            return CompletableFuture.completedFuture(new Answer(v4, Result.notFound("none")));
         }
 
         @Override
@@ -47,15 +47,15 @@ abstract class DiscoveryFixture {
         }
 
         /** Sets the SRV answer. Each comma-separated record is {@code PRIORITY WEIGHT PORT HOST [ADDRESS...]}. */
-        void serve(String records) {
+        void setSrvRecords(String records) {
             answer = new ServiceAnswer.Found(Stream.of(records.split(", "))
                     .map(record -> List.of(record.split(" ")))
-                    .map(words -> new Service(
-                            words.get(3),
-                            Integer.parseInt(words.get(2)),
-                            Integer.parseInt(words.get(0)),
-                            Integer.parseInt(words.get(1)),
-                            words.stream().skip(4).map(IpAddress::parse).toList()))
+                    .map(fields -> new Service(
+                            fields.get(3),
+                            Integer.parseInt(fields.get(2)),
+                            Integer.parseInt(fields.get(0)),
+                            Integer.parseInt(fields.get(1)),
+                            fields.stream().skip(4).map(IpAddress::parse).toList()))
                     .toList());
         }
     }
@@ -66,7 +66,7 @@ abstract class DiscoveryFixture {
                 .collect(Collectors.joining(" "));
     }
 
-    void replace(String text) throws IOException {
+    void replaceTargetFile(String text) throws IOException {
         Path next = Files.writeString(directory.resolve("next"), text);
         Files.move(next, directory.resolve("web"), StandardCopyOption.ATOMIC_MOVE);
     }

@@ -35,7 +35,7 @@ class DiscoveryTest extends DiscoveryFixture {
                 dns,
                 Optional.of(directory.resolve("weir.edn")),
                 directory.resolve("stored"),
-                clock::get,
+                clockMs::get,
                 Discovery.fileReader());
     }
 
@@ -61,7 +61,7 @@ class DiscoveryTest extends DiscoveryFixture {
             """)
     void srv_records_become_targets(String records, String expected) {
         dns.hosts.put("known.", "10.0.0.9");
-        dns.serve(records);
+        dns.setSrvRecords(records);
         try (Discovery discovery = discovery()) {
             assertThat(startSrv(discovery)).isEmpty();
             assertThat(text(discovery.listings().get(SRV))).isEqualTo(expected);
@@ -70,12 +70,12 @@ class DiscoveryTest extends DiscoveryFixture {
 
     @Test
     void an_srv_target_keeps_its_known_addresses_while_its_host_name_cannot_be_resolved() {
-        dns.serve("1 5 80 a. 10.0.0.1 2001:db8::1, 1 5 80 b. 10.0.0.2");
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1 2001:db8::1, 1 5 80 b. 10.0.0.2");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
 
-            dns.serve("1 7 80 a. 10.0.0.1, 1 7 80 b.");
-            clock.addAndGet(30_000);
+            dns.setSrvRecords("1 7 80 a. 10.0.0.1, 1 7 80 b.");
+            clockMs.addAndGet(30_000);
             Await.until("the lookups have failed", () -> !discovery.outages().isEmpty());
             discovery.poll(); // waits until the background poll has published its result
 
@@ -86,14 +86,14 @@ class DiscoveryTest extends DiscoveryFixture {
 
     @Test
     void an_srv_answer_with_too_many_targets_is_reported_and_ignored() {
-        dns.serve("1 5 80 a. 10.0.0.1");
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1");
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
 
-            dns.serve(IntStream.rangeClosed(1, 1025)
+            dns.setSrvRecords(IntStream.rangeClosed(1, 1025)
                     .mapToObj(port -> "1 5 " + port + " a. 10.0.0.2")
                     .collect(Collectors.joining(", ")));
-            clock.addAndGet(30_000);
+            clockMs.addAndGet(30_000);
             discovery.poll();
 
             assertThat(discovery.outages()).extracting(Outage::subject).containsExactly(SRV);
@@ -103,14 +103,14 @@ class DiscoveryTest extends DiscoveryFixture {
 
     @Test
     void an_intact_cache_file_supplies_the_targets_if_dns_is_down_at_startup() throws IOException {
-        dns.serve("1 5 80 a. 10.0.0.1, 2 6 81 b. 2001:db8::1");
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1, 2 6 81 b. 2001:db8::1");
         Map<String, Listing> before;
         try (Discovery discovery = discovery()) {
             startSrv(discovery);
             before = discovery.listings();
         }
-        Path stored = directory.resolve("stored");
-        assertThat(stored).hasContent("""
+        Path cacheFile = directory.resolve("stored");
+        assertThat(cacheFile).hasContent("""
                 weir-discovered 1
                 source srv:_a._tcp.test
                 10.0.0.1:80 5 0 a.
@@ -123,7 +123,7 @@ class DiscoveryTest extends DiscoveryFixture {
             assertThat(discovery.listings()).isEqualTo(before);
             assertThat(discovery.outages()).extracting(Outage::kind).containsExactly(Outage.Kind.DISCOVERY_FAILED);
         }
-        Files.writeString(stored, Files.readString(stored).replace("end\n", ""));
+        Files.writeString(cacheFile, Files.readString(cacheFile).replace("end\n", ""));
         try (Discovery discovery = discovery()) {
             assertThat(startSrv(discovery)).containsOnlyKeys(SRV);
         }
@@ -136,7 +136,7 @@ class DiscoveryTest extends DiscoveryFixture {
             assertThat(start(discovery, "{:file \"web\"}")).containsOnlyKeys("file:web");
             assertThat(discovery.outages()).hasSize(1);
 
-            replace("db.test:5432\n");
+            replaceTargetFile("db.test:5432\n");
             Await.until("the file is read", () -> discovery.listings().containsKey("file:web"));
 
             assertThat(text(discovery.listings().get("file:web"))).isEqualTo("10.0.0.9:5432=100/0");
@@ -147,13 +147,13 @@ class DiscoveryTest extends DiscoveryFixture {
     /** A hung file system must be reported as a problem. It must not delay SRV lookups or shutdown. */
     @Test
     void a_hung_file_system_does_not_delay_srv_lookups() throws IOException {
-        replace("10.0.0.9:80\n");
-        dns.serve("1 5 80 a. 10.0.0.1");
+        replaceTargetFile("10.0.0.9:80\n");
+        dns.setSrvRecords("1 5 80 a. 10.0.0.1");
         AtomicBoolean isBlocked = new AtomicBoolean();
-        Queue<Runnable> blocked = new ConcurrentLinkedQueue<>();
+        Queue<Runnable> blockedReads = new ConcurrentLinkedQueue<>();
         Executor reader = read -> {
             if (isBlocked.get()) {
-                blocked.add(read);
+                blockedReads.add(read);
             } else {
                 read.run();
             }
@@ -163,15 +163,15 @@ class DiscoveryTest extends DiscoveryFixture {
                 dns,
                 Optional.of(directory.resolve("weir.edn")),
                 directory.resolve("stored"),
-                clock::get,
+                clockMs::get,
                 reader)) {
             assertThat(start(discovery, "[{:file \"web\"} {:srv \"_a._tcp.test\"}]"))
                     .isEmpty();
             isBlocked.set(true);
-            Await.until("a read blocks", () -> !blocked.isEmpty());
+            Await.until("a read blocks", () -> !blockedReads.isEmpty());
 
-            dns.serve("1 5 80 b. 10.0.0.2");
-            clock.addAndGet(30_000);
+            dns.setSrvRecords("1 5 80 b. 10.0.0.2");
+            clockMs.addAndGet(30_000);
             discovery.poll();
 
             assertThat(text(discovery.listings().get(SRV))).isEqualTo("10.0.0.2:80=5/0");
@@ -182,9 +182,9 @@ class DiscoveryTest extends DiscoveryFixture {
                     .asString()
                     .contains("does not respond");
             assertThat(discovery.load(List.of("file:web"))).as("a reload").isEmpty();
-            assertThat(blocked).as("no further read begins").hasSize(1);
+            assertThat(blockedReads).as("no further read begins").hasSize(1);
 
-            blocked.remove().run();
+            blockedReads.remove().run();
             discovery.poll();
             assertThat(discovery.outages()).isEmpty();
         }

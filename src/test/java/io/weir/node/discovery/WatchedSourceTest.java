@@ -34,61 +34,61 @@ class WatchedSourceTest extends DiscoveryFixture {
                 Optional.empty(),
                 Runnable::run,
                 dns);
-        source.beginReading(0, true);
+        source.startRead(0, true);
         poll(source);
         return source;
     }
 
     private String poll(WatchedSource source) {
-        source.beginReading(clock.addAndGet(200), false);
-        source.finishReading();
-        source.resolve(host -> Optional.ofNullable(lookups.get(host)), _ -> Optional.empty(), clock.get());
+        source.startRead(clockMs.addAndGet(200), false);
+        source.finishRead();
+        source.resolve(host -> Optional.ofNullable(lookups.get(host)), _ -> Optional.empty(), clockMs.get());
         return text(source.listing().orElseThrow());
     }
 
     @Test
     void a_target_file_is_not_loaded_while_it_is_still_being_written() throws IOException {
-        replace("10.0.0.9:80\n");
+        replaceTargetFile("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
         for (String part : List.of("", "10.0.0.1:80\n", "10.0.0.1:80\n10.0.0.2:80\n")) {
             Files.writeString(directory.resolve("web"), part);
             assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
-            assertThat(source.problem(clock.get())).isEmpty();
+            assertThat(source.problem(clockMs.get())).isEmpty();
         }
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
     }
 
     @Test
     void a_target_file_that_never_stops_changing_is_reported_as_a_problem() throws IOException {
-        replace("10.0.0.9:80\n");
+        replaceTargetFile("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
-        for (int i = 1; i <= PolledFile.MAX_UNSETTLED; i++) {
+        for (int i = 1; i <= PolledFile.MAX_UNSTABLE_POLLS; i++) {
             Files.writeString(directory.resolve("web"), "10.0.0.1:80\n" + "#".repeat(i));
             assertThat(poll(source)).isEqualTo("10.0.0.9:80=100/0");
         }
-        assertThat(source.problem(clock.get()).orElseThrow()).contains("written continuously");
+        assertThat(source.problem(clockMs.get()).orElseThrow()).contains("written continuously");
 
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
-        assertThat(source.problem(clock.get())).isEmpty();
+        assertThat(source.problem(clockMs.get())).isEmpty();
     }
 
     @Test
     void a_reload_rereads_the_target_file_even_during_a_periodic_poll() throws IOException {
-        replace("10.0.0.9:80\n");
+        replaceTargetFile("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
-        replace("10.0.0.10:80\n");
-        source.beginReading(clock.get(), false);
-        source.beginReading(clock.get(), true);
-        source.finishReading();
-        source.resolve(_ -> Optional.empty(), _ -> Optional.empty(), clock.get());
+        replaceTargetFile("10.0.0.10:80\n");
+        source.startRead(clockMs.get(), false);
+        source.startRead(clockMs.get(), true);
+        source.finishRead();
+        source.resolve(_ -> Optional.empty(), _ -> Optional.empty(), clockMs.get());
 
         assertThat(text(source.listing().orElseThrow())).isEqualTo("10.0.0.10:80=100/0");
     }
 
-    private void lookedUp(String host, String... addresses) {
+    private void setLookupResult(String host, String... addresses) {
         lookups.put(
                 host,
                 new NameStatus(
@@ -105,32 +105,32 @@ class WatchedSourceTest extends DiscoveryFixture {
      */
     @Test
     void slow_dns_delays_a_change_of_the_target_file_by_at_most_one_second() throws IOException {
-        replace("10.0.0.1:80\n");
+        replaceTargetFile("10.0.0.1:80\n");
         WatchedSource source = watchedFile();
 
-        lookedUp("renamed");
-        replace("renamed:80\n10.0.0.2:80\n");
+        setLookupResult("renamed");
+        replaceTargetFile("renamed:80\n10.0.0.2:80\n");
         poll(source);
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0");
-        lookedUp("renamed", "10.0.0.1");
+        setLookupResult("renamed", "10.0.0.1");
         assertThat(poll(source)).isEqualTo("10.0.0.1:80=100/0 10.0.0.2:80=100/0");
 
-        lookedUp("slow");
-        replace("slow:80\n10.0.0.3:80\n");
+        setLookupResult("slow");
+        replaceTargetFile("slow:80\n10.0.0.3:80\n");
         poll(source);
         poll(source);
-        clock.addAndGet(1_000);
+        clockMs.addAndGet(1_000);
         assertThat(poll(source)).isEqualTo("10.0.0.3:80=100/0");
     }
 
     @Test
     void a_file_that_is_replaced_before_every_poll_is_still_read() throws IOException {
-        replace("10.0.0.9:80\n");
+        replaceTargetFile("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
 
-        replace("10.0.0.10:80\n");
+        replaceTargetFile("10.0.0.10:80\n");
         poll(source);
-        replace("10.0.0.2:80\n");
+        replaceTargetFile("10.0.0.2:80\n");
 
         assertThat(poll(source)).isEqualTo("10.0.0.2:80=100/0");
     }
@@ -159,11 +159,11 @@ class WatchedSourceTest extends DiscoveryFixture {
 
     @Test
     void the_list_of_removed_targets_is_limited_in_size_and_its_entries_expire() throws IOException {
-        replace("10.0.0.9:80\n");
+        replaceTargetFile("10.0.0.9:80\n");
         WatchedSource source = watchedFile();
         for (int host = 1; host <= 3; host++) {
             String address = "10.0.0." + host + ":";
-            replace(IntStream.rangeClosed(1, 600)
+            replaceTargetFile(IntStream.rangeClosed(1, 600)
                     .mapToObj(port -> address + port + "\n")
                     .collect(Collectors.joining()));
             poll(source);
@@ -174,7 +174,7 @@ class WatchedSourceTest extends DiscoveryFixture {
                 .contains(Endpoint.parse("10.0.0.2:1"))
                 .doesNotContain(Endpoint.parse("10.0.0.9:80"));
 
-        clock.addAndGet(WatchedSource.FORMER_MS);
+        clockMs.addAndGet(WatchedSource.RETENTION_MS);
         poll(source);
 
         assertThat(source.listing().orElseThrow().former()).isEmpty();

@@ -27,8 +27,8 @@ class FirewallTest {
 
     @BeforeAll
     static void prepare() {
-        NAMESPACES.make("lb");
-        NAMESPACES.in("lb", "ip link add eth0 type veth peer name other");
+        NAMESPACES.create("lb");
+        NAMESPACES.run("lb", "ip link add eth0 type veth peer name other");
     }
 
     @AfterAll
@@ -72,7 +72,7 @@ class FirewallTest {
     void the_firewall_check_reports_an_input_chain_only_if_it_is_certain_to_drop_the_packet(
             String policy, String result, String rule) throws Exception {
         String text = rule.endsWith(" accepts it") ? "" : rule + ";";
-        NAMESPACES.in(
+        NAMESPACES.run(
                 "lb",
                 "nft 'flush ruleset; table inet filter { set open { type inet_service; }; chain nothing { }; chain closed { drop; };"
                         + " chain services { tcp dport 8080 accept; }; chain input { type filter hook input priority 0;"
@@ -82,7 +82,7 @@ class FirewallTest {
         Firewall firewall = NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                 .orElseThrow();
 
-        assertThat(firewall.dropping(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
+        assertThat(firewall.droppingChain(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
     /** In these cases, the packet is forwarded from eth0 to eth1, and Weir does not know its destination port. */
@@ -109,12 +109,12 @@ class FirewallTest {
             })
     void the_firewall_check_passes_only_if_the_rules_are_certain_to_allow_forwarding(
             String policy, String result, String rule) throws Exception {
-        NAMESPACES.in(
+        NAMESPACES.run(
                 "lb",
                 "nft 'flush ruleset; table inet filter { chain closed { drop; }; chain forward { type filter hook forward priority 0;"
                         + " policy " + policy + "; " + (rule == null ? "" : rule + ";") + " }; }'");
 
-        assertThat(passes()).isEqualTo("passes".equals(result));
+        assertThat(allowsForwarding()).isEqualTo("passes".equals(result));
     }
 
     @ParameterizedTest
@@ -130,12 +130,12 @@ class FirewallTest {
             })
     void weir_checks_the_rules_of_every_hook_on_the_forwarding_path(String result, String family, String chain)
             throws Exception {
-        NAMESPACES.in("lb", "nft 'flush ruleset; table " + family + " other { chain one { " + chain + "; }; }'");
+        NAMESPACES.run("lb", "nft 'flush ruleset; table " + family + " other { chain one { " + chain + "; }; }'");
 
-        assertThat(passes()).isEqualTo("passes".equals(result));
+        assertThat(allowsForwarding()).isEqualTo("passes".equals(result));
     }
 
-    private boolean passes() throws Exception {
+    private boolean allowsForwarding() throws Exception {
         return NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                 .orElseThrow()
                 .passes(FirewallPacket.forwarded(Family.V4, "eth0", "eth1"));
@@ -143,13 +143,13 @@ class FirewallTest {
 
     @Test
     void an_nftables_table_with_the_dormant_flag_drops_nothing() throws Exception {
-        NAMESPACES.in(
+        NAMESPACES.run(
                 "lb",
                 "nft 'flush ruleset; table inet filter { flags dormant; chain input { type filter hook input priority 0; policy drop; }; }'");
 
         assertThat(NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                         .orElseThrow()
-                        .dropping(PACKET))
+                        .droppingChain(PACKET))
                 .isEmpty();
     }
 
@@ -159,13 +159,13 @@ class FirewallTest {
                 {"nftables": [{"table": {"family": "inet", "name": "firewalld", "flags": ["owner", "persist"]}},
                  {"chain": {"family": "inet", "table": "firewalld", "name": "input", "hook": "input", "policy": "drop"}}]}""";
 
-        assertThat(Firewall.parse(rules.getBytes(StandardCharsets.UTF_8)).dropping(PACKET))
+        assertThat(Firewall.parse(rules.getBytes(StandardCharsets.UTF_8)).droppingChain(PACKET))
                 .contains("inet firewalld input");
     }
 
     @Test
     void an_oversized_ruleset_is_not_read() throws Exception {
-        NAMESPACES.in(
+        NAMESPACES.run(
                 "lb",
                 "(echo 'flush ruleset; table inet filter { chain input { type filter hook input priority 0; policy drop;';"
                         + " for i in $(seq 9000); do echo \"ip saddr 10.1.1.1 tcp dport $i counter accept\"; done; echo '}; }')"

@@ -16,7 +16,7 @@ class HeapWatchTest {
         "41, 20, true",
         "90, 60, false"
     })
-    void garbage_collection_is_due_if_the_old_generation_is_large_and_has_doubled(long used, long left, boolean due) {
-        assertThat(HeapWatch.isDue(used << 20, left << 20)).isEqualTo(due);
+    void garbage_collection_is_due_if_the_old_generation_is_large_and_has_doubled(long usedMib, long afterLastGcMib, boolean expected) {
+        assertThat(HeapWatch.isDue(usedMib << 20, afterLastGcMib << 20)).isEqualTo(expected);
     }
 }

@@ -32,35 +32,35 @@ class HostObstaclesTest {
 
     @BeforeEach
     void prepare() {
-        namespaces.make("lb");
-        namespaces.in(
+        namespaces.create("lb");
+        namespaces.run(
                 "lb",
                 "ip link add eth0 type veth peer name eth1; ip link set eth0 up; ip link set eth1 up;"
                         + " ip address add 192.0.2.80/24 dev eth0; ip address add 10.1.0.1/24 dev eth1");
     }
 
-    private List<String> obstacles(String mode) throws Exception {
+    private List<String> problems(String mode) throws Exception {
         Desired desired = ConfigFile.parse(CONFIG.formatted(mode), "web.edn");
         return NetworkNamespace.run(
-                namespaces.path("lb"), () -> Finding.texts(HostObstacles.of(desired, Set.of("eth0"))));
+                namespaces.path("lb"), () -> Finding.texts(HostProblems.of(desired, Set.of("eth0"))));
     }
 
     @Test
     void a_firewall_that_drops_the_replies_of_a_target_is_reported() throws Exception {
-        assertThat(obstacles(":nat")).noneMatch(text -> text.contains("the replies of the target"));
+        assertThat(problems(":nat")).noneMatch(text -> text.contains("the replies of the target"));
 
-        namespaces.in(
+        namespaces.run(
                 "lb",
                 "nft 'table inet filter { chain forward { type filter hook forward priority 0; policy drop; }; }'");
 
-        assertThat(obstacles(":nat"))
+        assertThat(problems(":nat"))
                 .anyMatch(text -> text.contains(
                         "drops the replies of the target 10.1.0.2:8080, which the data path does not handle on eth1"));
     }
 
     @Test
     void full_nat_reports_a_problem_if_weir_is_not_attached_to_the_reply_interface() throws Exception {
-        assertThat(obstacles(":full-nat"))
+        assertThat(problems(":full-nat"))
                 .anyMatch(text -> text.startsWith("the targets of web reply to its source addresses on eth1"));
     }
 }

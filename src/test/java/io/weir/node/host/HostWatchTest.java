@@ -41,9 +41,9 @@ class HostWatchTest {
     private final Namespaces namespaces = new Namespaces("hw");
 
     /** The names of the threads that have notified the data path of a network change. */
-    private final List<String> threads = new CopyOnWriteArrayList<>();
+    private final List<String> notifyingThreads = new CopyOnWriteArrayList<>();
 
-    private final AtomicInteger refusals = new AtomicInteger();
+    private final AtomicInteger remainingFailures = new AtomicInteger();
     private final MemoryDataplane dataplane = new MemoryDataplane();
     private final FakeHostView view = new FakeHostView();
     private final Engine engine =
@@ -52,13 +52,13 @@ class HostWatchTest {
     @BeforeEach
     void prepare() {
         dataplane.onNetworkChange = () -> {
-            if (refusals.getAndDecrement() > 0) {
+            if (remainingFailures.getAndDecrement() > 0) {
                 throw new DataplaneException("too many open files", 24);
             }
-            threads.add(Thread.currentThread().getName());
+            notifyingThreads.add(Thread.currentThread().getName());
         };
-        namespaces.make("lb");
-        namespaces.make("peer");
+        namespaces.create("lb");
+        namespaces.create("peer");
         namespaces.connect("lb", "front", "peer", "eth0");
     }
 
@@ -70,13 +70,13 @@ class HostWatchTest {
 
     @Test
     void only_the_engine_thread_notifies_the_data_path_of_a_network_change() throws Exception {
-        try (HostWatch _ = watch()) {
-            namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
-            await(() -> !threads.isEmpty());
-            int before = threads.size();
-            namespaces.in("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front");
-            await(() -> threads.size() > before);
-            assertThat(threads).containsOnly("weir-engine");
+        try (HostWatch _ = startWatch()) {
+            namespaces.run("lb", "ip address add 10.9.0.1/24 dev front");
+            await(() -> !notifyingThreads.isEmpty());
+            int before = notifyingThreads.size();
+            namespaces.run("lb", "ip neighbour add 10.9.0.2 lladdr 02:00:00:00:00:01 dev front");
+            await(() -> notifyingThreads.size() > before);
+            assertThat(notifyingThreads).containsOnly("weir-engine");
         }
     }
 
@@ -88,17 +88,17 @@ class HostWatchTest {
             isBusy.complete(null);
             mayContinue.join();
         };
-        Set<IpAddress> seen = ConcurrentHashMap.newKeySet();
-        try (HostWatch watch = watch()) {
+        Set<IpAddress> seenAddresses = ConcurrentHashMap.newKeySet();
+        try (HostWatch watch = startWatch()) {
             NetworkNamespace.run(
                     namespaces.path("lb"),
                     () -> watch.onAddressChange(
-                            () -> seen.addAll(HostAddresses.read().all())));
-            namespaces.in("lb", "ip link set front mtu 1400");
+                            () -> seenAddresses.addAll(HostAddresses.read().all())));
+            namespaces.run("lb", "ip link set front mtu 1400");
             await(isBusy::isDone);
             for (String address : List.of("10.9.0.1", "fd00:9::1")) {
-                namespaces.in("lb", "ip address add " + address + " dev front");
-                await(() -> seen.contains(IpAddress.parse(address)));
+                namespaces.run("lb", "ip address add " + address + " dev front");
+                await(() -> seenAddresses.contains(IpAddress.parse(address)));
             }
         } finally {
             mayContinue.complete(null);
@@ -107,32 +107,32 @@ class HostWatchTest {
 
     @Test
     void the_data_path_is_notified_again_if_it_fails_to_handle_a_network_change() throws Exception {
-        refusals.set(2);
-        try (HostWatch _ = watch()) {
-            namespaces.in("lb", "ip address add 10.9.0.1/24 dev front");
-            await(() -> refusals.get() < 0);
-            assertThat(threads).isNotEmpty();
+        remainingFailures.set(2);
+        try (HostWatch _ = startWatch()) {
+            namespaces.run("lb", "ip address add 10.9.0.1/24 dev front");
+            await(() -> remainingFailures.get() < 0);
+            assertThat(notifyingThreads).isNotEmpty();
         }
     }
 
     @Test
     void a_failed_read_of_the_network_interfaces_is_retried_automatically() throws Exception {
-        try (HostWatch _ = watch()) {
+        try (HostWatch _ = startWatch()) {
             view.failures.set(2);
-            namespaces.in("lb", "ip link set front mtu 1400");
+            namespaces.run("lb", "ip link set front mtu 1400");
             await(() -> view.failures.get() < 0);
         }
     }
 
     @Test
     void the_routes_to_the_targets_are_checked_again_after_each_network_change() throws Exception {
-        try (HostWatch _ = watch()) {
-            namespaces.in("lb", "ip link set front mtu 1400");
-            await(() -> view.asked.size() > 1);
-            int before = view.asked.size();
-            namespaces.in("lb", "ip link set front mtu 1500");
-            await(() -> view.asked.size() > before);
-            assertThat(view.asked).containsOnly(Set.of(TARGET));
+        try (HostWatch _ = startWatch()) {
+            namespaces.run("lb", "ip link set front mtu 1400");
+            await(() -> view.routeLookups.size() > 1);
+            int before = view.routeLookups.size();
+            namespaces.run("lb", "ip link set front mtu 1500");
+            await(() -> view.routeLookups.size() > before);
+            assertThat(view.routeLookups).containsOnly(Set.of(TARGET));
         }
     }
 
@@ -140,7 +140,7 @@ class HostWatchTest {
     void a_failed_start_leaks_no_descriptor() throws Exception {
         view.failures.set(1);
         long before = eventDescriptors();
-        assertThatThrownBy(this::watch).hasStackTraceContaining("too many open files");
+        assertThatThrownBy(this::startWatch).hasStackTraceContaining("too many open files");
         assertThat(eventDescriptors()).isEqualTo(before);
     }
 
@@ -155,7 +155,7 @@ class HostWatchTest {
         return count;
     }
 
-    private HostWatch watch() throws Exception {
+    private HostWatch startWatch() throws Exception {
         return NetworkNamespace.run(
                 namespaces.path("lb"), () -> new HostWatch(engine, view, _ -> {}).start(Set.of(TARGET)));
     }
@@ -172,7 +172,7 @@ class HostWatchTest {
     private static final class FakeHostView extends HostView {
 
         final AtomicInteger failures = new AtomicInteger();
-        final List<Set<Endpoint>> asked = new CopyOnWriteArrayList<>();
+        final List<Set<Endpoint>> routeLookups = new CopyOnWriteArrayList<>();
 
         @Override
         public Map<String, Integer> interfaces() {
@@ -184,7 +184,7 @@ class HostWatchTest {
 
         @Override
         public Map<Endpoint, String> paths(Set<Endpoint> targets) {
-            asked.add(targets);
+            routeLookups.add(targets);
             return Map.of(TARGET, "front");
         }
 

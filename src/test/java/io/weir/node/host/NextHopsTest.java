@@ -40,42 +40,42 @@ class NextHopsTest {
                 "two ports of one address share a next hop | 10.0.0.5:80 10.0.0.5:81 | main 10.0.0.0/24 0 dev 2 | 10.0.0.5@2"
             })
     void the_next_hops_of_targets_are_derived_from_the_routing_table(
-            String why, String targets, String routes, String expected) {
+            String description, String targets, String routes, String expected) {
         NextHops hops = new NextHops(
                 Stream.of(targets.split(" ")).map(Endpoint::parse).collect(Collectors.toSet()), Map.of("eth1", 9));
-        Stream.of(routes.split("; ")).map(NextHopsTest::route).forEach(hops::add);
+        Stream.of(routes.split("; ")).map(NextHopsTest::parseRoute).forEach(hops::add);
 
         assertThat(hops.all().stream().map(hop -> hop.address() + "@" + hop.interfaceIndex()))
-                .as(why)
+                .as(description)
                 .hasSameElementsAs(expected.isEmpty() ? Set.of() : Set.of(expected.split(" ")));
     }
 
-    private static Route route(String text) {
-        String[] words = text.split(" ");
-        Cidr prefix = Cidr.parse(words[1]);
+    private static Route parseRoute(String text) {
+        String[] tokens = text.split(" ");
+        Cidr prefix = Cidr.parse(tokens[1]);
         List<Hop> hops = new ArrayList<>();
         byte[] gateway = {};
         boolean isLocal = false;
-        for (int at = 3; at < words.length; at++) {
-            switch (words[at]) {
-                case "via" -> gateway = IpAddress.parse(words[++at]).bytes();
+        for (int i = 3; i < tokens.length; i++) {
+            switch (tokens[i]) {
+                case "via" -> gateway = IpAddress.parse(tokens[++i]).bytes();
                 case "local" -> isLocal = true;
                 default -> {
-                    hops.add(new Hop(Integer.parseInt(words[++at]), gateway));
+                    hops.add(new Hop(Integer.parseInt(tokens[++i]), gateway));
                     gateway = new byte[0];
                 }
             }
         }
-        int table = switch (words[0]) {
+        int table = switch (tokens[0]) {
             case "main" -> 254;
             case "local" -> 255;
-            default -> Integer.parseInt(words[0]);
+            default -> Integer.parseInt(tokens[0]);
         };
         return new Route(
                 table,
                 prefix.address().bytes(),
                 prefix.prefixLength(),
-                Integer.parseInt(words[2]),
+                Integer.parseInt(tokens[2]),
                 isLocal,
                 isLocal ? List.of() : hops,
                 0);

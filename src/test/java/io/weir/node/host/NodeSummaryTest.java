@@ -14,29 +14,29 @@ import org.junit.jupiter.api.Test;
 
 class NodeSummaryTest {
 
-    private static final Snapshot SERVES = new Snapshots()
+    private static final Snapshot SERVING = new Snapshots()
             .proxy(1, "web", 0, Endpoint.parse("10.0.0.1:80"), Endpoint.parse("10.0.0.2:80"))
-            .done();
+            .build();
 
-    private static Snapshot unattached(String why) {
+    private static Snapshot unattached(String reason) {
         return new Snapshot(
-                SERVES.generation(),
-                SERVES.synchronised(),
-                SERVES.settings(),
-                SERVES.proxies(),
-                List.of(new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, Optional.empty(), why)),
-                SERVES.targets(),
-                SERVES.proxyNames(),
-                SERVES.conditions(),
-                SERVES.lastError(),
-                SERVES.errors(),
-                SERVES.refusals());
+                SERVING.generation(),
+                SERVING.synchronised(),
+                SERVING.settings(),
+                SERVING.proxies(),
+                List.of(new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, Optional.empty(), reason)),
+                SERVING.targets(),
+                SERVING.proxyNames(),
+                SERVING.conditions(),
+                SERVING.lastError(),
+                SERVING.errors(),
+                SERVING.refusals());
     }
 
     @Test
     void the_summary_counts_proxies_and_targets() {
         assertThat(SystemdNotifier.summary(Snapshot.NONE)).isEqualTo("no proxy, so nothing is forwarded");
-        assertThat(SystemdNotifier.summary(SERVES)).isEqualTo("1 proxy, 2 targets");
+        assertThat(SystemdNotifier.summary(SERVING)).isEqualTo("1 proxy, 2 targets");
     }
 
     /**

@@ -10,25 +10,25 @@ import org.junit.jupiter.api.Test;
 class OpenResourcesTest {
 
     private final List<String> closed = new ArrayList<>();
-    private final OpenResources parts = new OpenResources();
+    private final OpenResources resources = new OpenResources();
 
     @Test
     void resources_are_closed_once_in_reverse_order() {
-        parts.add("data path", closed::add);
-        parts.add("engine", closed::add);
-        parts.close();
-        parts.close();
+        resources.add("data path", closed::add);
+        resources.add("engine", closed::add);
+        resources.close();
+        resources.close();
         assertThat(closed).containsExactly("engine", "data path");
     }
 
     @Test
     void the_other_resources_are_closed_if_one_throws() {
-        parts.add("data path", closed::add);
-        parts.add("engine", part -> {
-            throw new IllegalStateException(part);
+        resources.add("data path", closed::add);
+        resources.add("engine", resource -> {
+            throw new IllegalStateException(resource);
         });
-        parts.add("watch", closed::add);
-        assertThatThrownBy(parts::close).hasMessage("engine");
+        resources.add("watch", closed::add);
+        assertThatThrownBy(resources::close).hasMessage("engine");
         assertThat(closed).containsExactly("watch", "data path");
     }
 }

@@ -29,83 +29,83 @@ import org.slf4j.LoggerFactory;
 
 class ReadyFileTest {
 
-    private final Path pins =
+    private final Path pinPath =
             Path.of("/sys/fs/bpf/weirready-" + ProcessHandle.current().pid());
-    private volatile Optional<XdpMode> attached = Optional.of(XdpMode.NATIVE);
-    private volatile Optional<String> outOfSync = Optional.of("it draws connections of lb-2");
-    private volatile Optional<String> standstill = Optional.empty();
+    private volatile Optional<XdpMode> attachMode = Optional.of(XdpMode.NATIVE);
+    private volatile Optional<String> syncProblem = Optional.of("it draws connections of lb-2");
+    private volatile Optional<String> forwardingProblem = Optional.empty();
 
     @AfterEach
-    void remove() {
-        RuntimeFile.READY.of(pins).remove();
+    void removeReadyFile() {
+        RuntimeFile.READY.of(pinPath).remove();
     }
 
     @Test
     void a_synchronized_node_stays_ready_across_a_process_restart() {
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
             awaitText("not-ready it draws connections of lb-2");
-            outOfSync = Optional.empty();
+            syncProblem = Optional.empty();
             awaitText("ready");
-            outOfSync = Optional.of("lb-2 is new");
+            syncProblem = Optional.of("lb-2 is new");
         }
         assertThat(text()).isEqualTo("ready");
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
             assertThat(text()).isEqualTo("ready");
         }
-        RuntimeFile.READY.of(pins).remove();
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+        RuntimeFile.READY.of(pinPath).remove();
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
             awaitText("not-ready lb-2 is new");
         }
     }
 
     @Test
     void a_node_is_not_ready_while_detached_or_unable_to_forward() {
-        outOfSync = Optional.empty();
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+        syncProblem = Optional.empty();
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
             awaitText("ready");
-            attached = Optional.empty();
+            attachMode = Optional.empty();
             awaitText("not-ready the data path is not attached to eth0: because");
-            attached = Optional.of(XdpMode.TC);
+            attachMode = Optional.of(XdpMode.TC);
             awaitText("ready");
-            standstill = Optional.of("forwarding is off");
+            forwardingProblem = Optional.of("forwarding is off");
             awaitText("not-ready forwarding is off");
-            standstill = Optional.empty();
+            forwardingProblem = Optional.empty();
             awaitText("ready");
         }
     }
 
     @Test
     void the_ready_file_is_left_unchanged_while_readiness_cannot_be_determined() {
-        AtomicBoolean broken = new AtomicBoolean();
+        AtomicBoolean isFailing = new AtomicBoolean();
         AtomicInteger polls = new AtomicInteger();
         Supplier<Optional<String>> source = () -> {
-            if (broken.get()) {
+            if (isFailing.get()) {
                 polls.incrementAndGet();
                 throw new IllegalStateException("nobody knows");
             }
-            return outOfSync;
+            return syncProblem;
         };
-        try (ReadyFile _ = new ReadyFile(pins, this::snapshot, source, () -> standstill)) {
+        try (ReadyFile _ = new ReadyFile(pinPath, this::snapshot, source, () -> forwardingProblem)) {
             awaitText("not-ready it draws connections of lb-2");
-            broken.set(true);
+            isFailing.set(true);
             Await.until("two polls have failed", () -> polls.get() >= 2);
             assertThat(text()).isEqualTo("not-ready it draws connections of lb-2");
-            outOfSync = Optional.empty();
-            broken.set(false);
+            syncProblem = Optional.empty();
+            isFailing.set(false);
             awaitText("ready");
         }
     }
 
     @Test
     void a_readiness_change_is_logged_only_once_even_if_the_ready_file_is_unwritable() throws IOException {
-        Path blocker = Files.createDirectories(RuntimeFile.READY.path(pins));
+        Path blocker = Files.createDirectories(RuntimeFile.READY.path(pinPath));
         Logger logger = (Logger) LoggerFactory.getLogger(ReadyFile.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
         logger.addAppender(log);
-        try (ReadyFile file = new ReadyFile(pins, this::snapshot, () -> outOfSync, () -> standstill)) {
+        try (ReadyFile file = new ReadyFile(pinPath, this::snapshot, () -> syncProblem, () -> forwardingProblem)) {
             file.update();
-            standstill = Optional.of("forwarding is off");
+            forwardingProblem = Optional.of("forwarding is off");
             file.update();
             Files.delete(blocker);
             file.update();
@@ -121,7 +121,7 @@ class ReadyFileTest {
     }
 
     private Snapshot snapshot() {
-        HookStatus hook = new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, attached, "because");
+        HookStatus hook = new HookStatus("eth0", Set.of(Purpose.LISTEN), 2, attachMode, "because");
         return new Snapshot(
                 1,
                 true,
@@ -142,9 +142,9 @@ class ReadyFileTest {
 
     private String text() {
         try {
-            return Files.readString(RuntimeFile.READY.path(pins)).strip();
-        } catch (IOException failed) {
-            throw new UncheckedIOException(failed);
+            return Files.readString(RuntimeFile.READY.path(pinPath)).strip();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 }

@@ -24,8 +24,8 @@ class SystemdNotifierTest {
     void systemd_is_notified_at_start_after_a_status_change_and_at_shutdown() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("1 proxy");
-        AtomicBoolean works = new AtomicBoolean(true);
-        try (SystemdNotifier _ = new SystemdNotifier(sent::add, sent::add, status::get, works::get)) {
+        AtomicBoolean isHealthy = new AtomicBoolean(true);
+        try (SystemdNotifier _ = new SystemdNotifier(sent::add, sent::add, status::get, isHealthy::get)) {
             assertThat(sent).containsExactly("READY=1\nSTATUS=1 proxy");
             status.set("2 proxies");
             Await.until("the new status is sent", () -> sent.contains("WATCHDOG=1\nSTATUS=2 proxies"));
@@ -84,10 +84,10 @@ class SystemdNotifierTest {
     void if_the_systemd_socket_is_full_the_new_status_is_sent_with_the_next_message() {
         List<String> sent = new CopyOnWriteArrayList<>();
         AtomicReference<String> status = new AtomicReference<>("no proxy");
-        Consumer<String> full = _ -> {
+        Consumer<String> fullSocket = _ -> {
             throw new KernelException("sending", Errno.EAGAIN);
         };
-        try (SystemdNotifier notifier = new SystemdNotifier(sent::add, full, status::get, () -> false)) {
+        try (SystemdNotifier notifier = new SystemdNotifier(sent::add, fullSocket, status::get, () -> false)) {
             status.set("1 proxy");
             notifier.refresh();
         }
@@ -96,16 +96,16 @@ class SystemdNotifierTest {
 
     @Test
     void a_status_refresh_returns_even_if_the_systemd_socket_is_blocked() {
-        Semaphore room = new Semaphore(1);
+        Semaphore socketCapacity = new Semaphore(1);
         SystemdNotifier notifier =
-                new SystemdNotifier(_ -> room.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
+                new SystemdNotifier(_ -> socketCapacity.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
         Thread.ofPlatform().start(notifier::close);
         try {
-            Await.until("the second message is stuck", room::hasQueuedThreads);
+            Await.until("the second message is stuck", socketCapacity::hasQueuedThreads);
             Thread refresh = Thread.ofPlatform().start(notifier::refresh);
             Await.until("the refresh has returned", () -> !refresh.isAlive());
         } finally {
-            room.release();
+            socketCapacity.release();
         }
     }
 }

@@ -30,13 +30,13 @@ import org.junit.jupiter.api.Test;
 class ConnectionPagesTest {
 
     private final Map<Cursor, TrackedFlow> table = new HashMap<>();
-    private final List<Runnable> whenIdle = new ArrayList<>();
-    private int walks;
+    private final List<Runnable> idleCallbacks = new ArrayList<>();
+    private int scans;
 
     private final TrackedFlows flows = new WalkedFlows() {
         @Override
         public void walk(Predicate<TrackedFlow> visitor) {
-            walks++;
+            scans++;
             table.values().forEach(visitor::test);
             table.values().stream().limit(3).forEach(visitor::test); // a real scan may return flows twice
         }
@@ -67,26 +67,26 @@ class ConnectionPagesTest {
     private TrackedConnections pages = pages(100_000);
 
     private TrackedConnections pages(int readAhead) {
-        return new TrackedConnections(flows, names, readAhead, whenIdle::add);
+        return new TrackedConnections(flows, names, readAhead, idleCallbacks::add);
     }
 
-    private static Cursor at(int port) {
+    private static Cursor cursor(int port) {
         return new Cursor(Events.peer("192.0.2.9", port), Events.peer("192.0.2.80", 80), Protocol.TCP);
     }
 
-    private void track(Cursor at, Flow.State state) {
+    private void track(Cursor cursor, Flow.State state) {
         Flow.Peer target = Events.peer("10.0.0.1", 8080);
         Flow flow = new Flow(
-                at.client(), at.vip(), target, at.protocol(), state, Duration.ZERO, Duration.ZERO, Optional.empty());
-        table.put(at, new TrackedFlow(flow, 1, 1, false, Optional.empty()));
+                cursor.client(), cursor.vip(), target, cursor.protocol(), state, Duration.ZERO, Duration.ZERO, Optional.empty());
+        table.put(cursor, new TrackedFlow(flow, 1, 1, false, Optional.empty()));
     }
 
     private void track(IntStream ports) {
-        ports.forEach(port -> track(at(port), Flow.State.ESTABLISHED));
+        ports.forEach(port -> track(cursor(port), Flow.State.ESTABLISHED));
     }
 
-    private Page after(int port, int limit) {
-        return pages.list(ConnectionFilter.ALL, Optional.of(at(port)), limit);
+    private Page pageAfter(int port, int limit) {
+        return pages.list(ConnectionFilter.ALL, Optional.of(cursor(port)), limit);
     }
 
     private static List<Integer> ports(Page page) {
@@ -95,7 +95,7 @@ class ConnectionPagesTest {
                 .toList();
     }
 
-    private List<Cursor> list(int limit) {
+    private List<Cursor> listAll(int limit) {
         List<Cursor> listed = new ArrayList<>();
         Optional<Cursor> next = Optional.empty();
         do {
@@ -110,22 +110,22 @@ class ConnectionPagesTest {
     void listing_two_hundred_pages_of_connections_needs_only_two_flow_table_scans() {
         track(IntStream.range(0, 20_000));
 
-        assertThat(list(100)).isEqualTo(table.keySet().stream().sorted().toList());
-        assertThat(walks).isEqualTo(2);
+        assertThat(listAll(100)).isEqualTo(table.keySet().stream().sorted().toList());
+        assertThat(scans).isEqualTo(2);
     }
 
     @Test
     void paging_lists_all_connections_once_and_in_order_for_any_buffer_size() {
-        Seed.times(30, random -> {
+        Seed.runCases(30, random -> {
             table.clear();
             for (int i = random.nextInt(600); i > 0; i--) {
-                boolean v6 = random.nextBoolean();
+                boolean isV6 = random.nextBoolean();
                 Protocol protocol = random.nextBoolean() ? Protocol.TCP : Protocol.UDP;
-                track(new Cursor(peer(random, v6), peer(random, v6), protocol), Flow.State.ESTABLISHED);
+                track(new Cursor(randomPeer(random, isV6), randomPeer(random, isV6), protocol), Flow.State.ESTABLISHED);
             }
             pages = pages(2 + random.nextInt(100));
 
-            assertThat(list(1 + random.nextInt(200)))
+            assertThat(listAll(1 + random.nextInt(200)))
                     .isEqualTo(table.keySet().stream().sorted().toList());
         });
     }
@@ -134,8 +134,8 @@ class ConnectionPagesTest {
      * Returns a random endpoint. Its address and port are built from -1, 0 and 1. The value -1 (all bits set) must sort
      * last, so the test fails if the code uses a signed comparison.
      */
-    private static Flow.Peer peer(RandomGenerator random, boolean v6) {
-        IpAddress address = v6
+    private static Flow.Peer randomPeer(RandomGenerator random, boolean isV6) {
+        IpAddress address = isV6
                 ? new IpAddress(IpAddress.Family.V6, random.nextLong(-1, 2), random.nextLong(-1, 2))
                 : new IpAddress(IpAddress.Family.V4, 0, Integer.toUnsignedLong(random.nextInt(-1, 2)));
         return new Flow.Peer(address, random.nextInt(-1, 2) & 0xffff);
@@ -144,16 +144,16 @@ class ConnectionPagesTest {
     @Test
     void a_later_page_of_the_connection_list_shows_changes_made_since_the_first_page() {
         track(IntStream.rangeClosed(1, 8));
-        assertThat(ports(after(0, 2))).containsExactly(1, 2);
-        table.remove(at(3));
-        table.remove(at(5));
-        track(at(4), Flow.State.CLOSING);
+        assertThat(ports(pageAfter(0, 2))).containsExactly(1, 2);
+        table.remove(cursor(3));
+        table.remove(cursor(5));
+        track(cursor(4), Flow.State.CLOSING);
 
-        Page page = after(2, 2);
+        Page page = pageAfter(2, 2);
 
         assertThat(ports(page)).containsExactly(4, 6);
         assertThat(page.connections().getFirst().flow().state()).isEqualTo(Flow.State.CLOSING);
-        assertThat(walks).isEqualTo(1);
+        assertThat(scans).isEqualTo(1);
     }
 
     @Test
@@ -161,52 +161,52 @@ class ConnectionPagesTest {
         // Only every 25th flow is alive. Flows are read in batches of 8, so some batches have only timed-out flows.
         track(IntStream.rangeClosed(1, 100));
         table.replaceAll(
-                (at, flow) -> new TrackedFlow(flow.flow(), 1, 1, at.client().port() % 25 != 0, Optional.empty()));
+                (cursor, flow) -> new TrackedFlow(flow.flow(), 1, 1, cursor.client().port() % 25 != 0, Optional.empty()));
         pages = pages(8);
 
-        assertThat(list(1)).containsExactly(at(25), at(50), at(75), at(100));
+        assertThat(listAll(1)).containsExactly(cursor(25), cursor(50), cursor(75), cursor(100));
     }
 
     @Test
     void a_second_listing_includes_newly_opened_connections() {
         track(IntStream.of(1, 2, 3, 5));
-        after(1, 1);
+        pageAfter(1, 1);
         track(IntStream.of(4));
 
-        assertThat(list(2)).containsExactly(at(1), at(2), at(3), at(4), at(5));
+        assertThat(listAll(2)).containsExactly(cursor(1), cursor(2), cursor(3), cursor(4), cursor(5));
     }
 
     @Test
     void requesting_the_first_page_again_refreshes_the_cached_list_of_connections() {
         track(IntStream.of(1, 2, 3, 5));
-        after(0, 2);
+        pageAfter(0, 2);
         track(IntStream.of(4));
 
-        assertThat(ports(after(0, 2))).containsExactly(1, 2);
-        assertThat(ports(after(2, 3))).containsExactly(3, 4, 5);
+        assertThat(ports(pageAfter(0, 2))).containsExactly(1, 2);
+        assertThat(ports(pageAfter(2, 3))).containsExactly(3, 4, 5);
     }
 
     @Test
     void paging_through_connections_does_not_scan_the_flow_table_for_every_request() {
         track(IntStream.rangeClosed(1, 50));
         for (int port = 0; port < 50; port++) {
-            assertThat(ports(after(port, 1))).containsExactly(port + 1).isEqualTo(ports(after(port, 1)));
+            assertThat(ports(pageAfter(port, 1))).containsExactly(port + 1).isEqualTo(ports(pageAfter(port, 1)));
         }
-        assertThat(walks).isEqualTo(2);
+        assertThat(scans).isEqualTo(2);
     }
 
     @Test
     void a_paging_cursor_still_works_after_the_cached_connection_list_has_been_discarded() {
         track(IntStream.rangeClosed(1, 100));
-        IntStream.of(10, 20, 30, 40, 50).forEach(port -> after(port, 1));
-        assertThat(ports(after(21, 1))).containsExactly(22);
-        assertThat(walks).isEqualTo(5);
+        IntStream.of(10, 20, 30, 40, 50).forEach(port -> pageAfter(port, 1));
+        assertThat(ports(pageAfter(21, 1))).containsExactly(22);
+        assertThat(scans).isEqualTo(5);
 
-        assertThat(ports(after(11, 1))).containsExactly(12);
-        assertThat(walks).isEqualTo(6);
+        assertThat(ports(pageAfter(11, 1))).containsExactly(12);
+        assertThat(scans).isEqualTo(6);
 
-        whenIdle.forEach(Runnable::run);
-        assertThat(ports(after(12, 1))).containsExactly(13);
-        assertThat(walks).isEqualTo(7);
+        idleCallbacks.forEach(Runnable::run);
+        assertThat(ports(pageAfter(12, 1))).containsExactly(13);
+        assertThat(scans).isEqualTo(7);
     }
 }

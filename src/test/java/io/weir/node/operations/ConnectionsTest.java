@@ -52,10 +52,10 @@ import org.junit.jupiter.api.Test;
 /** Tests connections and their statistics with a fake flow table and fake events. */
 class ConnectionsTest {
 
-    private static final Duration DEADLINE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final Flow.Peer VIP = new Flow.Peer(IpAddress.parse("192.0.2.80"), 80);
     private static final Endpoint TARGET = Endpoint.of("10.0.0.1", 8080);
-    private static final ConnectionFilter WEB = new ConnectionFilter(
+    private static final ConnectionFilter WEB_FILTER = new ConnectionFilter(
             Optional.of("web"), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
     private static final IndexLookup NAMES = new IndexLookup() {
@@ -107,12 +107,12 @@ class ConnectionsTest {
         statistics.start();
     }
 
-    private final FakeCounts counted = new FakeCounts();
+    private final FakeCounts counters = new FakeCounts();
     private final Engine engine =
             new Engine(new MemoryDataplane(), (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE).start();
     private final Operations operations = new EngineOperations(engine, (IdleProbes) name -> List.of(), () -> {});
     private final Connections connections = new TrackedConnections(flows, NAMES);
-    private final Stats stats = new NodeStats(operations, statistics, connections, counted);
+    private final Stats stats = new NodeStats(operations, statistics, connections, counters);
 
     @AfterEach
     void stop() {
@@ -143,7 +143,7 @@ class ConnectionsTest {
         track(2, 2);
         track(3, 1);
         assertThat(connections.count()).isEqualTo(3);
-        assertThat(connections.count(WEB)).isEqualTo(2);
+        assertThat(connections.count(WEB_FILTER)).isEqualTo(2);
         Page first = connections.list(ConnectionFilter.ALL, 2);
         Page second = connections.list(ConnectionFilter.ALL, first.next(), 2);
         assertThat(first.connections())
@@ -153,8 +153,8 @@ class ConnectionsTest {
                 .extracting(entry -> entry.flow().client().port())
                 .containsExactly(3);
         assertThat(second.next()).isEmpty();
-        assertThatThrownBy(() -> connections.list(WEB, 0)).hasMessageContaining("1 or more");
-        assertThat(connections.end(WEB)).isEqualTo(2);
+        assertThatThrownBy(() -> connections.list(WEB_FILTER, 0)).hasMessageContaining("1 or more");
+        assertThat(connections.end(WEB_FILTER)).isEqualTo(2);
         assertThat(connections.count()).isEqualTo(1);
     }
 
@@ -167,8 +167,8 @@ class ConnectionsTest {
 
     @Test
     void statistics_are_read_from_the_data_path_counters() {
-        counted.put(1, 3, 10);
-        counted.connect(1, 1, 8, 3);
+        counters.put(1, 3, 10);
+        counters.putConnections(1, 1, 8, 3);
         engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
         operations.apply(ConfigFile.parse(
                 "{:proxies [{:name \"web\" :listen {:interfaces [\"eth0\"] :port 80}"
@@ -197,7 +197,7 @@ class ConnectionsTest {
                     new RawEvent.Opening(Optional.of(Duration.ofMillis(3)), false, Duration.ZERO),
                     Optional.empty(),
                     Optional.empty()));
-            FlowEvent event = events.next(DEADLINE).orElseThrow();
+            FlowEvent event = events.next(TIMEOUT).orElseThrow();
             assertThat(event.connection().client()).isEqualTo(client(7));
             assertThat(event.connection().proxy()).contains("web");
         }

@@ -54,12 +54,12 @@ class OperationsTest {
     private static final Source OFFICE = new Source.Host("office.example");
     private static final Source LAN = new Source.Prefix(Cidr.parse("192.168.0.0/16"));
 
-    private final AtomicBoolean resolverAnswers = new AtomicBoolean(true);
-    private final MemoryDataplane memory = MemoryDataplane.attachedTo("eth0");
-    private final Engine engine = new Engine(memory, (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE);
+    private final AtomicBoolean isDnsUp = new AtomicBoolean(true);
+    private final MemoryDataplane dataplane = MemoryDataplane.attachedTo("eth0");
+    private final Engine engine = new Engine(dataplane, (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE);
     private final Operations loadBalancer = new EngineOperations(
             engine,
-            (IdleProbes) name -> resolverAnswers.get() && name.equals("office.example")
+            (IdleProbes) name -> isDnsUp.get() && name.equals("office.example")
                     ? List.of(IpAddress.parse("192.0.2.7"))
                     : List.of(),
             () -> {});
@@ -80,7 +80,7 @@ class OperationsTest {
     void a_change_has_reached_the_data_path_when_the_api_call_returns() {
         loadBalancer.proxies().add(proxy("api", 81));
 
-        assertThat(memory.writes)
+        assertThat(dataplane.writes)
                 .filteredOn(Write.PutService.class::isInstance)
                 .extracting(write -> ((Write.PutService) write).key().port())
                 .containsExactly(80, 81);
@@ -88,7 +88,7 @@ class OperationsTest {
 
         loadBalancer.proxies().remove("api");
 
-        assertThat(memory.writes).anyMatch(Write.RemoveService.class::isInstance);
+        assertThat(dataplane.writes).anyMatch(Write.RemoveService.class::isInstance);
         assertThat(loadBalancer.proxies().list())
                 .extracting(status -> status.proxy().name())
                 .containsExactly("web");
@@ -101,25 +101,25 @@ class OperationsTest {
         // after a delay. The fourth must wait for that delay. Once it is waiting, a second thread advances the test's
         // clock.
         Thread caller = Thread.currentThread();
-        AtomicLong now = new AtomicLong();
-        try (Engine frozen = new Engine(
+        AtomicLong nowMs = new AtomicLong();
+        try (Engine manualClockEngine = new Engine(
                         MemoryDataplane.attachedTo("eth0"),
                         (CountedFlows) _ -> 0,
                         TargetCounters.NONE,
-                        now::get,
+                        nowMs::get,
                         Outbox.NONE)
                 .start()) {
-            frozen.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-            Operations operations = new EngineOperations(frozen, (IdleProbes) _ -> List.of(), () -> {});
+            manualClockEngine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            Operations operations = new EngineOperations(manualClockEngine, (IdleProbes) _ -> List.of(), () -> {});
             IntStream.of(11, 12, 13).forEach(weight -> operations.apply(manyProxies(weight)));
-            CompletableFuture<Void> timePasses = CompletableFuture.runAsync(() -> {
+            CompletableFuture<Void> clockAdvance = CompletableFuture.runAsync(() -> {
                 Await.until("the caller sleeps", () -> caller.getState() == Thread.State.TIMED_WAITING);
-                now.set(2_000);
+                nowMs.set(2_000);
             });
 
             operations.replace(manyProxies(14));
 
-            timePasses.join();
+            clockAdvance.join();
             assertThat(operations.status().desired()).contains(manyProxies(14));
         }
     }
@@ -158,7 +158,7 @@ class OperationsTest {
     @Test
     void a_source_route_keeps_the_resolved_address_of_its_host_name_when_dns_fails() {
         loadBalancer.routes("web").add(new SourceRoute(OFFICE, group("10.0.0.3"), false));
-        resolverAnswers.set(false);
+        isDnsUp.set(false);
 
         assertRefused(
                 Reason.DUPLICATE_ROUTE,
@@ -190,7 +190,7 @@ class OperationsTest {
         loadBalancer.interfaces().attach(List.of("eth1"));
         loadBalancer.interfaces().detach(List.of("eth1"));
 
-        assertThat(memory.writes).anyMatch(write -> write.equals(new Write.Detach("eth1")));
+        assertThat(dataplane.writes).anyMatch(write -> write.equals(new Write.Detach("eth1")));
         assertThat(loadBalancer.interfaces().list()).singleElement().satisfies(hook -> {
             assertThat(hook.attached()).contains(Settings.XdpMode.NATIVE);
             assertThat(hook.why()).isEqualTo("the driver has it");
@@ -224,8 +224,8 @@ class OperationsTest {
 
     @Test
     void a_change_stays_in_the_configuration_even_if_the_kernel_refuses_it() {
-        memory.refuses = _ -> true;
-        memory.refusal = _ -> "no";
+        dataplane.failsWrite = _ -> true;
+        dataplane.failureMessage = _ -> "no";
 
         assertThatThrownBy(() -> loadBalancer.proxies().add(proxy("api", 81))).isInstanceOf(DataplaneException.class);
         assertThat(loadBalancer.proxies().find("api")).isPresent();
@@ -234,13 +234,13 @@ class OperationsTest {
 
     @Test
     void an_interrupted_call_throws_and_keeps_the_interrupt_flag() {
-        memory.gate = new CountDownLatch(1); // blocks the engine, so that the caller has to wait
+        dataplane.writeLatch = new CountDownLatch(1); // blocks the engine, so that the caller has to wait
         Thread.currentThread().interrupt();
 
         assertThatThrownBy(() -> loadBalancer.proxies().add(proxy("api", 81)))
                 .isInstanceOf(InterruptedWaitException.class);
         assertThat(Thread.interrupted()).isTrue();
-        memory.gate.countDown();
+        dataplane.writeLatch.countDown();
     }
 
     private static void assertRefused(Reason reason, org.assertj.core.api.ThrowableAssert.ThrowingCallable call) {
@@ -296,11 +296,11 @@ class OperationsTest {
                 .mapToObj(i -> new SniRoute(i + ".example", group, false))
                 .toList();
         loadBalancer.proxies().add(proxy("many", 81).withSniRoutes(routes));
-        memory.takeWrites();
+        dataplane.takeWrites();
 
         assertThatThrownBy(() -> loadBalancer.proxies().add(proxy("more", 82).withSniRoutes(routes.subList(0, 2))))
                 .hasMessage("16385 SNI routes are too many: the data path holds 16384");
-        assertThat(memory.writes).isEmpty();
+        assertThat(dataplane.writes).isEmpty();
 
         loadBalancer.sniRoutes("web").add(routes.getFirst());
         assertThat(loadBalancer.allSniRoutes()).containsOnlyKeys("web", "many");

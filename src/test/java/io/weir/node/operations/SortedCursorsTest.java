@@ -26,21 +26,21 @@ class SortedCursorsTest {
      * Returns random bits for an address or port. Most results are boundary values, so that many sort keys start with
      * the same bytes.
      */
-    private static long bits(RandomGenerator random) {
+    private static long randomBits(RandomGenerator random) {
         long[] choices = {0, 1, -1, Long.MIN_VALUE, Long.MAX_VALUE, random.nextLong()};
         return choices[random.nextInt(choices.length)];
     }
 
-    private static Flow.Peer peer(RandomGenerator random) {
+    private static Flow.Peer randomPeer(RandomGenerator random) {
         IpAddress address = random.nextBoolean()
-                ? new IpAddress(IpAddress.Family.V6, bits(random), bits(random))
-                : new IpAddress(IpAddress.Family.V4, 0, bits(random) >>> 32);
-        return new Flow.Peer(address, (int) (bits(random) >>> 48));
+                ? new IpAddress(IpAddress.Family.V6, randomBits(random), randomBits(random))
+                : new IpAddress(IpAddress.Family.V4, 0, randomBits(random) >>> 32);
+        return new Flow.Peer(address, (int) (randomBits(random) >>> 48));
     }
 
-    private static List<Cursor> cursors(RandomGenerator random) {
+    private static List<Cursor> randomCursors(RandomGenerator random) {
         return Stream.generate(() ->
-                        new Cursor(peer(random), peer(random), random.nextBoolean() ? Protocol.TCP : Protocol.UDP))
+                        new Cursor(randomPeer(random), randomPeer(random), random.nextBoolean() ? Protocol.TCP : Protocol.UDP))
                 .distinct()
                 .limit(COUNT)
                 .toList();
@@ -49,19 +49,19 @@ class SortedCursorsTest {
     private static List<Cursor> sort(List<Cursor> cursors, int capacity) {
         try (SortedCursors sorted = new SortedCursors(capacity)) {
             cursors.forEach(sorted::add);
-            List<Cursor> taken = new ArrayList<>();
+            List<Cursor> result = new ArrayList<>();
             while (!sorted.isEmpty()) {
-                taken.add(sorted.take());
+                result.add(sorted.take());
             }
-            assertThat(sorted.isComplete()).isEqualTo(taken.size() == cursors.size());
-            return taken;
+            assertThat(sorted.isComplete()).isEqualTo(result.size() == cursors.size());
+            return result;
         }
     }
 
     @Test
     void ipv4_and_ipv6_paging_cursors_are_returned_in_sorted_order() {
-        Seed.times(3, random -> {
-            List<Cursor> cursors = cursors(random);
+        Seed.runCases(3, random -> {
+            List<Cursor> cursors = randomCursors(random);
 
             assertThat(sort(cursors, COUNT)).isEqualTo(cursors.stream().sorted().toList());
         });
@@ -69,15 +69,15 @@ class SortedCursorsTest {
 
     @Test
     void an_overflowing_sort_buffer_discards_only_the_largest_cursors() {
-        Seed.times(3, random -> {
-            List<Cursor> cursors = cursors(random);
+        Seed.runCases(3, random -> {
+            List<Cursor> cursors = randomCursors(random);
             int capacity = random.nextInt(2, COUNT);
 
-            List<Cursor> taken = sort(cursors, capacity);
+            List<Cursor> result = sort(cursors, capacity);
 
-            assertThat(taken)
+            assertThat(result)
                     .hasSizeBetween(capacity / 2, capacity)
-                    .isEqualTo(cursors.stream().sorted().limit(taken.size()).toList());
+                    .isEqualTo(cursors.stream().sorted().limit(result.size()).toList());
         });
     }
 }

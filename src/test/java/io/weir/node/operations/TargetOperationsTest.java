@@ -64,7 +64,7 @@ class TargetOperationsTest {
     @Test
     void a_target_keeps_weight_zero_after_its_drain_completes() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
-                Subscription<WeightsNotice> shares = loadBalancer.proxies().subscribe(16)) {
+                Subscription<WeightsNotice> weightNotices = loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();
             CompletableFuture<List<DrainReport>> drain =
                     loadBalancer.drains().start("web", FIRST).toCompletableFuture();
@@ -83,7 +83,7 @@ class TargetOperationsTest {
                     .extracting(DrainReport::state)
                     .containsExactly(State.COMPLETED);
             assertThat(weights("web")).containsExactly(0, 100);
-            assertThat(shares.next(TIMEOUT)).contains(new WeightsNotice("web"));
+            assertThat(weightNotices.next(TIMEOUT)).contains(new WeightsNotice("web"));
 
             loadBalancer.drains().undrain("web", FIRST);
             assertThat(weights("web")).containsExactly(50, 50);
@@ -115,9 +115,9 @@ class TargetOperationsTest {
         loadBalancer.proxies().remove("api");
         assertThat(removed.get(20, TimeUnit.SECONDS).getFirst().state()).isEqualTo(State.CANCELLED);
 
-        var cut = loadBalancer.drains().start("web", SECOND).toCompletableFuture();
+        var aborted = loadBalancer.drains().start("web", SECOND).toCompletableFuture();
         loadBalancer.close();
-        assertThatThrownBy(() -> cut.get(20, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> aborted.get(20, TimeUnit.SECONDS))
                 .isInstanceOf(ExecutionException.class)
                 .hasCauseInstanceOf(RefusedException.class);
     }
@@ -155,14 +155,14 @@ class TargetOperationsTest {
 
     @Test
     void invalid_target_operations_are_refused_with_a_specific_reason() {
-        Endpoint stranger = Endpoint.of("10.0.0.9", 80);
-        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.drains().start("web", stranger));
+        Endpoint unknownTarget = Endpoint.of("10.0.0.9", 80);
+        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.drains().start("web", unknownTarget));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.drains().start("none", FIRST));
         assertRefused(Reason.NOT_NOW, () -> loadBalancer.drains().undrain("web", FIRST));
-        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.circuits().open(Optional.empty(), stranger));
+        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.circuits().open(Optional.empty(), unknownTarget));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.health().of("none"));
-        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.health().isHealthy("web", stranger));
-        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.health().force("web", stranger, true));
+        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.health().isHealthy("web", unknownTarget));
+        assertRefused(Reason.UNKNOWN_TARGET, () -> loadBalancer.health().force("web", unknownTarget, true));
         assertRefused(Reason.UNKNOWN_PROXY, () -> loadBalancer.dns().of("none"));
         assertRefused(Reason.UNRESOLVED_NAME, () -> loadBalancer.dns().resolveNow("web.test"));
     }

@@ -32,7 +32,7 @@ class TrackedConnectionsTest {
     private static final ConnectionFilter ALL = ConnectionFilter.ALL;
 
     private final List<TrackedFlows.TrackedFlow> table = new ArrayList<>();
-    private final List<Flow> ended = new ArrayList<>();
+    private final List<Flow> terminated = new ArrayList<>();
 
     private final TrackedFlows flows = new WalkedFlows() {
         @Override
@@ -46,7 +46,7 @@ class TrackedConnectionsTest {
 
         @Override
         public void end(List<Flow> flows) {
-            ended.addAll(flows);
+            terminated.addAll(flows);
         }
     };
 
@@ -81,7 +81,7 @@ class TrackedConnectionsTest {
                 Optional.empty()));
     }
 
-    private void trackSome() {
+    private void trackSampleFlows() {
         track("192.0.2.9", 1, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         track("192.0.2.9", 2, Protocol.UDP, Flow.State.ESTABLISHED, 1, 2);
         track("198.51.100.1", 3, Protocol.TCP, Flow.State.CLOSING, 2, 1);
@@ -95,7 +95,7 @@ class TrackedConnectionsTest {
         assertThat(connections.count()).isEqualTo(1);
         assertThat(ports(ALL)).containsExactly(1);
         assertThat(connections.end(ALL)).isEqualTo(2);
-        assertThat(ended).hasSize(2);
+        assertThat(terminated).hasSize(2);
     }
 
     private List<Integer> ports(ConnectionFilter filter) {
@@ -106,25 +106,25 @@ class TrackedConnectionsTest {
 
     @Test
     void a_filter_matches_connections_that_meet_all_its_criteria() {
-        trackSome();
-        Optional<String> any = Optional.empty();
-        Optional<Cidr> anywhere = Optional.empty();
+        trackSampleFlows();
+        Optional<String> anyProxy = Optional.empty();
+        Optional<Cidr> anyClient = Optional.empty();
         assertThat(ports(ALL)).containsExactly(1, 2, 3, 0);
         assertThat(ports(new ConnectionFilter(
-                        Optional.of("proxy1"), Optional.empty(), anywhere, Optional.empty(), Optional.empty())))
+                        Optional.of("proxy1"), Optional.empty(), anyClient, Optional.empty(), Optional.empty())))
                 .containsExactly(1, 2);
         assertThat(ports(new ConnectionFilter(
-                        any, Optional.of(Endpoint.of("10.0.0.1", 8080)), anywhere, Optional.empty(), Optional.empty())))
+                        anyProxy, Optional.of(Endpoint.of("10.0.0.1", 8080)), anyClient, Optional.empty(), Optional.empty())))
                 .containsExactly(1, 3);
         assertThat(ports(new ConnectionFilter(
-                        any,
+                        anyProxy,
                         Optional.empty(),
                         Optional.of(Cidr.parse("192.0.2.0/24")),
                         Optional.of(Protocol.UDP),
                         Optional.empty())))
                 .containsExactly(2);
         assertThat(ports(new ConnectionFilter(
-                        any, Optional.empty(), anywhere, Optional.empty(), Optional.of(Flow.State.CLOSING))))
+                        anyProxy, Optional.empty(), anyClient, Optional.empty(), Optional.of(Flow.State.CLOSING))))
                 .containsExactly(3);
     }
 
@@ -134,25 +134,25 @@ class TrackedConnectionsTest {
             track("192.0.2.9", port, Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
         }
         Random random = new Random(7);
-        List<Integer> seen = new ArrayList<>();
+        List<Integer> listedPorts = new ArrayList<>();
         Optional<Cursor> next = Optional.empty();
         do {
             Collections.shuffle(table, random);
             Connections.Page page = connections.list(ALL, next, 7);
             assertThat(page.connections()).hasSizeLessThanOrEqualTo(7);
-            page.connections().forEach(entry -> seen.add(entry.flow().client().port()));
+            page.connections().forEach(entry -> listedPorts.add(entry.flow().client().port()));
             table.removeIf(flow -> flow.flow().client().port() % 10 == 0
-                    && flow.flow().client().port() <= seen.getLast());
-            track("192.0.2.1", 1000 + seen.size(), Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
+                    && flow.flow().client().port() <= listedPorts.getLast());
+            track("192.0.2.1", 1000 + listedPorts.size(), Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);
             next = page.next().map(Cursor::toString).map(Cursor::parse);
         } while (next.isPresent());
-        assertThat(seen)
+        assertThat(listedPorts)
                 .containsExactlyElementsOf(IntStream.rangeClosed(1, 100).boxed().toList());
     }
 
     @Test
     void the_totals_include_the_traffic_and_the_number_of_connections_in_each_state() {
-        trackSome();
+        trackSampleFlows();
         assertThat(connections.totals(ALL))
                 .isEqualTo(new Connections.Totals(
                         4, Map.of(Flow.State.ESTABLISHED, 3L, Flow.State.CLOSING, 1L), new Flow.Totals(4, 40, 8, 800)));
@@ -166,7 +166,7 @@ class TrackedConnectionsTest {
         ConnectionFilter tcp = new ConnectionFilter(
                 Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(Protocol.TCP), Optional.empty());
         assertThat(connections.end(tcp)).isEqualTo(1500);
-        assertThat(ended).hasSize(1500).allMatch(flow -> flow.protocol() == Protocol.TCP);
+        assertThat(terminated).hasSize(1500).allMatch(flow -> flow.protocol() == Protocol.TCP);
     }
 
     @ParameterizedTest

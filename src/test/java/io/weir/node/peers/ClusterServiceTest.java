@@ -37,27 +37,27 @@ class ClusterServiceTest {
     private static final int PORT = 7946;
 
     /** A random subnet, so that concurrent tests on this machine do not collide. */
-    private final String net = "127." + ThreadLocalRandom.current().nextInt(1, 250) + "."
+    private final String subnetPrefix = "127." + ThreadLocalRandom.current().nextInt(1, 250) + "."
             + ThreadLocalRandom.current().nextInt(250) + ".";
 
     @TempDir
-    private Path folder;
+    private Path directory;
 
     @Test
     void a_node_with_a_duplicate_name_is_not_ready_and_reports_why() {
-        try (ClusterService one = node(1, "lb");
-                ClusterService other = node(2, "lb")) {
-            one.membership().start();
-            other.membership().start();
+        try (ClusterService first = node(1, "lb");
+                ClusterService second = node(2, "lb")) {
+            first.membership().start();
+            second.membership().start();
             // The two nodes have the same name, so the cluster must exclude one. It may be either node, because random
             // IDs break the tie when nodes start together.
             Await.until(
-                    "one node is excluded", () -> excluded(one, other).findAny().isPresent());
-            assertThat(excluded(one, other).map(ClusterService::behind))
+                    "one node is excluded", () -> excluded(first, second).findAny().isPresent());
+            assertThat(excluded(first, second).map(ClusterService::syncBlocker))
                     .singleElement()
-                    .satisfies(why -> assertThat(why)
+                    .satisfies(reason -> assertThat(reason)
                             .hasValueSatisfying(
-                                    said -> assertThat(said).contains("takes no part", net, "has this node's name")));
+                                    text -> assertThat(text).contains("takes no part", subnetPrefix, "has this node's name")));
         }
     }
 
@@ -71,19 +71,19 @@ class ClusterServiceTest {
                 ClusterService slow = node(2, "lb-2")) {
             start(joining, engine);
             Await.until("the timeout for finding peers has expired", joining.facts()::isReady);
-            assertThat(joining.behind()).hasValue("the node at " + net + "2:" + PORT + " has not joined yet");
+            assertThat(joining.syncBlocker()).hasValue("the node at " + subnetPrefix + "2:" + PORT + " has not joined yet");
 
             ClusterControl control = new ClusterControl(joining, engine, new FakeCounts());
             assertThatThrownBy(() -> control.synchronise(Duration.ZERO))
                     .isInstanceOf(RefusedException.class)
                     .hasMessageContaining("a node has not joined yet")
-                    .hasMessageContaining(net + "2:" + PORT);
+                    .hasMessageContaining(subnetPrefix + "2:" + PORT);
 
             CompletableFuture<SyncResult> sync =
                     CompletableFuture.supplyAsync(control::synchronise, Thread::startVirtualThread);
             start(slow, engine);
             assertThat(sync.join().agreed()).containsExactly(new NodeId("lb-2"));
-            Await.until("the node is ready", () -> joining.behind().isEmpty());
+            Await.until("the node is ready", () -> joining.syncBlocker().isEmpty());
         }
     }
 
@@ -100,34 +100,34 @@ class ClusterServiceTest {
         return Stream.of(nodes).filter(node -> node.exclusion().isPresent());
     }
 
-    private ClusterService node(int last, String name) {
+    private ClusterService node(int lastOctet, String name) {
         Cluster cluster = new Cluster(
                 true,
                 Optional.of(name),
-                IpAddress.parse(net + last),
+                IpAddress.parse(subnetPrefix + lastOctet),
                 PORT,
                 Optional.empty(),
-                List.of(new Seed(net + 1, PORT), new Seed(net + 2, PORT)),
+                List.of(new Seed(subnetPrefix + 1, PORT), new Seed(subnetPrefix + 2, PORT)),
                 Cluster.Gossip.DEFAULT,
                 Cluster.Detection.DEFAULT,
                 Cluster.Sync.DEFAULT,
                 Optional.empty(),
                 false);
-        ControlPlane plain = ControlPlane.DEFAULT;
+        ControlPlane defaults = ControlPlane.DEFAULT;
         Settings settings = Settings.DEFAULT
-                .withPinPath(folder.resolve("pins-" + last))
+                .withPinPath(directory.resolve("pins-" + lastOctet))
                 .withControl(new ControlPlane(
-                        plain.health(),
-                        plain.drains(),
-                        plain.loadBalancing(),
-                        plain.rateLimits(),
-                        plain.metrics(),
-                        plain.adminApi(),
-                        plain.accessLog(),
-                        plain.dnsCache(),
-                        plain.circuitBreaker(),
+                        defaults.health(),
+                        defaults.drains(),
+                        defaults.loadBalancing(),
+                        defaults.rateLimits(),
+                        defaults.metrics(),
+                        defaults.adminApi(),
+                        defaults.accessLog(),
+                        defaults.dnsCache(),
+                        defaults.circuitBreaker(),
                         cluster,
-                        plain.vrrpNotifyFifo()));
+                        defaults.vrrpNotifyFifo()));
         return ClusterService.of(settings).orElseThrow();
     }
 }

@@ -46,11 +46,11 @@ class FlowEventAdapterTest {
         }
     }
 
-    private static Connection to(Optional<Endpoint> target) {
+    private static Connection connectionTo(Optional<Endpoint> target) {
         return new Connection(Protocol.TCP, CLIENT, VIP, Optional.of("web"), target);
     }
 
-    private static FlowEvent closing(Connection connection) {
+    private static FlowEvent closedEvent(Connection connection) {
         return new FlowEvent.Closed(
                 Instant.EPOCH, connection, Duration.ofSeconds(3), new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.FIN);
     }
@@ -61,9 +61,9 @@ class FlowEventAdapterTest {
      */
     @Test
     void a_flow_is_replicated_without_the_ipv6_zone_of_its_target() {
-        Connection connection = to(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
-        adapter.seen(closing(connection), at(2));
+        Connection connection = connectionTo(Optional.of(Endpoint.of("fe80::2%eth0", 8080)));
+        adapter.onEvent(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), rawEvent(1));
+        adapter.onEvent(closedEvent(connection), rawEvent(2));
         assertThat(opened).singleElement().satisfies(flow -> {
             assertThat(flow.target()).isEqualTo(Endpoint.of("fe80::2", 8080));
             assertThat(flow.client()).isEqualTo(CLIENT);
@@ -82,8 +82,8 @@ class FlowEventAdapterTest {
                 new Flow.Peer(client.address(), 80),
                 Optional.of("web"),
                 Optional.of(Endpoint.of("10.0.0.1", 8080)));
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
-        adapter.seen(closing(connection), at(2));
+        adapter.onEvent(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), rawEvent(1));
+        adapter.onEvent(closedEvent(connection), rawEvent(2));
         assertThat(opened).isEmpty();
         assertThat(closed).isEmpty();
     }
@@ -91,9 +91,9 @@ class FlowEventAdapterTest {
     /** Peers need the flow's age to tell which of two connections with the same 5-tuple is newer. */
     @Test
     void a_flow_is_replicated_with_its_original_age_after_a_failover() {
-        Connection connection = to(Optional.of(Endpoint.of("fe80::2", 8080)));
-        adapter.seen(
-                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), at(1));
+        Connection connection = connectionTo(Optional.of(Endpoint.of("fe80::2", 8080)));
+        adapter.onEvent(
+                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), rawEvent(1));
         assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
     }
 
@@ -102,13 +102,13 @@ class FlowEventAdapterTest {
     void a_flow_of_a_removed_proxy_is_replicated_with_an_empty_proxy_name() {
         Connection connection =
                 new Connection(Protocol.TCP, CLIENT, VIP, Optional.empty(), Optional.of(Endpoint.of("10.0.0.1", 8080)));
-        adapter.seen(closing(connection), at(1));
+        adapter.onEvent(closedEvent(connection), rawEvent(1));
         assertThat(closed).extracting(FlowRecord::proxy).containsExactly("");
     }
 
     @Test
     void an_event_of_a_flow_with_an_unknown_target_is_skipped() {
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, to(Optional.empty()), Optional.empty()), at(1));
+        adapter.onEvent(new FlowEvent.Opened(Instant.EPOCH, connectionTo(Optional.empty()), Optional.empty()), rawEvent(1));
         assertThat(opened).isEmpty();
     }
 
@@ -117,17 +117,17 @@ class FlowEventAdapterTest {
         Optional<Flow.Splice> splice = Optional.of(new Flow.Splice(-7, 8));
         Connection connection = new Connection(
                 Protocol.TCP, CLIENT, VIP, Optional.of("web"), Optional.of(Endpoint.of("fe80::2", 8080)), splice);
-        adapter.seen(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), at(1));
+        adapter.onEvent(new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty()), rawEvent(1));
         assertThat(opened).extracting(FlowRecord::splice).containsExactly(splice);
     }
 
     @Test
     void an_idle_reset_is_reported_to_peers_with_the_idle_time() {
-        Connection connection = to(Optional.of(Endpoint.of("10.0.0.1", 8080)));
+        Connection connection = connectionTo(Optional.of(Endpoint.of("10.0.0.1", 8080)));
         Duration idle = Duration.ofSeconds(61);
-        adapter.seen(
-                closing(connection),
-                at(
+        adapter.onEvent(
+                closedEvent(connection),
+                rawEvent(
                         1,
                         new RawEvent.End(
                                 Duration.ZERO, idle, new Flow.Totals(0, 0, 0, 0), FlowEvent.Ending.TIMEOUT, true)));
@@ -138,13 +138,13 @@ class FlowEventAdapterTest {
     }
 
     /** Returns a dummy data path event with the given time. */
-    private static RawEvent at(long nanos) {
-        return at(nanos, new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
+    private static RawEvent rawEvent(long nanos) {
+        return rawEvent(nanos, new RawEvent.Opening(Optional.empty(), false, Duration.ZERO));
     }
 
-    private static RawEvent at(long nanos, RawEvent.Change change) {
-        Flow.Peer any = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
+    private static RawEvent rawEvent(long nanos, RawEvent.Change change) {
+        Flow.Peer dummyPeer = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
         return new RawEvent(
-                nanos, Protocol.TCP, any, any, 0, 0, Optional.empty(), change, Optional.empty(), Optional.empty());
+                nanos, Protocol.TCP, dummyPeer, dummyPeer, 0, 0, Optional.empty(), change, Optional.empty(), Optional.empty());
     }
 }

@@ -8,84 +8,84 @@ import org.junit.jupiter.api.Test;
 
 class InitialSyncTest {
 
-    private long now = 7;
+    private long nowNanos = 7;
     private long progress;
     private Optional<String> exclusion = Optional.empty();
-    private Optional<String> missing = Optional.of("the connections of lb-2 are not synchronised yet");
+    private Optional<String> pendingReason = Optional.of("the connections of lb-2 are not synchronised yet");
 
-    private InitialSync started(boolean resumed) {
-        return new InitialSync(resumed, () -> now, () -> exclusion, () -> missing, () -> progress);
+    private InitialSync newSync(boolean isResumed) {
+        return new InitialSync(isResumed, () -> nowNanos, () -> exclusion, () -> pendingReason, () -> progress);
     }
 
     @Test
     void a_peer_that_joins_after_the_initial_sync_does_not_make_the_node_unready() {
-        InitialSync sync = started(false);
-        assertThat(sync.behind()).hasValue("the connections of lb-2 are not synchronised yet");
-        missing = Optional.empty();
-        assertThat(sync.behind()).isEmpty();
-        missing = Optional.of("the connections of lb-3 are not synchronised yet");
-        assertThat(sync.behind()).isEmpty();
+        InitialSync sync = newSync(false);
+        assertThat(sync.blocker()).hasValue("the connections of lb-2 are not synchronised yet");
+        pendingReason = Optional.empty();
+        assertThat(sync.blocker()).isEmpty();
+        pendingReason = Optional.of("the connections of lb-3 are not synchronised yet");
+        assertThat(sync.blocker()).isEmpty();
     }
 
     @Test
     void the_sync_timeout_does_not_start_until_the_data_path_is_loaded() {
-        InitialSync sync = started(false);
-        now += InitialSync.STALL_TIMEOUT.toNanos();
-        assertThat(sync.behind()).isPresent();
+        InitialSync sync = newSync(false);
+        nowNanos += InitialSync.STALL_TIMEOUT.toNanos();
+        assertThat(sync.blocker()).isPresent();
     }
 
     @Test
     void a_node_becomes_ready_after_a_timeout_if_its_initial_sync_stalls() {
-        InitialSync sync = started(false);
-        assertThat(sync.behind()).isPresent();
-        now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
-        assertThat(sync.behind()).isPresent();
-        now++;
-        assertThat(sync.behind()).isEmpty();
+        InitialSync sync = newSync(false);
+        assertThat(sync.blocker()).isPresent();
+        nowNanos += InitialSync.STALL_TIMEOUT.toNanos() - 1;
+        assertThat(sync.blocker()).isPresent();
+        nowNanos++;
+        assertThat(sync.blocker()).isEmpty();
     }
 
     @Test
     void a_starting_node_never_becomes_ready_while_it_is_excluded_from_the_cluster() {
-        InitialSync sync = started(false);
-        missing = Optional.empty();
+        InitialSync sync = newSync(false);
+        pendingReason = Optional.empty();
         exclusion = Optional.of("another has its name");
-        now += 2 * InitialSync.STALL_TIMEOUT.toNanos();
-        assertThat(sync.behind()).hasValue("this node takes no part in the cluster: another has its name");
-        assertThat(started(true).behind()).isEmpty();
+        nowNanos += 2 * InitialSync.STALL_TIMEOUT.toNanos();
+        assertThat(sync.blocker()).hasValue("this node takes no part in the cluster: another has its name");
+        assertThat(newSync(true).blocker()).isEmpty();
         exclusion = Optional.empty();
-        assertThat(sync.behind()).isEmpty();
+        assertThat(sync.blocker()).isEmpty();
         exclusion = Optional.of("another has its name");
-        assertThat(sync.behind()).isEmpty();
+        assertThat(sync.blocker()).isEmpty();
     }
 
     @Test
     void a_restarted_node_is_ready_at_once_if_its_flow_table_was_already_in_sync() {
-        assertThat(started(true).behind()).isEmpty();
+        assertThat(newSync(true).blocker()).isEmpty();
     }
 
     @Test
     void the_initial_sync_timeout_restarts_whenever_a_replicated_connection_arrives() {
-        InitialSync sync = started(false);
+        InitialSync sync = newSync(false);
         for (int i = 0; i < 100; i++) {
-            now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
+            nowNanos += InitialSync.STALL_TIMEOUT.toNanos() - 1;
             progress++;
-            assertThat(sync.behind()).isPresent();
+            assertThat(sync.blocker()).isPresent();
         }
-        now += InitialSync.STALL_TIMEOUT.toNanos() - 1;
-        assertThat(sync.behind()).isPresent();
-        now++;
-        assertThat(sync.behind()).isEmpty();
+        nowNanos += InitialSync.STALL_TIMEOUT.toNanos() - 1;
+        assertThat(sync.blocker()).isPresent();
+        nowNanos++;
+        assertThat(sync.blocker()).isEmpty();
     }
 
     @Test
     void the_initial_sync_waits_up_to_90_seconds_for_orphaned_connections() {
-        InitialSync sync = new InitialSync(false, () -> now, Optional::empty, () -> Optional.of("orphans"), () -> 0);
-        assertThat(sync.behind()).isPresent();
-        sync.awaitOrphans();
+        InitialSync sync = new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
+        assertThat(sync.blocker()).isPresent();
+        sync.extendForOrphans();
 
-        now += Duration.ofSeconds(89).toNanos();
-        assertThat(sync.behind()).contains("orphans");
-        now += Duration.ofSeconds(1).toNanos();
-        assertThat(sync.behind()).isEmpty();
+        nowNanos += Duration.ofSeconds(89).toNanos();
+        assertThat(sync.blocker()).contains("orphans");
+        nowNanos += Duration.ofSeconds(1).toNanos();
+        assertThat(sync.blocker()).isEmpty();
     }
 }

@@ -28,28 +28,28 @@ class ListingComparisonTest {
     /**
      * Simulates 100 seconds, and returns the seconds in which this node reports a target list mismatch.
      *
-     * @param here gives the version of this node's target list at each second
-     * @param there gives the version of the peer's target list at each second
+     * @param localVersion gives the version of this node's target list at each second
+     * @param peerVersion gives the version of the peer's target list at each second
      */
-    private static List<Integer> alarms(IntUnaryOperator here, IntUnaryOperator there) {
+    private static List<Integer> alarmSeconds(IntUnaryOperator localVersion, IntUnaryOperator peerVersion) {
         ListingComparison self = new ListingComparison();
         ListingComparison peer = new ListingComparison();
         return IntStream.range(0, 100)
                 .filter(second -> {
-                    update(self, here.applyAsInt(second), second);
-                    byte[] frame = new ConfigFrame.Discovers(update(peer, there.applyAsInt(second), second)).bytes();
-                    self.received(
+                    update(self, localVersion.applyAsInt(second), second);
+                    byte[] frame = new ConfigFrame.DiscoveryHashes(update(peer, peerVersion.applyAsInt(second), second)).bytes();
+                    self.onPeerHashes(
                             PEER,
-                            ((ConfigFrame.Discovers) ConfigFrame.read(frame).orElseThrow()).lists(),
+                            ((ConfigFrame.DiscoveryHashes) ConfigFrame.read(frame).orElseThrow()).lists(),
                             second * 1000L);
-                    return !self.differing(second * 1000L).isEmpty();
+                    return !self.differences(second * 1000L).isEmpty();
                 })
                 .boxed()
                 .toList();
     }
 
-    private static Map<String, String> update(ListingComparison node, int list, int second) {
-        Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.1", 100 + list), 1, 0, Optional.empty());
+    private static Map<String, String> update(ListingComparison node, int version, int second) {
+        Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.1", 100 + version), 1, 0, Optional.empty());
         return node.update(
                 Map.of(SOURCE, Duration.ofSeconds(10)),
                 Map.of(SOURCE, new Listing(List.of(member), Set.of())),
@@ -59,18 +59,18 @@ class ListingComparisonTest {
 
     @Test
     void no_alarm_is_raised_if_one_node_sees_target_list_changes_10_seconds_late() {
-        assertThat(alarms(second -> second, second -> second - 10)).isEmpty();
-        assertThat(alarms(second -> second - 10, second -> second)).isEmpty();
+        assertThat(alarmSeconds(second -> second, second -> second - 10)).isEmpty();
+        assertThat(alarmSeconds(second -> second - 10, second -> second)).isEmpty();
     }
 
     @Test
     void a_peer_with_an_outdated_target_list_causes_an_alarm_until_it_catches_up() {
-        assertThat(alarms(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
+        assertThat(alarmSeconds(second -> second < 30 ? 1 : 2, second -> second < 70 ? 1 : 2))
                 .isEqualTo(IntStream.range(50, 70).boxed().toList());
     }
 
     @Test
     void an_alarm_is_raised_if_the_target_lists_of_two_nodes_differ_for_20_seconds() {
-        assertThat(alarms(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
+        assertThat(alarmSeconds(_ -> 1, _ -> 2)).startsWith(20).hasSize(80);
     }
 }

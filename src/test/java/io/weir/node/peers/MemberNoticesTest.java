@@ -16,25 +16,25 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MemberNoticesTest {
 
     private static final NodeId NODE = new NodeId("lb-2");
-    private static final UUID BOOT = new UUID(0, 1);
-    private static final PeerAddress HERE = new PeerAddress("192.0.2.2", 7946);
+    private static final UUID BOOT_ID = new UUID(0, 1);
+    private static final PeerAddress ADDRESS = new PeerAddress("192.0.2.2", 7946);
 
     static Stream<Arguments> events() {
         return Stream.of(
                 Arguments.of(
-                        new MembershipEvent(MemberChange.JOIN, NODE, BOOT, HERE),
+                        new MembershipEvent(MemberChange.JOIN, NODE, BOOT_ID, ADDRESS),
                         MemberChange.JOIN,
                         "at 192.0.2.2:7946"),
                 Arguments.of(
-                        new MembershipEvent(MemberChange.RESTART, NODE, BOOT, HERE),
+                        new MembershipEvent(MemberChange.RESTART, NODE, BOOT_ID, ADDRESS),
                         MemberChange.RESTART,
                         "at 192.0.2.2:7946"),
-                Arguments.of(new MembershipEvent(MemberChange.SUSPECT, NODE, BOOT, HERE), MemberChange.SUSPECT, ""),
-                Arguments.of(new MembershipEvent(MemberChange.RECOVER, NODE, BOOT, HERE), MemberChange.RECOVER, ""),
-                Arguments.of(new MembershipEvent(MemberChange.LEAVE, NODE, BOOT, HERE), MemberChange.LEAVE, ""),
-                Arguments.of(new MembershipEvent(MemberChange.DEAD, NODE, BOOT, HERE), MemberChange.DEAD, ""),
+                Arguments.of(new MembershipEvent(MemberChange.SUSPECT, NODE, BOOT_ID, ADDRESS), MemberChange.SUSPECT, ""),
+                Arguments.of(new MembershipEvent(MemberChange.RECOVER, NODE, BOOT_ID, ADDRESS), MemberChange.RECOVER, ""),
+                Arguments.of(new MembershipEvent(MemberChange.LEAVE, NODE, BOOT_ID, ADDRESS), MemberChange.LEAVE, ""),
+                Arguments.of(new MembershipEvent(MemberChange.DEAD, NODE, BOOT_ID, ADDRESS), MemberChange.DEAD, ""),
                 Arguments.of(
-                        new MembershipEvent(MemberChange.NAME_TAKEN, NODE, BOOT, HERE),
+                        new MembershipEvent(MemberChange.NAME_TAKEN, NODE, BOOT_ID, ADDRESS),
                         MemberChange.NAME_TAKEN,
                         "by the node at 192.0.2.2:7946"));
     }

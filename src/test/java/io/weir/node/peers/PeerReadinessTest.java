@@ -3,7 +3,7 @@ package io.weir.node.peers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.cluster.link.Identity.Standing;
+import io.weir.cluster.link.Identity.Readiness;
 import io.weir.flow.ReplicationStatus;
 import io.weir.model.NodeId;
 import java.time.Duration;
@@ -19,8 +19,8 @@ class PeerReadinessTest {
     private static final NodeId THREE = new NodeId("lb-3");
     private static final NodeId ABSENT = new NodeId("lb-4");
 
-    private static Standing holding(boolean isOut, NodeId... owners) {
-        return new Standing(isOut, Stream.of(owners).map(Standing::mark).toList(), List.of());
+    private static Readiness withReplicasOf(boolean isOutOfService, NodeId... owners) {
+        return new Readiness(isOutOfService, Stream.of(owners).map(Readiness::nameHash).toList(), List.of());
     }
 
     @Test
@@ -29,10 +29,10 @@ class PeerReadinessTest {
         ReplicationStatus flows = new ReplicationStatus(
                 Map.of(TWO, inSync, THREE, inSync), true, 0, 0, 9, 0, Duration.ZERO, Duration.ZERO, 0, 0);
 
-        assertThat(new PeerReadiness(Map.of(TWO, holding(false, SELF, THREE), THREE, Standing.UNKNOWN))
+        assertThat(new PeerReadiness(Map.of(TWO, withReplicasOf(false, SELF, THREE), THREE, Readiness.UNKNOWN))
                         .holderOfOrphans(SELF, flows))
                 .isEmpty();
-        assertThat(new PeerReadiness(Map.of(TWO, holding(false, THREE), THREE, holding(true, TWO, ABSENT)))
+        assertThat(new PeerReadiness(Map.of(TWO, withReplicasOf(false, THREE), THREE, withReplicasOf(true, TWO, ABSENT)))
                         .holderOfOrphans(SELF, flows))
                 .contains(THREE);
     }
@@ -40,17 +40,17 @@ class PeerReadinessTest {
     /** Also checks that the search ignores peers that are out of service. */
     @Test
     void a_node_detects_which_peer_is_missing_replicated_connections() {
-        Standing lacks = new Standing(false, List.of(), List.of(Standing.mark(SELF)));
-        Standing lacksAndIsOut = new Standing(true, List.of(), lacks.incomplete());
+        Readiness incomplete = new Readiness(false, List.of(), List.of(Readiness.nameHash(SELF)));
+        Readiness incompleteOutOfService = new Readiness(true, List.of(), incomplete.incomplete());
 
-        assertThat(new PeerReadiness(Map.of(TWO, lacks)).lacking(SELF)).contains(TWO);
-        assertThat(new PeerReadiness(Map.of(TWO, lacks)).lacking(THREE)).isEmpty();
-        assertThat(new PeerReadiness(Map.of(TWO, lacksAndIsOut)).lacking(SELF)).isEmpty();
+        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(SELF)).contains(TWO);
+        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(THREE)).isEmpty();
+        assertThat(new PeerReadiness(Map.of(TWO, incompleteOutOfService)).peerMissingFlows(SELF)).isEmpty();
     }
 
     @Test
     void a_peer_counts_as_ready_if_its_version_is_too_old_to_report_readiness() {
-        assertThat(new PeerReadiness(Map.of(TWO, holding(true), THREE, Standing.UNKNOWN)).inService())
+        assertThat(new PeerReadiness(Map.of(TWO, withReplicasOf(true), THREE, Readiness.UNKNOWN)).inService())
                 .containsExactly(THREE);
     }
 }

@@ -10,7 +10,7 @@ import io.weir.flow.FlowRecord;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.Protocol;
-import io.weir.testing.Edns;
+import io.weir.testing.EdnFixtures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,14 +30,14 @@ class ReplicaTargetsTest {
             {:name "reset" :listen {:address "192.0.2.2" :port 80} :on-unhealthy :reset :default-target ["10.0.0.1:80"]}
             {:name "range" :listen {:address "192.0.2.3" :ports [80 81]} :default-target [{:ip "10.0.0.1"}]}""";
 
-    private static final Endpoint USED = Endpoint.of("10.0.0.8", 80);
+    private static final Endpoint USED_TARGET = Endpoint.of("10.0.0.8", 80);
 
-    private final List<Event.Fact> facts = new ArrayList<>();
+    private final List<Event.Fact> events = new ArrayList<>();
     private final ReplicaTargets targets = new ReplicaTargets(
-            facts::add, asked -> asked.stream().filter(USED::equals).collect(Collectors.toSet()));
+            events::add, candidates -> candidates.stream().filter(USED_TARGET::equals).collect(Collectors.toSet()));
 
     private static Snapshot snapshot(Map<Integer, Endpoint> indices) {
-        List<Snapshot.ProxyStatus> proxies = Edns.desired(PROXIES, "").proxies().stream()
+        List<Snapshot.ProxyStatus> proxies = EdnFixtures.desired(PROXIES, "").proxies().stream()
                 .map(proxy -> new Snapshot.ProxyStatus(proxy, 1, List.of(), List.of()))
                 .toList();
         return new Snapshot(
@@ -72,10 +72,10 @@ class ReplicaTargetsTest {
         FlowRecord flow =
                 new FlowRecord(protocol, client, vip, Endpoint.of(address, port), proxy, Duration.ZERO, Duration.ZERO);
 
-        targets.stored(List.of(flow), snapshot(Map.of()));
+        targets.onReplicasStored(List.of(flow), snapshot(Map.of()));
 
-        assertThat(facts.stream()
-                        .flatMap(fact -> ((Event.ReplicasStored) fact).targets().stream())
+        assertThat(events.stream()
+                        .flatMap(event -> ((Event.ReplicasStored) event).targets().stream())
                         .map(Endpoint::toString)
                         .collect(Collectors.joining(" ")))
                 .isEqualTo(expected);
@@ -83,12 +83,12 @@ class ReplicaTargetsTest {
 
     @Test
     void a_removed_target_is_restored_in_the_bpf_map_if_replicated_flows_still_use_it() {
-        Snapshot before = snapshot(Map.of(1, USED, 2, Endpoint.of("10.0.0.9", 80)));
+        Snapshot before = snapshot(Map.of(1, USED_TARGET, 2, Endpoint.of("10.0.0.9", 80)));
 
-        targets.changed(before, snapshot(Map.of(1, USED)));
-        assertThat(facts).isEmpty();
+        targets.onTargetsChanged(before, snapshot(Map.of(1, USED_TARGET)));
+        assertThat(events).isEmpty();
 
-        targets.changed(before, snapshot(Map.of()));
-        assertThat(facts).containsExactly(new Event.ReplicasStored(Set.of(USED)));
+        targets.onTargetsChanged(before, snapshot(Map.of()));
+        assertThat(events).containsExactly(new Event.ReplicasStored(Set.of(USED_TARGET)));
     }
 }

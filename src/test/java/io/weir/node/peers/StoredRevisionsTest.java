@@ -4,7 +4,7 @@ package io.weir.node.peers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.cluster.revision.Agreement;
 import io.weir.cluster.revision.ConfigFrame;
 import io.weir.cluster.revision.Revision;
@@ -18,7 +18,7 @@ import io.weir.model.Cidr;
 import io.weir.model.Desired;
 import io.weir.model.NodeId;
 import io.weir.node.reload.ConfigSource;
-import io.weir.node.reload.OwnFile;
+import io.weir.node.reload.RevisionMerger;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,33 +38,33 @@ class StoredRevisionsTest {
     @TempDir
     Path directory;
 
-    private Path file;
-    private Path list;
-    private Path revisions;
-    private StoredClientLists kept;
+    private Path configFile;
+    private Path listFile;
+    private Path revisionDirectory;
+    private StoredClientLists listCache;
     private RevisionFiles files;
-    private String allowing;
+    private String allowListConfig;
 
     @BeforeEach
-    void store_the_first_configuration_revision() throws IOException {
-        list = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
-        allowing = "{" + proxies(":allow {:file \"" + list + "\"}") + "}";
-        file = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
-        revisions = directory.resolve("revisions");
-        kept = new StoredClientLists(directory.resolve("lists"));
+    void storeFirstRevision() throws IOException {
+        listFile = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
+        allowListConfig = "{" + proxies(":allow {:file \"" + listFile + "\"}") + "}";
+        configFile = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
+        revisionDirectory = directory.resolve("revisions");
+        listCache = new StoredClientLists(directory.resolve("lists"));
         StoredRevisions first = start(false);
         first.storeFirst(first.desired());
         files = first.files();
     }
 
-    private static String proxies(String keys) {
-        return ":proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" " + keys + "}]";
+    private static String proxies(String options) {
+        return ":proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" " + options + "}]";
     }
 
     private StoredRevisions start(boolean isAdopted) {
-        Desired own = PrefixFiles.unread(() -> ConfigFile.load(file));
+        Desired localConfig = PrefixFiles.withoutReading(() -> ConfigFile.load(configFile));
         RunRecord record = new RunRecord(directory.resolve("running"), directory.resolve("copy"), isAdopted);
-        return StoredRevisions.of(own, Optional.of(file), revisions, record, kept);
+        return StoredRevisions.of(localConfig, Optional.of(configFile), revisionDirectory, record, listCache);
     }
 
     private Revision store(String text, int confirmSeconds) throws IOException {
@@ -74,49 +74,49 @@ class StoredRevisionsTest {
         return revision;
     }
 
-    private Revision run(String text) throws IOException {
+    private Revision storeAsRunning(String text) throws IOException {
         Revision revision = store(text, 0);
         files.markRunning(revision, Set.of());
         return revision;
     }
 
     private Revision runWithList() throws IOException {
-        return run(StoredList.attach(allowing, List.of(StoredList.of(PrefixFiles.read(list)))));
+        return storeAsRunning(StoredList.embed(allowListConfig, List.of(StoredList.of(PrefixFiles.read(listFile)))));
     }
 
-    private List<Cidr> allowed(StoredRevisions start) {
-        return StoredList.usedBy(start.desired()).get(list).all();
+    private List<Cidr> allowedPrefixes(StoredRevisions stored) {
+        return StoredList.usedBy(stored.desired()).get(listFile).all();
     }
 
     @Test
     void an_invalid_list_file_does_not_replace_the_stored_list() throws IOException {
         runWithList();
-        Files.writeString(list, "198.51.100.0/244\n");
+        Files.writeString(listFile, "198.51.100.0/244\n");
 
-        assertThat(allowed(start(false))).containsExactly(STAFF);
+        assertThat(allowedPrefixes(start(false))).containsExactly(STAFF);
         assertThat(start(false).listWarnings()).singleElement().asString().contains("line 1 is no prefix");
     }
 
     @Test
     void access_lists_in_the_first_revision_have_no_node_name_or_timestamp() throws IOException {
-        Files.writeString(file, "{" + proxies(":deny {:file \"" + list + "\"}") + " :settings {:revisions true}}");
-        revisions = directory.resolve("empty");
+        Files.writeString(configFile, "{" + proxies(":deny {:file \"" + listFile + "\"}") + " :settings {:revisions true}}");
+        revisionDirectory = directory.resolve("empty");
 
-        assertThat(StoredList.in(start(false).revision().orElseThrow().text(), "")
+        assertThat(StoredList.extract(start(false).revision().orElseThrow().text(), "")
                         .values())
-                .containsExactly(StoredList.of(PrefixFiles.read(list), "", 0));
+                .containsExactly(StoredList.of(PrefixFiles.read(listFile), "", 0));
     }
 
     @Test
     void startup_uses_the_cached_access_list_if_the_list_file_is_invalid() throws IOException {
-        store(allowing, 0);
-        assertThat(allowed(start(false))).containsExactly(STAFF);
-        kept.write(List.of(PrefixFiles.read(list)));
+        store(allowListConfig, 0);
+        assertThat(allowedPrefixes(start(false))).containsExactly(STAFF);
+        listCache.write(List.of(PrefixFiles.read(listFile)));
 
-        Files.writeString(list, "typo\n");
-        assertThat(allowed(start(false))).containsExactly(STAFF);
+        Files.writeString(listFile, "typo\n");
+        assertThat(allowedPrefixes(start(false))).containsExactly(STAFF);
 
-        kept.write(List.of());
+        listCache.write(List.of());
         assertThatThrownBy(() -> start(false))
                 .isInstanceOf(ConfigException.class)
                 .hasMessageContainingAll("revision 2", "line 1 is no prefix");
@@ -130,32 +130,32 @@ class StoredRevisionsTest {
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
         // The name of the access list cache file depends on :pin-path. Use a unique path to get a private cache.
-        Files.writeString(file, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
-        store(allowing, 0);
-        StoredRevisions start = start(false);
-        Desired own = ConfigFile.load(file);
-        try (Rig rig = new Rig()) {
-            rig.operations.replace(start.desired());
-            RevisionRunner runner = new RevisionRunner(start, rig.operations, _ -> Set.of(), rig.counted, "lb-1");
-            try (RevisionService service = new RevisionService(start, runner, new NoPeers())) {
-                Files.writeString(list, "");
-                new ConfigSource(file, false, new OwnFile(service, service::replaceOwn, own))
+        Files.writeString(configFile, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
+        store(allowListConfig, 0);
+        StoredRevisions stored = start(false);
+        Desired localConfig = ConfigFile.load(configFile);
+        try (AdminFixture fixture = new AdminFixture()) {
+            fixture.operations.replace(stored.desired());
+            RevisionRunner runner = new RevisionRunner(stored, fixture.operations, _ -> Set.of(), fixture.counts, "lb-1");
+            try (RevisionService service = new RevisionService(stored, runner, new NoPeers())) {
+                Files.writeString(listFile, "");
+                new ConfigSource(configFile, false, new RevisionMerger(service, service::replaceLocal, localConfig))
                         .read()
                         .installer()
                         .orElseThrow()
-                        .accept(own);
-                assertThat(StoredList.usedBy(runner.active()).get(list).all()).isEmpty();
+                        .accept(localConfig);
+                assertThat(StoredList.usedBy(runner.active()).get(listFile).all()).isEmpty();
 
                 service.rollback(Optional.empty(), false);
 
-                assertThat(StoredList.usedBy(runner.active()).get(list).all()).containsExactly(STAFF);
+                assertThat(StoredList.usedBy(runner.active()).get(listFile).all()).containsExactly(STAFF);
             }
         }
     }
 
     private record NoPeers() implements Agreement.Peers {
         @Override
-        public Set<NodeId> living() {
+        public Set<NodeId> live() {
             return Set.of();
         }
 
@@ -170,7 +170,7 @@ class StoredRevisionsTest {
         }
 
         @Override
-        public boolean isSelfOut() {
+        public boolean isSelfUnready() {
             return false;
         }
     }
@@ -179,7 +179,7 @@ class StoredRevisionsTest {
     @Test
     void startup_after_a_reboot_fails_if_the_revision_directory_is_missing() throws IOException {
         Revision running = runWithList();
-        Files.move(revisions, directory.resolve("gone"));
+        Files.move(revisionDirectory, directory.resolve("gone"));
 
         assertThat(start(true).revision()).contains(running);
         assertThatThrownBy(() -> start(false))
@@ -196,16 +196,16 @@ class StoredRevisionsTest {
         Files.writeString(directory.resolve("running"), "");
         assertThat(start(false).revision()).contains(running);
 
-        Files.move(revisions, directory.resolve("gone"));
+        Files.move(revisionDirectory, directory.resolve("gone"));
 
         assertThatThrownBy(() -> start(false))
-                .hasMessageContainingAll(revisions + " has no revision", "remove " + directory.resolve("running"));
+                .hasMessageContainingAll(revisionDirectory + " has no revision", "remove " + directory.resolve("running"));
     }
 
     @Test
     void startup_fails_if_the_newest_revision_is_damaged() throws IOException {
         Revision running = runWithList();
-        Files.writeString(revisions.resolve(running.id()), "");
+        Files.writeString(revisionDirectory.resolve(running.id()), "");
 
         assertThatThrownBy(() -> start(false)).hasMessageContaining(running.id() + " is damaged");
         Files.delete(directory.resolve("running"));
@@ -222,11 +222,11 @@ class StoredRevisionsTest {
 
     @Test
     void an_unresolvable_host_name_does_not_prevent_a_rollback_at_startup() throws IOException {
-        Revision good = run("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
+        Revision good = storeAsRunning("{" + proxies("").replace("10.0.0.1", "old.example") + "}");
         assertThat(start(false).optionalHosts()).isEmpty();
         Revision unconfirmed = store("{" + proxies("") + "}", 60);
         files.markRunning(unconfirmed, Set.of());
-        Files.setLastModifiedTime(revisions.resolve(unconfirmed.id()), FileTime.fromMillis(0));
+        Files.setLastModifiedTime(revisionDirectory.resolve(unconfirmed.id()), FileTime.fromMillis(0));
 
         assertThat(start(false).revision()).contains(good);
         assertThat(start(false).optionalHosts()).containsExactly("old.example");

@@ -1,6 +1,6 @@
 package io.weir.node.problems;
 
-import static io.weir.node.problems.Hosts.ROUTED;
+import static io.weir.node.problems.Hosts.ROUTED_VIP;
 import static io.weir.node.problems.Hosts.VIP;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 class BackupTrafficTest {
 
     private static final Snapshot NODE = Hosts.node("");
-    private static final int TARGET = 7;
+    private static final int TARGET_INDEX = 7;
 
     private final FakeCounts counts = new FakeCounts();
     private final BackupTraffic traffic = new BackupTraffic(counts);
     private Map<String, VipRole> roles = Map.of("clients", new VipRole.Backup(0));
 
-    private List<String> at(int second) {
+    private List<String> reportedVipsAt(int second) {
         return traffic.find(NODE, roles, Hosts.host(), second * 1000L).stream()
                 .map(Outage::subject)
                 .toList();
@@ -29,61 +29,61 @@ class BackupTrafficTest {
 
     @Test
     void a_vrrp_backup_clears_its_traffic_warning_after_ten_idle_seconds() {
-        counts.connect(0, TARGET, 1, 1);
-        counts.put(TARGET, 1, 100);
-        assertThat(at(10)).isEmpty();
-        assertThat(at(11)).isEmpty();
-        counts.put(TARGET, 1, 101);
-        assertThat(at(12)).containsExactly(VIP);
-        assertThat(at(21)).containsExactly(VIP);
-        assertThat(at(22)).isEmpty();
+        counts.putConnections(0, TARGET_INDEX, 1, 1);
+        counts.put(TARGET_INDEX, 1, 100);
+        assertThat(reportedVipsAt(10)).isEmpty();
+        assertThat(reportedVipsAt(11)).isEmpty();
+        counts.put(TARGET_INDEX, 1, 101);
+        assertThat(reportedVipsAt(12)).containsExactly(VIP);
+        assertThat(reportedVipsAt(21)).containsExactly(VIP);
+        assertThat(reportedVipsAt(22)).isEmpty();
     }
 
     @Test
     void a_vrrp_backup_warns_if_it_forwards_replies_from_a_remote_target() {
         // Replies from a target that runs on the backup itself cause no warning.
-        assertThat(outagesAfterRepliesOf(Hosts.OWN)).isEmpty();
-        assertThat(outagesAfterRepliesOf("10.0.0.1")).hasSize(1);
+        assertThat(problemsAfterRepliesFrom(Hosts.HOST_ADDRESS)).isEmpty();
+        assertThat(problemsAfterRepliesFrom("10.0.0.1")).hasSize(1);
     }
 
-    private List<Outage> outagesAfterRepliesOf(String target) {
+    private List<Outage> problemsAfterRepliesFrom(String target) {
         BackupTraffic watcher = new BackupTraffic(counts);
-        List<Outage> outages = List.of();
-        counts.connect(0, 0, 1, 1);
+        List<Outage> problems = List.of();
+        counts.putConnections(0, 0, 1, 1);
         for (int second = 10; second <= 12; second++) {
             counts.putReplies(0, second);
-            outages = watcher.find(Hosts.node("", target), roles, Hosts.host(), second * 1000L);
+            problems = watcher.find(Hosts.node("", target), roles, Hosts.host(), second * 1000L);
         }
-        return outages;
+        return problems;
     }
 
     @Test
     void a_node_warns_if_it_receives_new_connections_while_it_is_a_vrrp_backup() {
-        at(10);
-        counts.connect(1, TARGET, 1, 0);
-        assertThat(at(11)).containsExactly(ROUTED);
+        reportedVipsAt(10);
+        counts.putConnections(1, TARGET_INDEX, 1, 0);
+        assertThat(reportedVipsAt(11)).containsExactly(ROUTED_VIP);
         roles = Map.of("clients", new VipRole.Master(0));
-        counts.connect(1, TARGET, 2, 0);
-        assertThat(at(12)).isEmpty();
+        counts.putConnections(1, TARGET_INDEX, 2, 0);
+        assertThat(reportedVipsAt(12)).isEmpty();
     }
 
     @Test
     void traffic_on_a_vrrp_backup_causes_no_warning_shortly_after_a_failover() {
         for (int second = 0; second <= 3; second++) {
-            counts.connect(0, TARGET, 10 + second, 1);
-            counts.put(TARGET, 1, 100 + second);
-            assertThat(at(second)).isEmpty();
+            counts.putConnections(0, TARGET_INDEX, 10 + second, 1);
+            counts.put(TARGET_INDEX, 1, 100 + second);
+            assertThat(reportedVipsAt(second)).isEmpty();
         }
-        assertThat(at(4)).isEmpty();
+        assertThat(reportedVipsAt(4)).isEmpty();
     }
 
     @Test
     void a_vrrp_backup_does_not_warn_about_traffic_to_its_own_address() {
-        counts.connect(0, TARGET, 1, 1);
+        counts.putConnections(0, TARGET_INDEX, 1, 1);
         for (int second = 10; second < 13; second++) {
-            counts.connect(2, TARGET, second, 1);
-            counts.put(TARGET, 2, second);
-            assertThat(at(second)).isEmpty();
+            counts.putConnections(2, TARGET_INDEX, second, 1);
+            counts.put(TARGET_INDEX, 2, second);
+            assertThat(reportedVipsAt(second)).isEmpty();
         }
     }
 
@@ -93,9 +93,9 @@ class BackupTrafficTest {
         // local subnet (on-link) must cause a warning. The other VIP must not: it is reached by a route, which may
         // deliberately point to this node.
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
-        at(10);
-        counts.connect(0, TARGET, 1, 0);
-        counts.connect(1, TARGET, 1, 0);
-        assertThat(at(11)).containsExactly(VIP);
+        reportedVipsAt(10);
+        counts.putConnections(0, TARGET_INDEX, 1, 0);
+        counts.putConnections(1, TARGET_INDEX, 1, 0);
+        assertThat(reportedVipsAt(11)).containsExactly(VIP);
     }
 }

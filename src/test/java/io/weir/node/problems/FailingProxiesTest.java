@@ -35,11 +35,11 @@ class FailingProxiesTest {
 
     private final FakeCounts counts = new FakeCounts();
     private final FakeFailures failures = new FakeFailures();
-    private final FailingProxies failing = new FailingProxies(counts, new FailureLog(failures), () -> this.isStandby);
+    private final FailingProxies detector = new FailingProxies(counts, new FailureLog(failures), () -> this.isStandby);
     private String mode = "nat";
     private String address = ":address \"" + Hosts.VIP + "\"";
     private String port = "80";
-    private Reason weight = new Reason.Configured();
+    private Reason weightReason = new Reason.Configured();
     private Map<String, VipRole> roles = Map.of();
     private HostAddresses host = Hosts.host();
     private boolean isStandby;
@@ -50,118 +50,118 @@ class FailingProxiesTest {
         "full-nat, REFUSED, their firewalls allow Weir's source address"
     })
     void three_failed_connections_raise_an_alert_whose_advice_depends_on_the_nat_mode(
-            String mode, Failure failure, String remedy) {
+            String mode, Failure failure, String advice) {
         this.mode = mode;
-        at(0);
-        fail(2, failure, 1);
-        assertThat(at(2)).isEmpty();
-        fail(1, failure, 2);
-        assertThat(at(3))
+        problemsAt(0);
+        recordFailures(2, failure, 1);
+        assertThat(problemsAt(2)).isEmpty();
+        recordFailures(1, failure, 2);
+        assertThat(problemsAt(3))
                 .containsExactly(new Outage(
                         Outage.Kind.CONNECTIONS_FAIL,
                         "web",
                         "all recent TCP connections of web were refused or unanswered: check that the servers are up,"
-                                + " and that " + remedy + "; see 'weir connections --failed' and 'weir doctor'",
+                                + " and that " + advice + "; see 'weir connections --failed' and 'weir doctor'",
                         false));
     }
 
     @ParameterizedTest
     @CsvSource({"REFUSED, 61", "UNANSWERED, 91"})
-    void the_alert_ends_when_the_failed_connections_are_no_longer_recent(Failure failure, int end) {
-        at(0);
-        fail(3, failure, 1);
-        assertThat(at(end - 1)).hasSize(1);
-        assertThat(at(end)).isEmpty();
+    void the_alert_ends_when_the_failed_connections_are_no_longer_recent(Failure failure, int endSecond) {
+        problemsAt(0);
+        recordFailures(3, failure, 1);
+        assertThat(problemsAt(endSecond - 1)).hasSize(1);
+        assertThat(problemsAt(endSecond)).isEmpty();
     }
 
     @Test
     void one_successful_connection_silences_the_proxy_alert_for_thirty_seconds() {
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        counts.connect(WEB + 1, 1, 1, 0);
-        assertThat(at(2)).hasSize(1);
-        counts.connect(WEB, 1, 1, 0);
-        assertThat(at(3)).isEmpty();
-        fail(3, Failure.REFUSED, 4);
-        assertThat(at(32)).isEmpty();
-        assertThat(at(33)).hasSize(1);
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        counts.putConnections(WEB + 1, 1, 1, 0);
+        assertThat(problemsAt(2)).hasSize(1);
+        counts.putConnections(WEB, 1, 1, 0);
+        assertThat(problemsAt(3)).isEmpty();
+        recordFailures(3, Failure.REFUSED, 4);
+        assertThat(problemsAt(32)).isEmpty();
+        assertThat(problemsAt(33)).hasSize(1);
     }
 
     @Test
     void a_handshake_timeout_is_ignored_if_a_newer_connection_has_succeeded() {
-        at(0);
-        counts.connect(WEB, 1, 1, 0);
-        at(10);
-        fail(3, Failure.UNANSWERED, 9);
-        assertThat(at(45)).isEmpty();
+        problemsAt(0);
+        counts.putConnections(WEB, 1, 1, 0);
+        problemsAt(10);
+        recordFailures(3, Failure.UNANSWERED, 9);
+        assertThat(problemsAt(45)).isEmpty();
     }
 
     @Test
     void failures_and_successes_from_before_a_restart_are_ignored() {
-        counts.connect(WEB, 1, 500, 0);
-        fail(3, Failure.REFUSED, 9);
-        assertThat(at(10)).isEmpty();
-        fail(3, Failure.REFUSED, 11);
-        assertThat(at(12)).hasSize(1);
+        counts.putConnections(WEB, 1, 500, 0);
+        recordFailures(3, Failure.REFUSED, 9);
+        assertThat(problemsAt(10)).isEmpty();
+        recordFailures(3, Failure.REFUSED, 11);
+        assertThat(problemsAt(12)).hasSize(1);
     }
 
     @Test
     void a_spoofed_syn_flood_raises_no_alert_if_a_target_answers_at_least_one_syn() {
-        at(0);
-        fail(1, Failure.INCOMPLETE, 1);
-        fail(100, Failure.UNANSWERED, 2);
-        assertThat(at(35)).isEmpty();
+        problemsAt(0);
+        recordFailures(1, Failure.INCOMPLETE, 1);
+        recordFailures(100, Failure.UNANSWERED, 2);
+        assertThat(problemsAt(35)).isEmpty();
     }
 
     @Test
     void a_proxy_with_a_port_range_alerts_on_timeouts_but_not_on_refused_connections() {
         port = "\"10000-10100\"";
-        at(0);
-        fail(100, Failure.REFUSED, 1);
-        assertThat(at(2)).isEmpty();
-        fail(3, Failure.UNANSWERED, 2);
-        assertThat(at(3)).hasSize(1);
+        problemsAt(0);
+        recordFailures(100, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).isEmpty();
+        recordFailures(3, Failure.UNANSWERED, 2);
+        assertThat(problemsAt(3)).hasSize(1);
     }
 
     @Test
     void unanswered_connections_raise_no_alert_with_direct_server_return() {
         mode = "dsr";
-        at(0);
-        fail(100, Failure.UNANSWERED, 1);
-        assertThat(at(35)).isEmpty();
+        problemsAt(0);
+        recordFailures(100, Failure.UNANSWERED, 1);
+        assertThat(problemsAt(35)).isEmpty();
     }
 
     @Test
     void no_alert_is_raised_for_udp_failures_or_for_connections_that_weir_denies() {
-        at(0);
+        problemsAt(0);
         for (int port = 1; port <= 3; port++) {
             failures.add(Protocol.UDP, Failure.REFUSED, port, Instant.ofEpochSecond(1));
         }
-        fail(3, Failure.DENIED, 1);
-        assertThat(at(2)).isEmpty();
+        recordFailures(3, Failure.DENIED, 1);
+        assertThat(problemsAt(2)).isEmpty();
     }
 
     @Test
     void connection_failures_raise_no_alert_if_all_targets_are_out_of_service() {
-        at(0);
-        weight = new Reason.Excluded(Exclusion.DRAINED, true);
-        fail(3, Failure.REFUSED, 1);
-        assertThat(at(2)).isEmpty();
-        weight = new Reason.Configured();
-        assertThat(at(3)).isEmpty();
+        problemsAt(0);
+        weightReason = new Reason.Excluded(Exclusion.DRAINED, true);
+        recordFailures(3, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).isEmpty();
+        weightReason = new Reason.Configured();
+        assertThat(problemsAt(3)).isEmpty();
     }
 
     /** The old alert must not return when the node becomes master again. */
     @Test
     void becoming_a_vrrp_backup_clears_the_connection_failure_alert() {
         address = "";
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        assertThat(at(2)).hasSize(1);
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).hasSize(1);
         roles = Map.of("clients", new VipRole.Backup(0));
-        assertThat(at(3)).isEmpty();
+        assertThat(problemsAt(3)).isEmpty();
         roles = Map.of("clients", new VipRole.Master(0));
-        assertThat(at(4)).isEmpty();
+        assertThat(problemsAt(4)).isEmpty();
     }
 
     /** This test sends no VRRP state change, so the node must detect the failover from the missing VIP alone. */
@@ -170,46 +170,46 @@ class FailingProxiesTest {
     void the_connection_failure_alert_is_cleared_when_the_host_loses_the_VIP(boolean listsVip) {
         address = listsVip ? address : "";
         host = Hosts.host(Hosts.VIP);
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        assertThat(at(2)).hasSize(1);
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).hasSize(1);
         host = Hosts.host();
-        assertThat(at(3)).isEmpty();
+        assertThat(problemsAt(3)).isEmpty();
         // Failures just after the failover are ignored, because clients need a moment to learn that the VIP has moved.
-        fail(3, Failure.UNANSWERED, 4);
-        assertThat(at(35)).isEmpty();
-        fail(3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
-        assertThat(at(37)).hasSize(1);
+        recordFailures(3, Failure.UNANSWERED, 4);
+        assertThat(problemsAt(35)).isEmpty();
+        recordFailures(3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
+        assertThat(problemsAt(37)).hasSize(1);
     }
 
     @Test
     void losing_an_unrelated_address_does_not_clear_the_connection_failure_alert() {
         host = Hosts.host(Hosts.VIP, "192.0.2.99");
-        at(0);
-        fail(3, Failure.REFUSED, 1);
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
         host = Hosts.host(Hosts.VIP);
-        assertThat(at(2)).hasSize(1);
+        assertThat(problemsAt(2)).hasSize(1);
     }
 
     /** The alert must not come back when the node leaves standby mode. */
     @Test
     void entering_standby_mode_clears_the_connection_failure_alert() {
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        assertThat(at(2)).hasSize(1);
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).hasSize(1);
         isStandby = true;
-        assertThat(at(3)).isEmpty();
+        assertThat(problemsAt(3)).isEmpty();
         isStandby = false;
-        assertThat(at(4)).isEmpty();
+        assertThat(problemsAt(4)).isEmpty();
     }
 
     /** This node is the master of VRRP instance "a", but only a backup in instance "b". */
     @Test
     void a_proxy_raises_no_alert_while_another_node_holds_its_VIP() {
         roles = Map.of("a", new VipRole.Master(0), "b", new VipRole.Backup(0));
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        assertThat(at(2)).isEmpty();
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        assertThat(problemsAt(2)).isEmpty();
     }
 
     /**
@@ -219,28 +219,28 @@ class FailingProxiesTest {
     @Test
     void connection_counters_are_read_less_often_if_there_are_many_targets() {
         for (int target = 1; target <= 16_000; target++) {
-            counts.connect(WEB, target, 1, 0);
+            counts.putConnections(WEB, target, 1, 0);
         }
-        at(0);
-        fail(3, Failure.REFUSED, 1);
-        counts.connect(WEB, 1, 2, 0);
-        assertThat(at(7)).hasSize(1);
-        assertThat(at(8)).isEmpty();
+        problemsAt(0);
+        recordFailures(3, Failure.REFUSED, 1);
+        counts.putConnections(WEB, 1, 2, 0);
+        assertThat(problemsAt(7)).hasSize(1);
+        assertThat(problemsAt(8)).isEmpty();
     }
 
-    private void fail(int connections, Failure failure, int second) {
+    private void recordFailures(int connections, Failure failure, int second) {
         for (int port = 1; port <= connections; port++) {
             failures.add(failure, port, Instant.ofEpochSecond(second));
         }
     }
 
-    private List<Outage> at(int second) {
+    private List<Outage> problemsAt(int second) {
         Desired desired = ConfigFile.parse("""
                 {:proxies [{:name "web" :mode :%s :listen {:interfaces ["eth0"] %s :port %s} :default-target "10.0.0.1:80"}]}
                 """.formatted(mode, address, port), "weir.edn");
         Proxy proxy = desired.proxies().getFirst();
         TargetStatus target =
-                new TargetStatus(proxy.targets().findFirst().orElseThrow(), Optional.empty(), 1, 1, weight);
+                new TargetStatus(proxy.targets().findFirst().orElseThrow(), Optional.empty(), 1, 1, weightReason);
         Snapshot node = new Snapshot(
                 1,
                 true,
@@ -253,6 +253,6 @@ class FailingProxiesTest {
                 Optional.empty(),
                 0,
                 0);
-        return failing.find(node, roles, host, Instant.ofEpochSecond(second));
+        return detector.find(node, roles, host, Instant.ofEpochSecond(second));
     }
 }

@@ -25,17 +25,17 @@ class ForwardingOffTest {
             127.0.0.1 192.0.2.251,      ipv4/conf/eth0,    false, false,   false
             """)
     void disabled_ip_forwarding_causes_a_failover_only_if_it_blocks_all_traffic(
-            String targets, String off, boolean named, boolean unready, boolean givesUp) {
+            String targets, String disabledScope, boolean isReported, boolean isUnready, boolean releasesVips) {
         Forwarding forwarding = new Forwarding(
-                name -> name.equals(off + "/forwarding") ? "0" : "1",
+                name -> name.equals(disabledScope + "/forwarding") ? "0" : "1",
                 name -> name.equals("eth0") ? List.of("vrrp.51") : List.of());
-        ForwardingOff watch = new ForwardingOff();
+        ForwardingOff detector = new ForwardingOff();
 
-        List<Outage> outages = watch.find(Hosts.node("", targets.split(" ")), forwarding, Hosts.host());
+        List<Outage> problems = detector.find(Hosts.node("", targets.split(" ")), forwarding, Hosts.host());
 
-        String text = "IP forwarding is off: sysctl -w net/" + off + "/forwarding=1";
-        assertThat(outages).map(Outage::text).isEqualTo(named ? List.of(text) : List.of());
-        assertThat(outages.stream().anyMatch(Outage::unready)).isEqualTo(unready);
-        assertThat(watch.totalFailure().isPresent()).isEqualTo(givesUp);
+        String text = "IP forwarding is off: sysctl -w net/" + disabledScope + "/forwarding=1";
+        assertThat(problems).map(Outage::text).isEqualTo(isReported ? List.of(text) : List.of());
+        assertThat(problems.stream().anyMatch(Outage::unready)).isEqualTo(isUnready);
+        assertThat(detector.totalFailure().isPresent()).isEqualTo(releasesVips);
     }
 }

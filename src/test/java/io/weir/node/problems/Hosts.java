@@ -23,17 +23,17 @@ import java.util.stream.Stream;
 final class Hosts {
 
     static final String VIP = "192.0.2.10";
-    static final String ROUTED = "203.0.113.10";
-    static final String OWN = "192.0.2.251";
+    static final String ROUTED_VIP = "203.0.113.10";
+    static final String HOST_ADDRESS = "192.0.2.251";
 
     private Hosts() {}
 
     /**
-     * Returns the state of a node with three proxies. Proxy 0 listens on {@link #VIP}, proxy 1 on {@link #ROUTED}, and
-     * proxy 2 on {@link #OWN}.
+     * Returns the state of a node with three proxies. Proxy 0 listens on {@link #VIP}, proxy 1 on {@link #ROUTED_VIP}, and
+     * proxy 2 on {@link #HOST_ADDRESS}.
      */
     static Snapshot node(String settings, String... targets) {
-        String proxies = Stream.of(VIP, ROUTED, OWN)
+        String proxies = Stream.of(VIP, ROUTED_VIP, HOST_ADDRESS)
                 .map(address -> """
                         {:name "%s" :listen {:interfaces ["eth0"] :address "%<s" :port 80}
                          :default-target {:ip "10.0.0.1" :port 80}}""".formatted(address))
@@ -59,10 +59,10 @@ final class Hosts {
                 0);
     }
 
-    /** Returns the addresses of a test host. Its eth0 has the address {@link #OWN}, plus those in {@code extra}. */
-    static HostAddresses host(String... more) {
+    /** Returns the addresses of a test host. Its eth0 has the address {@link #HOST_ADDRESS}, plus those in {@code extra}. */
+    static HostAddresses host(String... extra) {
         Map<IpAddress, String> ethernet =
-                Stream.concat(Stream.of(OWN), Stream.of(more)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));
+                Stream.concat(Stream.of(HOST_ADDRESS), Stream.of(extra)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));
         return new HostAddresses(ethernet.keySet(), ethernet, Set.of(Cidr.parse("192.0.2.0/24")));
     }
 }

@@ -1,6 +1,6 @@
 package io.weir.node.problems;
 
-import static io.weir.node.problems.Hosts.ROUTED;
+import static io.weir.node.problems.Hosts.ROUTED_VIP;
 import static io.weir.node.problems.Hosts.VIP;
 import static io.weir.node.problems.Hosts.host;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,13 +21,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 class MissingVipsTest {
 
-    private static final Snapshot SINGLE = Hosts.node("");
-    private static final Snapshot PAIRED = Hosts.node(":vrrp-notify-fifo \"/run/weir/vrrp\"");
+    private static final Snapshot STANDALONE = Hosts.node("");
+    private static final Snapshot WITH_VRRP = Hosts.node(":vrrp-notify-fifo \"/run/weir/vrrp\"");
     private static final VipRole MASTER = new VipRole.Master(1);
     private static final VipRole BACKUP = new VipRole.Backup(2);
 
     private boolean hasVrrpSocket;
-    private Set<IpAddress> unanswered = Set.of();
+    private Set<IpAddress> unclaimedVips = Set.of();
     private MissingVips vips;
 
     @TempDir
@@ -41,7 +41,7 @@ class MissingVipsTest {
     private void start(boolean isResumed) {
         vips = new MissingVips(
                 () -> hasVrrpSocket,
-                (_, _) -> unanswered,
+                (_, _) -> unclaimedVips,
                 RuntimeFile.HELD_VIPS.at(directory.resolve("held")),
                 isResumed);
     }
@@ -54,20 +54,20 @@ class MissingVipsTest {
 
     @Test
     void a_standalone_node_that_loses_a_VIP_is_unready_until_the_VIP_returns() {
-        assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
-        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED + " unready");
-        assertThat(vips.find(SINGLE, Map.of(), host(ROUTED)))
+        assertThat(poll(STANDALONE, Map.of(), host(VIP, ROUTED_VIP))).isEmpty();
+        assertThat(poll(STANDALONE, Map.of(), host())).containsExactly(VIP + " unready", ROUTED_VIP + " unready");
+        assertThat(vips.find(STANDALONE, Map.of(), host(ROUTED_VIP)))
                 .map(Outage::text)
                 .singleElement()
                 .asString()
                 .endsWith("ip address add 192.0.2.10/32 dev eth0");
-        assertThat(poll(SINGLE, Map.of(), host(VIP, ROUTED))).isEmpty();
+        assertThat(poll(STANDALONE, Map.of(), host(VIP, ROUTED_VIP))).isEmpty();
     }
 
     @Test
     void a_node_that_never_had_its_VIP_reports_it_as_missing_but_stays_ready() {
-        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
-        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP);
+        assertThat(poll(STANDALONE, Map.of(), host())).containsExactly(VIP);
+        assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP);
     }
 
     /**
@@ -76,17 +76,17 @@ class MissingVipsTest {
     @Test
     void removing_a_routed_VIP_from_the_loopback_interface_raises_no_alarm() {
         HostAddresses host = host(VIP);
-        Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED), IpAddress.parse(Hosts.OWN));
-        poll(SINGLE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
-        assertThat(poll(SINGLE, Map.of(), host)).isEmpty();
+        Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED_VIP), IpAddress.parse(Hosts.HOST_ADDRESS));
+        poll(STANDALONE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
+        assertThat(poll(STANDALONE, Map.of(), host)).isEmpty();
     }
 
     @Test
     void a_vrrp_master_that_loses_its_VIP_is_unready_until_its_role_changes() {
-        poll(PAIRED, Map.of("clients", MASTER), host(VIP));
-        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
-        assertThat(poll(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
-        assertThat(poll(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+        poll(WITH_VRRP, Map.of("clients", MASTER), host(VIP));
+        assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        assertThat(poll(WITH_VRRP, Map.of("clients", BACKUP), host())).isEmpty();
+        assertThat(poll(WITH_VRRP, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
     }
 
@@ -94,8 +94,8 @@ class MissingVipsTest {
     @Test
     void a_node_that_is_both_vrrp_master_and_backup_reports_only_the_VIPs_that_it_has_lost() {
         Map<String, VipRole> roles = Map.of("a", MASTER, "b", BACKUP);
-        assertThat(poll(PAIRED, roles, host(ROUTED))).isEmpty();
-        assertThat(poll(PAIRED, roles, host())).containsExactly(ROUTED + " unready");
+        assertThat(poll(WITH_VRRP, roles, host(ROUTED_VIP))).isEmpty();
+        assertThat(poll(WITH_VRRP, roles, host())).containsExactly(ROUTED_VIP + " unready");
     }
 
     /**
@@ -105,48 +105,48 @@ class MissingVipsTest {
      */
     @Test
     void a_VIP_that_disappears_while_weir_restarts_is_reported_as_lost() {
-        poll(PAIRED, Map.of("clients", MASTER), host(VIP, ROUTED));
+        poll(WITH_VRRP, Map.of("clients", MASTER), host(VIP, ROUTED_VIP));
         start(true);
-        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
+        assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).containsExactly(VIP + " unready");
         start(true);
-        assertThat(poll(PAIRED, Map.of("clients", new VipRole.Master(3)), host()))
+        assertThat(poll(WITH_VRRP, Map.of("clients", new VipRole.Master(3)), host()))
                 .containsExactly(VIP);
 
-        poll(SINGLE, Map.of(), host(VIP));
+        poll(STANDALONE, Map.of(), host(VIP));
         start(true);
-        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP + " unready");
+        assertThat(poll(STANDALONE, Map.of(), host())).containsExactly(VIP + " unready");
         start(false);
-        assertThat(poll(SINGLE, Map.of(), host())).containsExactly(VIP);
+        assertThat(poll(STANDALONE, Map.of(), host())).containsExactly(VIP);
     }
 
     @Test
     void after_keepalived_is_killed_the_node_warns_and_ignores_its_last_vrrp_role() {
         hasVrrpSocket = true;
-        poll(PAIRED, Map.of("clients", MASTER), host(VIP));
+        poll(WITH_VRRP, Map.of("clients", MASTER), host(VIP));
         assertThat(vips.staleRoles()).isEmpty();
         hasVrrpSocket = false;
-        assertThat(poll(PAIRED, Map.of("clients", MASTER), host())).isEmpty();
+        assertThat(poll(WITH_VRRP, Map.of("clients", MASTER), host())).isEmpty();
         assertThat(vips.staleRoles()).get().asString().endsWith("systemctl restart keepalived");
-        poll(PAIRED, Map.of("clients", new VipRole.Stopped(4)), host());
+        poll(WITH_VRRP, Map.of("clients", new VipRole.Stopped(4)), host());
         assertThat(vips.staleRoles()).isEmpty();
     }
 
     @Test
     void a_node_without_a_vrrp_role_reports_a_VIP_that_no_host_holds() {
-        unanswered = Set.of(IpAddress.parse(VIP));
+        unclaimedVips = Set.of(IpAddress.parse(VIP));
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .containsExactly(VIP);
-        assertThat(poll(PAIRED, Map.of("clients", BACKUP), host())).isEmpty();
+        assertThat(poll(WITH_VRRP, Map.of("clients", BACKUP), host())).isEmpty();
     }
 
     @Test
     void a_node_without_a_vrrp_role_ignores_a_VIP_that_another_host_holds() {
-        assertThat(poll(PAIRED, Map.of(), host())).isEmpty();
+        assertThat(poll(WITH_VRRP, Map.of(), host())).isEmpty();
         assertThat(poll(Hosts.node(":cluster {:enabled true}"), Map.of(), host()))
                 .isEmpty();
         hasVrrpSocket = true;
-        poll(SINGLE, Map.of(), host(VIP));
+        poll(STANDALONE, Map.of(), host(VIP));
         hasVrrpSocket = false;
-        assertThat(poll(SINGLE, Map.of(), host())).isEmpty();
+        assertThat(poll(STANDALONE, Map.of(), host())).isEmpty();
     }
 }

@@ -20,14 +20,14 @@ import org.slf4j.LoggerFactory;
 
 class OutageWatchTest {
 
-    private static final Outage LOST = new Outage(Kind.VIP_MISSING, "192.0.2.77", "192.0.2.77 is gone");
+    private static final Outage VIP_LOST = new Outage(Kind.VIP_MISSING, "192.0.2.77", "192.0.2.77 is gone");
 
-    private long now;
-    private Supplier<List<Outage>> source = () -> List.of(LOST);
-    private final OutageWatch watch = new OutageWatch(() -> now).add(Kind.VIP_MISSING, () -> source.get());
+    private long nowNanos;
+    private Supplier<List<Outage>> detector = () -> List.of(VIP_LOST);
+    private final OutageWatch watch = new OutageWatch(() -> nowNanos).add(Kind.VIP_MISSING, () -> detector.get());
 
-    private List<Ongoing> at(int second) {
-        now = Duration.ofSeconds(second).toNanos();
+    private List<Ongoing> pollAt(int second) {
+        nowNanos = Duration.ofSeconds(second).toNanos();
         watch.poll();
         return watch.all();
     }
@@ -40,19 +40,19 @@ class OutageWatchTest {
         logger.setLevel(Level.INFO);
         logger.addAppender(log);
         try {
-            assertThat(at(0)).isEmpty();
-            assertThat(at(2)).isEmpty();
-            assertThat(at(3)).containsExactly(new Ongoing(LOST, Duration.ofSeconds(3)));
-            assertThat(at(4)).containsExactly(new Ongoing(LOST, Duration.ofSeconds(4)));
-            source = List::of;
-            assertThat(at(5)).isEmpty();
+            assertThat(pollAt(0)).isEmpty();
+            assertThat(pollAt(2)).isEmpty();
+            assertThat(pollAt(3)).containsExactly(new Ongoing(VIP_LOST, Duration.ofSeconds(3)));
+            assertThat(pollAt(4)).containsExactly(new Ongoing(VIP_LOST, Duration.ofSeconds(4)));
+            detector = List::of;
+            assertThat(pollAt(5)).isEmpty();
         } finally {
             logger.detachAppender(log);
             logger.setLevel(null);
         }
         assertThat(log.list)
                 .map(ILoggingEvent::toString)
-                .filteredOn(line -> line.contains(LOST.subject()))
+                .filteredOn(line -> line.contains(VIP_LOST.subject()))
                 .containsExactly(
                         "[WARN] outage vip_missing: 192.0.2.77 is gone",
                         "[INFO] outage vip_missing 192.0.2.77 is over after 5 s");
@@ -60,37 +60,37 @@ class OutageWatchTest {
 
     @Test
     void a_value_shared_by_several_outage_detectors_is_read_only_once_per_poll() {
-        AtomicInteger readings = new AtomicInteger();
-        Supplier<Integer> shared = watch.oncePerPoll(readings::incrementAndGet);
-        List<Integer> seen = new ArrayList<>();
-        source = () -> {
-            seen.add(shared.get());
+        AtomicInteger readCount = new AtomicInteger();
+        Supplier<Integer> shared = watch.oncePerPoll(readCount::incrementAndGet);
+        List<Integer> values = new ArrayList<>();
+        detector = () -> {
+            values.add(shared.get());
             return List.of();
         };
-        watch.add(Kind.FORWARDING_OFF, source);
-        at(0);
-        at(1);
-        assertThat(seen).containsExactly(1, 1, 2, 2);
+        watch.add(Kind.FORWARDING_OFF, detector);
+        pollAt(0);
+        pollAt(1);
+        assertThat(values).containsExactly(1, 1, 2, 2);
     }
 
     @Test
     void repeated_short_problems_do_not_add_up_to_an_outage() {
-        at(0);
-        source = List::of;
-        at(2);
-        source = () -> List.of(LOST);
-        assertThat(at(3)).isEmpty();
-        assertThat(at(5)).isEmpty();
+        pollAt(0);
+        detector = List::of;
+        pollAt(2);
+        detector = () -> List.of(VIP_LOST);
+        assertThat(pollAt(3)).isEmpty();
+        assertThat(pollAt(5)).isEmpty();
     }
 
     @Test
     void an_exception_in_one_outage_detector_does_not_clear_or_hide_any_outage() {
-        at(0);
-        at(3);
-        source = () -> {
+        pollAt(0);
+        pollAt(3);
+        detector = () -> {
             throw new IllegalStateException("too many open files");
         };
         watch.addSingle(Kind.RELOAD_FAILED, () -> Optional.of("a typo"));
-        assertThat(at(4)).map(ongoing -> ongoing.outage().text()).containsExactly(LOST.text(), "a typo");
+        assertThat(pollAt(4)).map(ongoing -> ongoing.outage().text()).containsExactly(VIP_LOST.text(), "a typo");
     }
 }

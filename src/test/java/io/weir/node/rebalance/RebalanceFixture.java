@@ -3,8 +3,8 @@ package io.weir.node.rebalance;
 
 import io.weir.admin.Rebalances.RebalanceView;
 import io.weir.admin.Rebalances.RunningRebalance;
-import io.weir.admin.Rig;
-import io.weir.admin.StoppingRigs;
+import io.weir.admin.AdminFixture;
+import io.weir.admin.FixtureCloser;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image;
@@ -26,42 +26,42 @@ import org.junit.jupiter.api.AutoClose;
 /** Runs rebalances on a real engine, with an in-memory data path and a simulated clock. Target n is 10.0.0.n:8080. */
 abstract class RebalanceFixture {
 
-    static final String THREE = ":default-target [\"10.0.0.1:8080\" \"10.0.0.2:8080\" \"10.0.0.3:8080\"]";
+    static final String THREE_TARGETS = ":default-target [\"10.0.0.1:8080\" \"10.0.0.2:8080\" \"10.0.0.3:8080\"]";
     static final String PATH = "/api/v1/proxies/web/rebalance";
     static final int STEP_MS = 200;
 
     @AutoClose
-    private static final StoppingRigs STOPPING = new StoppingRigs();
+    private static final FixtureCloser STOPPING = new FixtureCloser();
 
-    final Rig rig = new Rig(Rig.OPEN, config(THREE));
+    final AdminFixture fixture = new AdminFixture(AdminFixture.NO_AUTH, config(THREE_TARGETS));
 
     private int nextPort = 1024;
 
     @AfterEach
     void stop() {
-        STOPPING.add(rig);
+        STOPPING.add(fixture);
     }
 
     /** Reports the same check result for these targets in one event. */
-    void report(HealthTrack.Status status, int... targets) {
-        rig.engine.report(new Event.HealthChanged(IntStream.of(targets)
+    void reportHealth(HealthTrack.Status status, int... targets) {
+        fixture.engine.report(new Event.HealthChanged(IntStream.of(targets)
                 .mapToObj(number -> new ProxyTarget("web", target(number)))
                 .collect(Collectors.toMap(
-                        target -> target, _ -> Optional.of(new Event.HealthChanged.Checked(status, ""))))));
+                        target -> target, _ -> Optional.of(new Event.HealthChanged.Result(status, ""))))));
         awaitEngine();
     }
 
     /** Waits until the engine has handled all earlier events, by submitting a command that changes nothing. */
     void awaitEngine() {
-        rig.engine.submit(new Event.ClearRateLimits()).join();
+        fixture.engine.submit(new Event.ClearRateLimits()).join();
     }
 
     RunningRebalance start() {
-        return rig.rebalancer.start("web", 50, Integer.MAX_VALUE);
+        return fixture.rebalancer.start("web", 50, Integer.MAX_VALUE);
     }
 
     RebalanceView plan() {
-        return rig.rebalancer.plan("web");
+        return fixture.rebalancer.plan("web");
     }
 
     private static String config(String keys) {
@@ -70,22 +70,22 @@ abstract class RebalanceFixture {
     }
 
     void configure(String keys) {
-        rig.operations.replace(ConfigFile.parse(config(keys), "web.edn"));
+        fixture.operations.replace(ConfigFile.parse(config(keys), "web.edn"));
     }
 
     /**
-     * Opens connections: {@code open(3, 5)} opens three to target 1 and five to target 2. Each target's connections get
+     * Opens connections: {@code openConnections(3, 5)} opens three to target 1 and five to target 2. Each target's connections get
      * idle times of 0 s, 1 s, 2 s and so on.
      */
-    void open(int... counts) {
+    void openConnections(int... counts) {
         for (int i = 0; i < counts.length; i++) {
-            for (int idle = 0; idle < counts[i]; idle++) {
-                add("198.51.100.1", i + 1, Protocol.TCP, idle, Optional.empty());
+            for (int idleSec = 0; idleSec < counts[i]; idleSec++) {
+                addFlow("198.51.100.1", i + 1, Protocol.TCP, idleSec, Optional.empty());
             }
         }
     }
 
-    void add(String client, int target, Protocol protocol, int idleSec, Optional<String> serverName) {
+    void addFlow(String client, int target, Protocol protocol, int idleSec, Optional<String> serverName) {
         Flow flow = new Flow(
                 new Flow.Peer(IpAddress.parse(client), nextPort++),
                 new Flow.Peer(IpAddress.parse("192.0.2.80"), 80),
@@ -97,39 +97,39 @@ abstract class RebalanceFixture {
                 Optional.empty(),
                 Optional.empty(),
                 serverName);
-        rig.flows.table.add(new TrackedFlow(flow, proxyNumber(), index(target), false, Optional.empty()));
+        fixture.flows.table.add(new TrackedFlow(flow, proxyNumber(), targetIndex(target), false, Optional.empty()));
     }
 
     List<Flow> flows(int target) {
-        return rig.flows.table.stream()
-                .filter(tracked -> tracked.target() == index(target))
+        return fixture.flows.table.stream()
+                .filter(tracked -> tracked.target() == targetIndex(target))
                 .map(TrackedFlow::flow)
                 .toList();
     }
 
     /** The default group's lookup table in the data path. Call this only while the engine is idle. */
     int[] table() {
-        return table(rig.dataplane.services.values().iterator().next().group());
+        return table(fixture.dataplane.services.values().iterator().next().group());
     }
 
     int[] table(int group) {
-        return rig.dataplane
+        return fixture.dataplane
                 .slots
-                .get(rig.dataplane.groups.get(new Image.GroupKey(group, IpAddress.Family.V4)))
+                .get(fixture.dataplane.groups.get(new Image.GroupKey(group, IpAddress.Family.V4)))
                 .toArray();
     }
 
-    long slots(int target) {
-        int index = index(target);
+    long slotCount(int target) {
+        int index = targetIndex(target);
         return IntStream.of(table()).filter(slot -> slot == index).count();
     }
 
     int proxyNumber() {
-        return rig.engine.snapshot().proxies().getFirst().number();
+        return fixture.engine.snapshot().proxies().getFirst().number();
     }
 
-    int index(int target) {
-        return rig.engine
+    int targetIndex(int target) {
+        return fixture.engine
                 .snapshot()
                 .proxies()
                 .getFirst()

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.weir.admin.Rebalances.RebalanceStatus;
 import io.weir.admin.Rebalances.RebalanceView;
 import io.weir.admin.Rebalances.RunningRebalance;
-import io.weir.admin.Rig;
+import io.weir.admin.AdminFixture;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.CountedFlows;
@@ -35,41 +35,41 @@ class RebalanceStopTest extends RebalanceFixture {
 
     @Test
     void a_target_failure_immediately_cancels_the_temporary_weights_of_a_rebalance() {
-        RunningRebalance rebalance = steering();
-        rig.engine
+        RunningRebalance rebalance = startSteering();
+        fixture.engine
                 .submit(new Event.ForceHealth("web", target(3), Optional.of(false)))
                 .join();
-        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(2050L, 2049L, 0L);
+        assertThat(List.of(slotCount(1), slotCount(2), slotCount(3))).containsExactly(2050L, 2049L, 0L);
         assertStopped(rebalance, "a target has failed");
     }
 
     @Test
     void a_rebalance_stops_if_all_targets_fail_at_once() {
-        RunningRebalance rebalance = steering();
-        report(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
+        RunningRebalance rebalance = startSteering();
+        reportHealth(HealthTrack.Status.UNHEALTHY, 1, 2, 3);
         assertStopped(rebalance, "a target has failed");
-        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1367L, 1366L, 1366L);
+        assertThat(List.of(slotCount(1), slotCount(2), slotCount(3))).containsExactly(1367L, 1366L, 1366L);
     }
 
     @Test
     void a_rebalance_resets_no_connection_if_the_lookup_table_cannot_be_updated() {
-        open(30, 30, 0);
+        openConnections(30, 30, 0);
         RunningRebalance rebalance = start();
-        rig.dataplane.refuses = _ -> true;
+        fixture.dataplane.failsWrite = _ -> true;
         assertStopped(rebalance, "new connections cannot be steered");
-        assertThat(rig.engine.state().steering()).isEmpty();
+        assertThat(fixture.engine.state().steering()).isEmpty();
     }
 
     @Test
     void a_failure_to_restore_the_original_lookup_table_is_reported_and_retried() {
         int[] before = table();
-        RunningRebalance rebalance = steering();
-        open(0, 0, 30);
-        rig.dataplane.refuses = _ -> true;
+        RunningRebalance rebalance = startSteering();
+        openConnections(0, 0, 30);
+        fixture.dataplane.failsWrite = _ -> true;
         RebalanceView result = rebalance.step(STEP_MS);
         assertThat(result.status()).isEqualTo(RebalanceStatus.STOPPED);
         assertThat(result.message()).contains("the connections are balanced; new connections may still be steered");
-        rig.dataplane.refuses = _ -> false;
+        fixture.dataplane.failsWrite = _ -> false;
         awaitEngine();
         assertThat(table()).isEqualTo(before);
     }
@@ -77,12 +77,12 @@ class RebalanceStopTest extends RebalanceFixture {
     @Test
     void an_exception_ends_the_rebalance_and_restores_the_original_lookup_table() throws IOException {
         int[] before = table();
-        open(30, 30, 0);
-        rig.flows.afterEnd = _ -> {
+        openConnections(30, 30, 0);
+        fixture.flows.afterEnd = _ -> {
             throw new DataplaneException("the flow table cannot be written", 0);
         };
         try (Socket _ = post("rate=50")) {
-            Await.until("a step has failed", () -> rig.openConnections() < 60);
+            Await.until("a step has failed", () -> fixture.openConnections() < 60);
             awaitEnd();
         }
         assertThat(table()).isEqualTo(before);
@@ -97,14 +97,14 @@ class RebalanceStopTest extends RebalanceFixture {
     })
     void a_disruptive_event_stops_a_rebalance_and_restores_the_weights(String event, String message) {
         int[] before = table();
-        RunningRebalance rebalance = steering();
+        RunningRebalance rebalance = startSteering();
         switch (event) {
-            case "reload" -> configure(THREE + " :retries 1");
-            case "failover" -> rig.vips = Map.of("clients", new VipRole.Backup(1));
+            case "reload" -> configure(THREE_TARGETS + " :retries 1");
+            case "failover" -> fixture.vipRoles = Map.of("clients", new VipRole.Backup(1));
             case "refusal" ->
-                rig.counted.failures.add(new DataPathCounts.Failures(
-                        new DataPathCounts.Place(proxyNumber(), index(3)), Failure.REFUSED, 1));
-            default -> rig.rebalancer.close();
+                fixture.counts.failures.add(new DataPathCounts.Failures(
+                        new DataPathCounts.Place(proxyNumber(), targetIndex(3)), Failure.REFUSED, 1));
+            default -> fixture.rebalancer.close();
         }
         assertStopped(rebalance, message);
         assertThat(table()).isEqualTo(before);
@@ -113,13 +113,13 @@ class RebalanceStopTest extends RebalanceFixture {
     @Test
     void a_restart_restores_the_original_lookup_table_if_weir_was_killed_during_a_rebalance() {
         int[] before = table();
-        steering();
-        Desired desired = rig.engine.state().desired().orElseThrow();
-        rig.engine.close();
+        startSteering();
+        Desired desired = fixture.engine.state().desired().orElseThrow();
+        fixture.engine.close();
         assertThat(table()).isNotEqualTo(before);
-        try (Engine next = new Engine(rig.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
-            next.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
-            next.submit(new Event.Apply(desired)).join();
+        try (Engine restarted = new Engine(fixture.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
+            restarted.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
+            restarted.submit(new Event.Apply(desired)).join();
             assertThat(table()).isEqualTo(before);
         }
     }
@@ -127,7 +127,7 @@ class RebalanceStopTest extends RebalanceFixture {
     /** Also checks that a rebalance appears in the target status, and ends when its API client disconnects. */
     @Test
     void a_running_rebalance_blocks_a_second_rebalance() throws IOException {
-        open(500, 500, 0);
+        openConnections(500, 500, 0);
         try (Socket _ = post("rate=1")) {
             Await.until(
                     "the status shows the steering",
@@ -136,43 +136,43 @@ class RebalanceStopTest extends RebalanceFixture {
                                     "rebalancing: gets almost no new connections",
                                     "rebalancing: gets almost no new connections",
                                     "rebalancing: preferred for new connections")));
-            var second = rig.send("POST", PATH, Optional.empty());
+            var second = fixture.send("POST", PATH, Optional.empty());
             assertThat(second.statusCode()).isEqualTo(409);
             assertThat(second.body()).contains("another rebalance is running");
         }
         awaitEnd();
         assertThat(reasons()).containsOnly("as configured");
-        assertThat(slots(3)).isEqualTo(1366);
+        assertThat(slotCount(3)).isEqualTo(1366);
     }
 
     /** Starts a rebalance through the admin API, and returns the socket without reading the response. */
     private Socket post(String query) throws IOException {
-        URI api = URI.create(rig.admin.url());
-        Socket caller = new Socket(api.getHost(), api.getPort());
-        caller.getOutputStream()
+        URI api = URI.create(fixture.admin.url());
+        Socket socket = new Socket(api.getHost(), api.getPort());
+        socket.getOutputStream()
                 .write(("POST " + PATH + "?" + query + " HTTP/1.1\r\nHost: " + api.getAuthority()
                                 + "\r\nContent-Length: 0\r\n\r\n")
                         .getBytes(StandardCharsets.US_ASCII));
-        return caller;
+        return socket;
     }
 
     private void awaitEnd() {
-        Await.until("the rebalance has ended", () -> rig.get(PATH).statusCode() == 200);
+        Await.until("the rebalance has ended", () -> fixture.get(PATH).statusCode() == 200);
     }
 
     private List<String> reasons() {
-        return Rig.json(rig.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
+        return AdminFixture.json(fixture.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
     }
 
     /**
      * Opens 30 connections each to targets 1 and 2, and starts a rebalance. On return, the rebalance is steering new
      * connections to target 3, but has not reset any existing connection yet.
      */
-    private RunningRebalance steering() {
-        open(30, 30, 0);
+    private RunningRebalance startSteering() {
+        openConnections(30, 30, 0);
         RunningRebalance rebalance = start();
         rebalance.step(0);
-        assertThat(List.of(slots(1), slots(2), slots(3))).containsExactly(1L, 1L, 4097L);
+        assertThat(List.of(slotCount(1), slotCount(2), slotCount(3))).containsExactly(1L, 1L, 4097L);
         return rebalance;
     }
 
@@ -180,6 +180,6 @@ class RebalanceStopTest extends RebalanceFixture {
         RebalanceView view = rebalance.step(1000);
         assertThat(view.status()).isEqualTo(RebalanceStatus.STOPPED);
         assertThat(view.message()).contains(message);
-        assertThat(rig.openConnections()).isEqualTo(60);
+        assertThat(fixture.openConnections()).isEqualTo(60);
     }
 }

@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RebalanceTest extends RebalanceFixture {
 
     /** The seed is fixed to keep the tests stable. Some seeds would spread the connections too unevenly. */
-    private final Random hashes = new Random(1);
+    private final Random random = new Random(1);
 
     private long nowMs;
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10_000})
     void a_rebalance_gives_a_new_target_its_share_even_if_clients_reconnect_late(int delayMs) {
-        open(500, 500, 0);
+        openConnections(500, 500, 0);
         int[] before = table();
         RebalanceView result = run(start(), delayMs);
         assertThat(result.status()).isEqualTo(RebalanceStatus.BALANCED);
@@ -49,10 +49,10 @@ class RebalanceTest extends RebalanceFixture {
         configure("""
                 :default-target [{:ip "10.0.0.1" :port 8080 :weight 1} {:ip "10.0.0.2" :port 8080 :weight 2}
                                  {:ip "10.0.0.3" :port 8080 :weight 3} {:ip "10.0.0.4" :port 8080 :weight 1}]""");
-        rig.engine
+        fixture.engine
                 .submit(new Event.StartDrain(Optional.empty(), target(4), Optional.empty()))
                 .join();
-        open(500, 100, 0, 77);
+        openConnections(500, 100, 0, 77);
         assertThat(plan().targets()).extracting(RebalanceTargetView::share).containsExactly(100, 200, 300);
         assertThat(run(start(), 0).status()).isEqualTo(RebalanceStatus.BALANCED);
         assertThat(flows(4)).as("connections of the drained target").hasSize(77);
@@ -60,7 +60,7 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_times_out_without_extra_resets_if_clients_never_reconnect() {
-        open(150, 150, 0);
+        openConnections(150, 150, 0);
         int[] before = table();
         RebalanceView result = run(start(), Integer.MAX_VALUE);
         assertThat(result.status()).isEqualTo(RebalanceStatus.INCOMPLETE);
@@ -71,17 +71,17 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void a_rebalance_resets_no_more_connections_than_the_caller_allows() {
-        open(150, 150, 0);
-        RebalanceView result = run(rig.rebalancer.start("web", 50, 20), 0);
+        openConnections(150, 150, 0);
+        RebalanceView result = run(fixture.rebalancer.start("web", 50, 20), 0);
         assertThat(result.reset()).isEqualTo(20);
         assertThat(result.message()).contains("needs more resets than planned");
     }
 
     @Test
     void a_rebalance_resets_nothing_if_new_connections_have_already_balanced_the_targets() {
-        open(30, 30, 0);
+        openConnections(30, 30, 0);
         RunningRebalance rebalance = start();
-        open(0, 0, 30);
+        openConnections(0, 0, 30);
         assertThat(run(rebalance, 0).message()).isEqualTo("reset 0 of 20 connections; the connections are balanced");
     }
 
@@ -89,8 +89,8 @@ class RebalanceTest extends RebalanceFixture {
     void a_rebalance_is_rate_limited_and_starts_with_the_connections_that_were_idle_longest() {
         // The rate limit is 10 resets per second. A single step() resets at most 10 connections, even after a long
         // pause.
-        open(90, 0, 0);
-        RunningRebalance rebalance = rig.rebalancer.start("web", 10, 1000);
+        openConnections(90, 0, 0);
+        RunningRebalance rebalance = fixture.rebalancer.start("web", 10, 1000);
         assertThat(rebalance.step(0).reset()).isZero();
         assertThat(rebalance.step(500).reset()).isEqualTo(5);
         assertThat(rebalance.step(20_000).reset()).isEqualTo(15);
@@ -100,16 +100,16 @@ class RebalanceTest extends RebalanceFixture {
     @Test
     void a_rebalance_plans_each_route_separately() {
         // A rebalance skips UDP flows. It also skips any route that has session persistence.
-        configure(THREE + """
+        configure(THREE_TARGETS + """
                  :source-routes [{:source "10.9.0.0/16" :targets ["10.0.0.1:8080" "10.0.0.2:8080"]}
                                  {:source "10.9.9.0/24" :targets ["10.0.0.1:8080" "10.0.0.2:8080"] :session-persistence true}]
                  :sni-routes [{:sni-hostname "a.test" :targets ["10.0.0.1:8080" "10.0.0.3:8080"]}]""");
-        open(10, 10, 10);
+        openConnections(10, 10, 10);
         for (int i = 0; i < 8; i++) {
-            add("10.9.1.1", 1, Protocol.TCP, 0, Optional.empty());
-            add("10.9.9.1", 1, Protocol.TCP, 0, Optional.empty());
-            add("10.9.1.1", 3, Protocol.TCP, 0, Optional.of("a.test"));
-            add("198.51.100.1", 1, Protocol.UDP, 0, Optional.empty());
+            addFlow("10.9.1.1", 1, Protocol.TCP, 0, Optional.empty());
+            addFlow("10.9.9.1", 1, Protocol.TCP, 0, Optional.empty());
+            addFlow("10.9.1.1", 3, Protocol.TCP, 0, Optional.of("a.test"));
+            addFlow("198.51.100.1", 1, Protocol.UDP, 0, Optional.empty());
         }
         assertThat(plan().targets())
                 .filteredOn(target -> target.planned() > 0)
@@ -121,34 +121,34 @@ class RebalanceTest extends RebalanceFixture {
 
     @Test
     void fewer_resets_are_planned_if_the_new_target_has_a_connection_limit() {
-        open(50, 50, 0);
-        rig.limits.put(index(3), 10);
+        openConnections(50, 50, 0);
+        fixture.connectionLimits.put(targetIndex(3), 10);
         assertThat(plan().planned()).isEqualTo(10);
     }
 
     @Test
     void a_stopping_node_refuses_to_start_a_rebalance() {
-        open(30, 30, 0);
-        rig.rebalancer.close();
+        openConnections(30, 30, 0);
+        fixture.rebalancer.close();
         assertThatThrownBy(this::start).hasMessageContaining("the node is stopping");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"rate=0", "rate=10001", "rate=1.5", "max-resets=-1", "max-resets=9999999999"})
     void an_invalid_number_in_the_request_is_refused(String query) {
-        assertThat(rig.send("POST", PATH + "?" + query, Optional.empty()).statusCode())
+        assertThat(fixture.send("POST", PATH + "?" + query, Optional.empty()).statusCode())
                 .isEqualTo(422);
     }
 
     @Test
     void rebalancing_one_proxy_does_not_affect_a_second_proxy_with_the_same_targets() {
         String other = "{:name \"other\" :listen {:interfaces [\"eth0\"] :address \"192.0.2.80\" :port 81} ";
-        configure(THREE + "} " + other + THREE);
-        open(30, 30, 0);
+        configure(THREE_TARGETS + "} " + other + THREE_TARGETS);
+        openConnections(30, 30, 0);
         start().step(0);
-        assertThat(rig.dataplane.services.values().stream()
+        assertThat(fixture.dataplane.services.values().stream()
                         .map(service -> IntStream.of(table(service.group()))
-                                .filter(slot -> slot == index(3))
+                                .filter(slot -> slot == targetIndex(3))
                                 .count()))
                 .containsOnly(4097L, 1366L);
     }
@@ -160,41 +160,41 @@ class RebalanceTest extends RebalanceFixture {
         ":per-datagram true, :per-datagram"
     })
     void a_rebalance_is_refused_if_resets_would_be_useless_or_harmful(String keys, String message) {
-        configure(THREE + " " + keys);
+        configure(THREE_TARGETS + " " + keys);
         assertThatThrownBy(this::start).hasMessageContaining(message);
     }
 
     @Test
     void a_rebalance_plan_warns_if_a_failover_pair_has_no_connection_sync() {
         assertThat(plan().notes()).singleElement().asString().startsWith("without :sync-conntrack");
-        rig.vips = Map.of();
+        fixture.vipRoles = Map.of();
         assertThat(plan().notes()).isEmpty();
     }
 
     @Test
     void a_backup_node_refuses_to_rebalance() {
-        rig.vips = Map.of("clients", new VipRole.Backup(0));
+        fixture.vipRoles = Map.of("clients", new VipRole.Backup(0));
         assertThatThrownBy(this::plan).hasMessageContaining("this node is a backup");
     }
 
     @Test
     void a_rebalance_is_refused_while_a_target_is_in_slow_start() {
-        report(HealthTrack.Status.UNHEALTHY, 3);
-        report(HealthTrack.Status.HEALTHY, 3);
+        reportHealth(HealthTrack.Status.UNHEALTHY, 3);
+        reportHealth(HealthTrack.Status.HEALTHY, 3);
         assertThatThrownBy(this::start).hasMessageContaining("the weight of 10.0.0.3:8080 is temporary (recovering");
     }
 
     /** Runs a rebalance to its end. Clients that were reset wait until {@code reconnectFromMs} to reconnect. */
     private RebalanceView run(RunningRebalance rebalance, int reconnectFromMs) {
-        for (int absent = 0; ; nowMs += STEP_MS) {
+        for (int disconnectedClients = 0; ; nowMs += STEP_MS) {
             RebalanceView view = rebalance.step(nowMs);
             if (view.status() != RebalanceStatus.RUNNING) {
                 return view;
             }
             int[] table = table();
-            for (absent += view.clients().size(); absent > 0 && nowMs >= reconnectFromMs; absent--) {
-                Endpoint chosen = rig.engine.snapshot().targets().get(table[hashes.nextInt(table.length)]);
-                add("198.51.100.1", (int) chosen.address().low() & 0xff, Protocol.TCP, 0, Optional.empty());
+            for (disconnectedClients += view.clients().size(); disconnectedClients > 0 && nowMs >= reconnectFromMs; disconnectedClients--) {
+                Endpoint chosen = fixture.engine.snapshot().targets().get(table[random.nextInt(table.length)]);
+                addFlow("198.51.100.1", (int) chosen.address().low() & 0xff, Protocol.TCP, 0, Optional.empty());
             }
         }
     }

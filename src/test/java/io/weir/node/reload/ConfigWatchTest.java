@@ -21,28 +21,28 @@ class ConfigWatchTest {
     @TempDir
     private Path directory;
 
-    private final BlockingQueue<String> reported = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> reportedContents = new LinkedBlockingQueue<>();
     private Path file;
     private ConfigWatch watch;
 
     @BeforeEach
-    void begin() throws IOException {
+    void createFile() throws IOException {
         file = directory.toRealPath().resolve("etc").resolve("weir.edn");
         Files.createDirectory(file.getParent());
         Files.writeString(file, "first");
     }
 
-    private void watch(Path watched) {
-        watch = new ConfigWatch(watched, () -> reported.add(text(watched))).start();
+    private void startWatch(Path watched) {
+        watch = new ConfigWatch(watched, () -> reportedContents.add(read(watched))).start();
     }
 
     @AfterEach
-    void end() {
+    void closeWatch() {
         watch.close();
-        assertThat(reported).isEmpty();
+        assertThat(reportedContents).isEmpty();
     }
 
-    private static String text(Path file) {
+    private static String read(Path file) {
         try {
             return Files.readString(file);
         } catch (IOException e) {
@@ -51,12 +51,12 @@ class ConfigWatchTest {
     }
 
     private void assertReported(String text) throws InterruptedException {
-        assertThat(reported.poll(10, TimeUnit.SECONDS)).isEqualTo(text);
+        assertThat(reportedContents.poll(10, TimeUnit.SECONDS)).isEqualTo(text);
     }
 
     @Test
     void replacing_the_configuration_file_by_a_rename_is_reported_as_a_change() throws Exception {
-        watch(file);
+        startWatch(file);
         Path temporary = file.resolveSibling(".weir.edn.swp");
         Files.writeString(temporary, "second");
         Files.move(file, file.resolveSibling("weir.edn~"));
@@ -66,7 +66,7 @@ class ConfigWatchTest {
 
     @Test
     void a_write_is_reported_only_after_the_writer_closes_the_file() throws Exception {
-        watch(file);
+        startWatch(file);
         try (var writer = Files.newBufferedWriter(file)) {
             for (int part = 0; part < 10; part++) {
                 writer.write("part");
@@ -79,7 +79,7 @@ class ConfigWatchTest {
 
     @Test
     void a_recreated_configuration_file_is_reported_once_it_is_fully_written() throws Exception {
-        watch(file);
+        startWatch(file);
         Files.delete(file);
         try (var writer = Files.newBufferedWriter(file)) {
             writer.write("whole");
@@ -89,7 +89,7 @@ class ConfigWatchTest {
 
     @Test
     void only_new_content_in_the_watched_file_is_reported_as_a_change() throws Exception {
-        watch(file);
+        startWatch(file);
         Files.writeString(file, "first");
         Files.writeString(file.resolveSibling("weir.edn.bak"), "other");
         Files.writeString(file, "second");
@@ -100,38 +100,38 @@ class ConfigWatchTest {
     @Test
     void swapping_a_directory_symlink_counts_as_a_configuration_change() throws Exception {
         Path volume = Files.createDirectory(file.resolveSibling("volume"));
-        version(volume, "..1", "one");
+        writeVersion(volume, "..1", "one");
         Files.createSymbolicLink(volume.resolve("..data"), Path.of("..1"));
         Files.createSymbolicLink(volume.resolve("weir.edn"), Path.of("..data", "weir.edn"));
-        watch(volume.resolve("weir.edn"));
+        startWatch(volume.resolve("weir.edn"));
 
-        version(volume, "..2", "two");
-        swap(volume, "..2");
+        writeVersion(volume, "..2", "two");
+        swapSymlink(volume, "..2");
         assertReported("two");
 
-        version(volume, "..3", "three");
-        swap(volume, "..3");
+        writeVersion(volume, "..3", "three");
+        swapSymlink(volume, "..3");
         assertReported("three");
         Files.writeString(volume.resolve("..3").resolve("weir.edn"), "four");
         assertReported("four");
     }
 
-    private static void version(Path volume, String name, String text) throws IOException {
+    private static void writeVersion(Path volume, String name, String text) throws IOException {
         Files.writeString(Files.createDirectory(volume.resolve(name)).resolve("weir.edn"), text);
     }
 
-    private static void swap(Path volume, String version) throws IOException {
+    private static void swapSymlink(Path volume, String version) throws IOException {
         Path temporary = Files.createSymbolicLink(volume.resolve("..data_tmp"), Path.of(version));
         Files.move(temporary, volume.resolve("..data"), ATOMIC_MOVE, REPLACE_EXISTING);
     }
 
     @Test
     void a_parent_directory_that_is_moved_away_and_back_is_still_watched() throws Exception {
-        watch(file);
-        Path away = directory.toRealPath().resolve("away");
-        Files.move(file.getParent(), away);
-        Files.writeString(away.resolve("weir.edn"), "second");
-        Files.move(away, file.getParent());
+        startWatch(file);
+        Path movedDirectory = directory.toRealPath().resolve("away");
+        Files.move(file.getParent(), movedDirectory);
+        Files.writeString(movedDirectory.resolve("weir.edn"), "second");
+        Files.move(movedDirectory, file.getParent());
         assertReported("second");
         Files.writeString(file, "third");
         assertReported("third");
@@ -139,11 +139,11 @@ class ConfigWatchTest {
 
     @Test
     void relative_and_absolute_symlinks_to_the_file_are_followed() throws Exception {
-        Path elsewhere =
+        Path linkDirectory =
                 Files.createDirectories(directory.toRealPath().resolve("a").resolve("b"));
-        Files.createSymbolicLink(elsewhere.resolve("up"), Path.of("..", "..", "etc"));
-        Path link = Files.createSymbolicLink(elsewhere.resolve("link"), elsewhere.resolve("up/weir.edn"));
-        watch(link);
+        Files.createSymbolicLink(linkDirectory.resolve("up"), Path.of("..", "..", "etc"));
+        Path link = Files.createSymbolicLink(linkDirectory.resolve("link"), linkDirectory.resolve("up/weir.edn"));
+        startWatch(link);
         Files.writeString(file, "second");
         assertReported("second");
     }

@@ -24,17 +24,17 @@ class NodeFileTest {
     @TempDir
     Path directory;
 
-    private Path list;
-    private Path file;
-    private StoredClientLists kept;
+    private Path listFile;
+    private Path configFile;
+    private StoredClientLists storedLists;
 
     @BeforeEach
-    void write() throws IOException {
-        list = directory.resolve("blocked.txt");
-        kept = new StoredClientLists(directory.resolve("lists"));
-        file = Files.writeString(
+    void writeConfig() throws IOException {
+        listFile = directory.resolve("blocked.txt");
+        storedLists = new StoredClientLists(directory.resolve("lists"));
+        configFile = Files.writeString(
                 directory.resolve("weir.edn"),
-                "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \"" + list
+                "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \"" + listFile
                         + "\"}}]}");
     }
 
@@ -46,22 +46,22 @@ class NodeFileTest {
                       | 192.0.2.1 | it does not exist
             """)
     void startup_falls_back_to_the_cached_access_list_if_the_list_file_is_invalid(
-            String content, String denied, String why) throws IOException {
-        kept.write(List.of(Prefixes.of(List.of(Cidr.parse("192.0.2.1")), list)));
+            String content, String denied, String expectedWarning) throws IOException {
+        storedLists.write(List.of(Prefixes.of(List.of(Cidr.parse("192.0.2.1")), listFile)));
         if (content != null) {
-            Files.writeString(list, content);
+            Files.writeString(listFile, content);
         }
 
-        NodeFile read = NodeFile.atStart(file, _ -> kept);
+        NodeFile nodeFile = NodeFile.atStart(configFile, _ -> storedLists);
 
-        assertThat(StoredList.usedBy(read.content().desired()).get(list).all()).containsExactly(Cidr.parse(denied));
-        assertThat(read.listWarnings()).hasSize(why.isEmpty() ? 0 : 1).allMatch(line -> line.contains(why));
+        assertThat(StoredList.usedBy(nodeFile.content().desired()).get(listFile).all()).containsExactly(Cidr.parse(denied));
+        assertThat(nodeFile.listWarnings()).hasSize(expectedWarning.isEmpty() ? 0 : 1).allMatch(line -> line.contains(expectedWarning));
     }
 
     @Test
     void startup_fails_if_an_access_list_is_invalid_and_has_no_cached_copy() throws IOException {
-        Files.writeString(list, "<html>");
+        Files.writeString(listFile, "<html>");
 
-        assertThatThrownBy(() -> NodeFile.atStart(file, _ -> kept)).hasMessageContaining("line 1 is no prefix");
+        assertThatThrownBy(() -> NodeFile.atStart(configFile, _ -> storedLists)).hasMessageContaining("line 1 is no prefix");
     }
 }

@@ -28,19 +28,19 @@ class ReloadForecastTest {
                 "weir.edn");
     }
 
-    private List<String> refusals(Desired started, Desired served, Desired edited) {
+    private List<String> refusals(Desired initialConfig, Desired activeConfig, Desired editedConfig) {
         Path file = directory.resolve("record");
         ReloadRecord record = new ReloadRecord(file);
-        record.recordConfiguration(started);
-        record.recordOwnFile(started);
-        return ReloadForecast.refusals(file, edited, () -> served);
+        record.recordConfiguration(initialConfig);
+        record.recordNodeFile(initialConfig);
+        return ReloadForecast.refusals(file, editedConfig, () -> activeConfig);
     }
 
     @Test
     void the_reload_forecast_lists_only_the_changed_settings_that_need_a_restart() {
-        Desired started = config(80, ":max-connections 1000");
+        Desired initialConfig = config(80, ":max-connections 1000");
 
-        assertThat(refusals(started, started, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
+        assertThat(refusals(initialConfig, initialConfig, config(81, ":max-connections 2000 :udp-timeout-sec 5")))
                 .containsExactly("settings.max-connections: 1000 -> 2000 needs a restart");
     }
 
@@ -49,20 +49,20 @@ class ReloadForecastTest {
     void reload_errors_are_predicted_only_for_the_active_config_file_or_its_replacement() throws IOException {
         Path pins = directory.resolve("pins");
         String text = "{:proxies [] :settings {:pin-path \"" + pins + "\" :max-connections 1000}}";
-        Desired started = ConfigFile.parse(text, "");
-        Path own = Files.writeString(directory.resolve("weir.edn"), text.replace(" 1000", " 2000"));
-        Path link = Files.createSymbolicLink(directory.resolve("link.edn"), own);
-        Path other = Files.copy(own, directory.resolve("imported.edn"));
+        Desired initialConfig = ConfigFile.parse(text, "");
+        Path activeFile = Files.writeString(directory.resolve("weir.edn"), text.replace(" 1000", " 2000"));
+        Path link = Files.createSymbolicLink(directory.resolve("link.edn"), activeFile);
+        Path otherFile = Files.copy(activeFile, directory.resolve("imported.edn"));
         ReloadRecord record = new ReloadRecord(ReloadRecord.of(pins));
         try (PinLock _ = PinLock.acquire(pins)) {
-            record.recordConfiguration(started);
-            NodeRecord.write(Optional.of(own), NodeLocation.of(started.settings()));
+            record.recordConfiguration(initialConfig);
+            NodeRecord.write(Optional.of(activeFile), NodeLocation.of(initialConfig.settings()));
 
             String refusal = "settings.max-connections: 1000 -> 2000 needs a restart";
-            assertThat(ReloadForecast.refusals(own, false)).containsExactly(refusal);
+            assertThat(ReloadForecast.refusals(activeFile, false)).containsExactly(refusal);
             assertThat(ReloadForecast.refusals(link, false)).containsExactly(refusal);
-            assertThat(ReloadForecast.refusals(other, true)).containsExactly(refusal);
-            assertThat(ReloadForecast.refusals(other, false)).isEmpty();
+            assertThat(ReloadForecast.refusals(otherFile, true)).containsExactly(refusal);
+            assertThat(ReloadForecast.refusals(otherFile, false)).isEmpty();
         } finally {
             record.remove();
         }
@@ -70,12 +70,12 @@ class ReloadForecastTest {
 
     @Test
     void a_reload_cannot_change_proxies_while_configuration_revisions_are_enabled() {
-        Desired started = config(80, ":revisions true");
-        Desired served = config(81, ":revisions true");
+        Desired initialConfig = config(80, ":revisions true");
+        Desired activeConfig = config(81, ":revisions true");
 
-        assertThat(refusals(started, served, started)).isEmpty();
-        assertThat(refusals(started, served, served)).isEmpty();
-        assertThat(refusals(started, served, config(82, ":revisions true")))
+        assertThat(refusals(initialConfig, activeConfig, initialConfig)).isEmpty();
+        assertThat(refusals(initialConfig, activeConfig, activeConfig)).isEmpty();
+        assertThat(refusals(initialConfig, activeConfig, config(82, ":revisions true")))
                 .singleElement()
                 .asString()
                 .contains("'weir edit'");

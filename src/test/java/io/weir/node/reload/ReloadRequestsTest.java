@@ -10,25 +10,25 @@ import org.junit.jupiter.api.Test;
 
 class ReloadRequestsTest {
 
-    private final BlockingQueue<String> begun = new LinkedBlockingQueue<>();
-    private final Semaphore ends = new Semaphore(0);
+    private final BlockingQueue<String> startedReloads = new LinkedBlockingQueue<>();
+    private final Semaphore finishPermits = new Semaphore(0);
 
     @Test
     void requests_during_a_reload_are_merged_into_one_more_reload() throws Exception {
         try (ReloadRequests requests = new ReloadRequests(this::reload)) {
             requests.request("SIGHUP");
-            assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
+            assertThat(startedReloads.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
             for (int signal = 0; signal < 1000; signal++) {
                 requests.request("SIGHUP");
             }
             requests.request("file");
-            assertThat(begun).isEmpty();
+            assertThat(startedReloads).isEmpty();
 
-            ends.release();
-            assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP, file");
-            ends.release();
+            finishPermits.release();
+            assertThat(startedReloads.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP, file");
+            finishPermits.release();
         }
-        assertThat(begun).isEmpty();
+        assertThat(startedReloads).isEmpty();
     }
 
     /** Also checks that a reload request after {@code close()} is ignored. */
@@ -36,19 +36,19 @@ class ReloadRequestsTest {
     void close_waits_for_the_running_reload() throws Exception {
         ReloadRequests requests = new ReloadRequests(this::reload);
         requests.request("SIGHUP");
-        assertThat(begun.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
+        assertThat(startedReloads.poll(10, TimeUnit.SECONDS)).isEqualTo("SIGHUP");
         requests.request("SIGHUP");
-        Thread closing = Thread.ofVirtual().start(requests::close);
+        Thread closeThread = Thread.ofVirtual().start(requests::close);
 
-        ends.release(2); // let both reloads finish, in case the second one has started
+        finishPermits.release(2); // let both reloads finish, in case the second one has started
 
-        assertThat(closing.join(java.time.Duration.ofSeconds(10))).isTrue();
+        assertThat(closeThread.join(java.time.Duration.ofSeconds(10))).isTrue();
         requests.request("SIGHUP");
-        assertThat(begun.size()).isLessThan(2);
+        assertThat(startedReloads.size()).isLessThan(2);
     }
 
-    private void reload(String why) {
-        begun.add(why);
-        ends.acquireUninterruptibly();
+    private void reload(String reason) {
+        startedReloads.add(reason);
+        finishPermits.acquireUninterruptibly();
     }
 }

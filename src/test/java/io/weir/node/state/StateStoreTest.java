@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.weir.engine.Snapshot;
 import io.weir.engine.facts.Event;
-import io.weir.engine.facts.Event.HealthChanged.Checked;
+import io.weir.engine.facts.Event.HealthChanged.Result;
 import io.weir.engine.image.CountedFlows;
 import io.weir.engine.image.Image;
 import io.weir.engine.image.TargetCounters;
@@ -22,7 +22,7 @@ import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
-import io.weir.testing.CheckedSettings;
+import io.weir.testing.SettingsWithHealthChecks;
 import io.weir.testing.MemoryDataplane;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -53,7 +53,7 @@ class StateStoreTest {
 
     private static final StateFile.Origin RESTART = new StateFile.Origin("boot-1", "/etc/weir/weir.edn", true);
     private static final StateFile.Origin REBOOT = new StateFile.Origin("boot-2", "/etc/weir/weir.edn", false);
-    private static final Settings CHECKED = CheckedSettings.of(HealthCheck.DEFAULT);
+    private static final Settings WITH_HEALTH_CHECK = SettingsWithHealthChecks.of(HealthCheck.DEFAULT);
 
     /** A state file in format version 1. All future releases of Weir must be able to read it. */
     private static final String VERSION_1 = """
@@ -84,18 +84,18 @@ class StateStoreTest {
 
     private MemoryDataplane dataplane = new MemoryDataplane();
     private final List<Node> nodes = new ArrayList<>();
-    private long now = 1_000_000;
+    private long nowMs = 1_000_000;
 
     /** Simulates one Weir process. Creating the next process without closing this one simulates a crash. */
     private final class Node {
 
-        final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> now, Outbox.NONE);
+        final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> nowMs, Outbox.NONE);
         final StateStore store;
 
         Node(StateFile.Origin origin, Desired desired) {
-            nodes.forEach(earlier -> earlier.engine.close());
+            nodes.forEach(previousNode -> previousNode.engine.close());
             nodes.add(this);
-            store = new StateStore(decisions(), observations(), origin, engine, Optional.empty());
+            store = new StateStore(stateFile(), healthFile(), origin, engine, Optional.empty());
             store.restore(desired, Optional.of(dataplane.read()).filter(_ -> store.isInherited()), _ -> List.of());
             engine.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2), "eth1", new Event.Link(3))));
             command(new Event.Apply(desired));
@@ -103,16 +103,16 @@ class StateStoreTest {
         }
 
         void command(Event.Command command) {
-            CompletableFuture<Snapshot> answer = engine.submit(command);
-            engine.runOnce(now);
-            answer.join();
+            CompletableFuture<Snapshot> result = engine.submit(command);
+            engine.runOnce(nowMs);
+            result.join();
             store.flush();
         }
 
-        void found(int port, Status status) {
+        void reportHealth(int port, Status status) {
             engine.report(new Event.HealthChanged(Map.of(
-                    target(port), Optional.of(new Checked(status, status == Status.HEALTHY ? "" : "HTTP 500\nend")))));
-            engine.runOnce(now);
+                    target(port), Optional.of(new Result(status, status == Status.HEALTHY ? "" : "HTTP 500\nend")))));
+            engine.runOnce(nowMs);
             store.flush();
         }
 
@@ -133,11 +133,11 @@ class StateStoreTest {
         nodes.forEach(node -> node.store.close());
     }
 
-    private Path decisions() {
+    private Path stateFile() {
         return directory.resolve("lib/state");
     }
 
-    private Path observations() {
+    private Path healthFile() {
         return directory.resolve("health");
     }
 
@@ -157,33 +157,33 @@ class StateStoreTest {
     /**
      * Returns a configuration with ten targets on the ports 1 to 10.
      *
-     * @param first replacements for the first ports; for example, 80 gives the ports 80, 2, 3, ..., 10
+     * @param firstPorts replacements for the first ports; for example, 80 gives the ports 80, 2, 3, ..., 10
      */
-    private static Desired ten(Settings settings, int... first) {
+    private static Desired tenTargets(Settings settings, int... firstPorts) {
         return desired(
                 settings,
-                IntStream.concat(IntStream.of(first), IntStream.rangeClosed(first.length + 1, 10))
+                IntStream.concat(IntStream.of(firstPorts), IntStream.rangeClosed(firstPorts.length + 1, 10))
                         .toArray());
     }
 
-    private Node withEverything() {
-        Node node = new Node(RESTART, ten(CHECKED));
+    private Node nodeWithAllStates() {
+        Node node = new Node(RESTART, tenTargets(WITH_HEALTH_CHECK));
         IntStream.rangeClosed(1, 10)
-                .forEach(port -> node.found(port, port == 4 || port == 5 ? Status.UNHEALTHY : Status.HEALTHY));
+                .forEach(port -> node.reportHealth(port, port == 4 || port == 5 ? Status.UNHEALTHY : Status.HEALTHY));
         node.drain(1);
         node.command(new Event.ForceHealth("web", target(2).endpoint(), Optional.of(false)));
         node.command(new Event.ForceCircuit(Optional.empty(), target(3).endpoint(), Event.CircuitAction.OPEN));
-        node.found(5, Status.HEALTHY);
+        node.reportHealth(5, Status.HEALTHY);
         node.command(new Event.SetAttached(List.of("eth1"), false));
         return node;
     }
 
     @Test
     void a_restart_restores_the_state_of_all_targets_without_changing_the_data_path() {
-        withEverything();
+        nodeWithAllStates();
         Image before = dataplane.read();
 
-        Node node = new Node(RESTART, ten(CHECKED));
+        Node node = new Node(RESTART, tenTargets(WITH_HEALTH_CHECK));
 
         assertThat(dataplane.read()).isEqualTo(before);
         assertThat(node.reasons())
@@ -198,12 +198,12 @@ class StateStoreTest {
 
     @Test
     void a_reboot_keeps_manual_overrides_but_discards_health_check_results() throws IOException {
-        withEverything().store.close();
-        Files.delete(observations());
+        nodeWithAllStates().store.close();
+        Files.delete(healthFile());
         dataplane = new MemoryDataplane();
 
-        Node node = new Node(REBOOT, ten(CHECKED));
-        node.found(6, Status.HEALTHY);
+        Node node = new Node(REBOOT, tenTargets(WITH_HEALTH_CHECK));
+        node.reportHealth(6, Status.HEALTHY);
 
         assertThat(node.reasons())
                 .startsWith(
@@ -217,12 +217,12 @@ class StateStoreTest {
 
     @Test
     void a_restart_does_not_restore_obsolete_target_state() {
-        Node first = withEverything();
+        Node first = nodeWithAllStates();
         first.command(new Event.Undrain(Optional.empty(), target(1).endpoint()));
-        first.command(new Event.Apply(ten(CHECKED, 1, 20)));
+        first.command(new Event.Apply(tenTargets(WITH_HEALTH_CHECK, 1, 20)));
         first.store.close();
 
-        Node node = new Node(RESTART, ten(Settings.DEFAULT));
+        Node node = new Node(RESTART, tenTargets(Settings.DEFAULT));
 
         assertThat(node.engine.snapshot().conditions().drains()).isEmpty();
         assertThat(node.engine.snapshot().conditions().forced()).isEmpty();
@@ -238,17 +238,17 @@ class StateStoreTest {
         "boot-1, '', false, false"
     })
     void a_drain_is_restored_only_by_the_weir_instance_that_saved_it(
-            String boot, String file, boolean isAdopted, boolean isKept) {
+            String bootId, String file, boolean isAdopted, boolean isRestored) {
         // One Weir process drains a target and saves its state. A second process then starts. It must restore that
         // drain in any of these cases:
         // - Both processes use the same configuration file.
         // - The second process has taken over the pinned BPF maps of the first.
         // - The host has rebooted in between.
-        new Node(RESTART, ten(Settings.DEFAULT)).drain(1);
+        new Node(RESTART, tenTargets(Settings.DEFAULT)).drain(1);
 
-        Node node = new Node(new StateFile.Origin(boot, file, isAdopted), ten(Settings.DEFAULT));
+        Node node = new Node(new StateFile.Origin(bootId, file, isAdopted), tenTargets(Settings.DEFAULT));
 
-        assertThat(node.engine.snapshot().conditions().isDrained(target(1))).isEqualTo(isKept);
+        assertThat(node.engine.snapshot().conditions().isDrained(target(1))).isEqualTo(isRestored);
     }
 
     @Test
@@ -267,17 +267,17 @@ class StateStoreTest {
 
     @Test
     void a_state_file_in_format_version_1_is_restored_completely() throws IOException {
-        Files.createDirectories(decisions().getParent());
-        Files.writeString(decisions(), VERSION_1);
+        Files.createDirectories(stateFile().getParent());
+        Files.writeString(stateFile(), VERSION_1);
 
-        Node node = new Node(REBOOT, ten(Settings.DEFAULT));
+        Node node = new Node(REBOOT, tenTargets(Settings.DEFAULT));
 
-        assertThat(node.store.trouble()).isEmpty();
+        assertThat(node.store.problem()).isEmpty();
         assertThat(node.reasons())
                 .startsWith("drained", "drained", "administratively down", "circuit open: opened by the operator");
     }
 
-    static Stream<Arguments> unreadable() {
+    static Stream<Arguments> unreadableFiles() {
         return Stream.of(
                 Arguments.of("", "it does not begin with 'weir-state 1'"),
                 Arguments.of(VERSION_1.replace("weir-state 1", "weir-state 2"), "of a later version"),
@@ -287,54 +287,54 @@ class StateStoreTest {
     }
 
     @ParameterizedTest
-    @MethodSource("unreadable")
-    void an_unreadable_state_file_is_moved_aside_and_reported(String text, String why) throws IOException {
-        Files.createDirectories(decisions().getParent());
-        Files.writeString(decisions(), text);
-        Path aside = directory.resolve("lib/state.unread");
+    @MethodSource("unreadableFiles")
+    void an_unreadable_state_file_is_moved_aside_and_reported(String text, String reason) throws IOException {
+        Files.createDirectories(stateFile().getParent());
+        Files.writeString(stateFile(), text);
+        Path movedFile = directory.resolve("lib/state.unread");
 
-        Node node = new Node(REBOOT, ten(Settings.DEFAULT));
+        Node node = new Node(REBOOT, tenTargets(Settings.DEFAULT));
         assertThat(node.reasons()).containsOnly("as configured");
         node.drain(2);
 
-        assertThat(node.store.trouble().orElseThrow()).contains(why, aside.toString());
-        assertThat(aside).hasContent(text);
-        assertThat(new Node(RESTART, ten(Settings.DEFAULT)).store.trouble().orElseThrow())
-                .contains(aside.toString());
-        Files.delete(aside);
-        assertThat(node.store.trouble()).isEmpty();
+        assertThat(node.store.problem().orElseThrow()).contains(reason, movedFile.toString());
+        assertThat(movedFile).hasContent(text);
+        assertThat(new Node(RESTART, tenTargets(Settings.DEFAULT)).store.problem().orElseThrow())
+                .contains(movedFile.toString());
+        Files.delete(movedFile);
+        assertThat(node.store.problem()).isEmpty();
     }
 
     @Test
     void a_drain_takes_effect_with_a_warning_if_the_state_file_cannot_be_written() throws IOException {
-        Files.writeString(decisions().getParent(), "a file in the place of the directory");
-        Node node = new Node(RESTART, ten(Settings.DEFAULT));
+        Files.writeString(stateFile().getParent(), "a file in the place of the directory");
+        Node node = new Node(RESTART, tenTargets(Settings.DEFAULT));
         node.store.flush();
-        assertThat(node.store.trouble()).isEmpty();
+        assertThat(node.store.problem()).isEmpty();
 
         node.drain(1);
         assertThat(node.reasons()).startsWith("drained");
-        assertThat(node.store.trouble().orElseThrow()).startsWith("cannot write " + decisions());
+        assertThat(node.store.problem().orElseThrow()).startsWith("cannot write " + stateFile());
 
-        Files.delete(decisions().getParent());
+        Files.delete(stateFile().getParent());
         node.store.flush();
-        assertThat(node.store.trouble()).isEmpty();
-        assertThat(decisions()).content().contains("drain web 127.0.0.1:1 ");
+        assertThat(node.store.problem()).isEmpty();
+        assertThat(stateFile()).content().contains("drain web 127.0.0.1:1 ");
     }
 
     @Test
     void target_state_is_recovered_from_the_bpf_maps_if_there_are_no_state_files() throws IOException {
-        try (ServerSocket alive = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
-            int port = alive.getLocalPort();
-            Node earlier = new Node(RESTART, ten(CHECKED, port));
+        try (ServerSocket server = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            int port = server.getLocalPort();
+            Node previousNode = new Node(RESTART, tenTargets(WITH_HEALTH_CHECK, port));
             IntStream.rangeClosed(2, 10)
-                    .forEach(other -> earlier.found(other, other == 2 ? Status.UNHEALTHY : Status.HEALTHY));
-            earlier.drain(port);
-            earlier.store.close();
-            Files.delete(decisions());
-            Files.delete(observations());
+                    .forEach(other -> previousNode.reportHealth(other, other == 2 ? Status.UNHEALTHY : Status.HEALTHY));
+            previousNode.drain(port);
+            previousNode.store.close();
+            Files.delete(stateFile());
+            Files.delete(healthFile());
 
-            Node node = new Node(RESTART, ten(CHECKED, port, 2, 30));
+            Node node = new Node(RESTART, tenTargets(WITH_HEALTH_CHECK, port, 2, 30));
 
             assertThat(node.reasons())
                     .startsWith(
@@ -343,7 +343,7 @@ class StateStoreTest {
                             "unhealthy: not checked yet",
                             "took over from drained and unhealthy targets");
             node.store.flush();
-            StoredState stored = new StateFile(decisions(), RESTART, new StateLines(0, Long.MAX_VALUE)).read();
+            StoredState stored = new StateFile(stateFile(), RESTART, new StateLines(0, Long.MAX_VALUE)).read();
             assertThat(stored.drains()).containsOnlyKeys(target(port));
             assertThat(stored.shareable().drains())
                     .as("guessed drains are not sent to peers")

@@ -31,18 +31,18 @@ class VipWatchTest {
     private Path directory;
 
     private Path fifo;
-    private volatile Optional<Map<String, VipRole.Told>> inferred = Optional.empty();
+    private volatile Optional<Map<String, VipRole.Told>> inferredRoles = Optional.empty();
     private final List<String> changes = new CopyOnWriteArrayList<>();
 
     @BeforeEach
-    void name() {
+    void setFifoPath() {
         fifo = directory.resolve("run").resolve("vrrp");
     }
 
     @Test
     void vrrp_roles_are_updated_from_keepalived_messages_and_each_change_is_published() throws Exception {
-        try (VipWatch watch = watch();
-                FileChannel keepalived = keepalived()) {
+        try (VipWatch watch = startWatch();
+                FileChannel keepalived = openFifo()) {
             send(
                     keepalived,
                     "GROUP \"weir\" BACKUP 0",
@@ -65,8 +65,8 @@ class VipWatchTest {
 
     @Test
     void old_vrrp_instances_are_forgotten_when_keepalived_restarts_without_them() throws Exception {
-        try (VipWatch watch = watch();
-                FileChannel keepalived = keepalived()) {
+        try (VipWatch watch = startWatch();
+                FileChannel keepalived = openFifo()) {
             send(keepalived, "INSTANCE \"VI_1\" MASTER 100", "INSTANCE \"VI_2\" BACKUP 100");
             send(keepalived, "INSTANCE \"VI_1\" STOP 100", "INSTANCE \"VI_2\" STOP 100");
             awaitRoles(watch, "{VI_1=stopped, VI_2=stopped}");
@@ -77,13 +77,13 @@ class VipWatchTest {
 
     @Test
     void malformed_lines_are_ignored_and_later_lines_are_processed() throws Exception {
-        try (VipWatch watch = watch();
-                FileChannel keepalived = keepalived()) {
+        try (VipWatch watch = startWatch();
+                FileChannel keepalived = openFifo()) {
             send(keepalived, "INSTANCE \"clients\" MASTER 100");
             awaitRoles(watch, "{clients=master}");
-            byte[] noise = new byte[20_000];
-            new Random(1).nextBytes(noise);
-            keepalived.write(ByteBuffer.wrap(noise));
+            byte[] randomBytes = new byte[20_000];
+            new Random(1).nextBytes(randomBytes);
+            keepalived.write(ByteBuffer.wrap(randomBytes));
             send(
                     keepalived,
                     "",
@@ -101,13 +101,13 @@ class VipWatchTest {
     void a_recreated_FIFO_is_reopened() throws Exception {
         Files.createDirectories(fifo.getParent());
         Run.command("mkfifo", fifo.toString());
-        try (VipWatch watch = watch()) {
-            try (FileChannel keepalived = keepalived()) {
+        try (VipWatch watch = startWatch()) {
+            try (FileChannel keepalived = openFifo()) {
                 send(keepalived, "INSTANCE \"clients\" MASTER 100", "INSTANCE \"clients\" STOP 100");
                 awaitRoles(watch, "{clients=stopped}");
             }
             Files.delete(fifo);
-            try (FileChannel keepalived = keepalived()) {
+            try (FileChannel keepalived = openFifo()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100");
                 awaitRoles(watch, "{clients=backup}");
             }
@@ -116,13 +116,13 @@ class VipWatchTest {
 
     @Test
     void vrrp_roles_survive_a_restart_and_include_changes_made_while_weir_was_down() throws Exception {
-        try (FileChannel keepalived = keepalived()) {
-            try (VipWatch watch = watch()) {
+        try (FileChannel keepalived = openFifo()) {
+            try (VipWatch watch = startWatch()) {
                 send(keepalived, "INSTANCE \"clients\" BACKUP 100", "INSTANCE \"backends\" BACKUP 100");
                 awaitRoles(watch, "{backends=backup, clients=backup}");
             }
             send(keepalived, "INSTANCE \"clients\" MASTER 100");
-            try (VipWatch watch = watch()) {
+            try (VipWatch watch = startWatch()) {
                 awaitRoles(watch, "{backends=backup, clients=master}");
             }
         }
@@ -130,21 +130,21 @@ class VipWatchTest {
 
     @Test
     void a_keepalived_role_change_that_arrives_during_shutdown_is_not_lost() throws Exception {
-        CountDownLatch first = new CountDownLatch(1);
-        CompletableFuture<Void> closing = new CompletableFuture<>();
-        VipWatch stopping = new VipWatch(RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferred, _ -> {
-            first.countDown();
-            closing.join();
+        CountDownLatch firstChange = new CountDownLatch(1);
+        CompletableFuture<Void> closeStarted = new CompletableFuture<>();
+        VipWatch oldWatch = new VipWatch(RuntimeFile.ROLES.at(directory.resolve("record")), _ -> inferredRoles, _ -> {
+            firstChange.countDown();
+            closeStarted.join();
         });
-        try (FileChannel keepalived = keepalived()) {
-            stopping.listen(Optional.of(fifo));
+        try (FileChannel keepalived = openFifo()) {
+            oldWatch.listen(Optional.of(fifo));
             send(keepalived, "INSTANCE \"clients\" MASTER 100\nINSTANCE \"backends\" MASTER 100");
-            first.await();
-            Thread stop = Thread.ofPlatform().start(stopping::close);
-            Await.until("close() waits for the reader thread", () -> stop.getState() == Thread.State.WAITING);
-            closing.complete(null);
-            stop.join();
-            try (VipWatch watch = watch()) {
+            firstChange.await();
+            Thread closeThread = Thread.ofPlatform().start(oldWatch::close);
+            Await.until("close() waits for the reader thread", () -> closeThread.getState() == Thread.State.WAITING);
+            closeStarted.complete(null);
+            closeThread.join();
+            try (VipWatch watch = startWatch()) {
                 awaitRoles(watch, "{backends=master, clients=master}");
             }
         }
@@ -154,10 +154,10 @@ class VipWatchTest {
     void a_regular_file_at_the_FIFO_path_is_not_overwritten() throws Exception {
         Files.createDirectories(fifo.getParent());
         Files.writeString(fifo, "mine");
-        try (VipWatch watch = watch()) {
+        try (VipWatch watch = startWatch()) {
             assertThat(Files.readString(fifo)).isEqualTo("mine");
             Files.delete(fifo);
-            try (FileChannel keepalived = keepalived()) {
+            try (FileChannel keepalived = openFifo()) {
                 send(keepalived, "INSTANCE \"clients\" MASTER 100");
                 awaitRoles(watch, "{clients=master}");
             }
@@ -166,20 +166,20 @@ class VipWatchTest {
 
     @Test
     void an_inferred_vrrp_role_is_saved_only_after_keepalived_confirms_it() throws Exception {
-        inferred = Optional.of(Map.of("clients", VipRole.Told.MASTER));
-        try (VipWatch watch = watch();
-                FileChannel keepalived = keepalived()) {
+        inferredRoles = Optional.of(Map.of("clients", VipRole.Told.MASTER));
+        try (VipWatch watch = startWatch();
+                FileChannel keepalived = openFifo()) {
             awaitRoles(watch, "{clients=master}");
-            assertThat(watch.trouble()).get().asString().contains("reports nothing at " + fifo);
+            assertThat(watch.problem()).get().asString().contains("reports nothing at " + fifo);
             assertThat(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
                     .isEmpty();
 
             send(keepalived, "INSTANCE \"clients\" MASTER 100");
             Await.until(
                     "the report is stored",
-                    () -> text(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
+                    () -> format(VipWatch.lastKnown(RuntimeFile.ROLES.at(directory.resolve("record"))))
                             .equals("{clients=master}"));
-            assertThat(watch.trouble()).isEmpty();
+            assertThat(watch.problem()).isEmpty();
         }
     }
 
@@ -187,23 +187,23 @@ class VipWatchTest {
     void stored_vrrp_roles_are_ignored_while_the_keepalived_FIFO_is_unreadable() throws Exception {
         VipWatch.store(RuntimeFile.ROLES.at(directory.resolve("record")), Map.of("clients", new VipRole.Master(0)));
         Files.createDirectories(fifo);
-        try (VipWatch watch = watch()) {
+        try (VipWatch watch = startWatch()) {
             awaitRoles(watch, "{clients=stopped}");
-            assertThat(watch.trouble()).get().asString().contains("it is not a FIFO");
+            assertThat(watch.problem()).get().asString().contains("it is not a FIFO");
         }
     }
 
-    private VipWatch watch() {
+    private VipWatch startWatch() {
         VipWatch watch = new VipWatch(
                 RuntimeFile.ROLES.at(directory.resolve("record")),
-                _ -> inferred,
+                _ -> inferredRoles,
                 notice -> changes.add(notice.instance() + " " + notice.role().word() + " " + notice.why()));
         watch.listen(Optional.of(fifo));
         return watch;
     }
 
     /** Creates the FIFO if it does not exist, as keepalived does, and keeps it open for reading and writing. */
-    private FileChannel keepalived() throws IOException {
+    private FileChannel openFifo() throws IOException {
         Files.createDirectories(fifo.getParent());
         Run.status("mkfifo", fifo.toString());
         return FileChannel.open(fifo, StandardOpenOption.READ, StandardOpenOption.WRITE);
@@ -216,10 +216,10 @@ class VipWatchTest {
     }
 
     private static void awaitRoles(VipWatch watch, String roles) {
-        Await.until("the roles are " + roles, () -> text(watch.roles()).equals(roles));
+        Await.until("the roles are " + roles, () -> format(watch.roles()).equals(roles));
     }
 
-    private static String text(Map<String, VipRole> roles) {
+    private static String format(Map<String, VipRole> roles) {
         return roles.entrySet().stream()
                 .map(entry -> entry.getKey() + "=" + entry.getValue().word())
                 .collect(Collectors.joining(", ", "{", "}"));

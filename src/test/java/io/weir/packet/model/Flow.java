@@ -29,7 +29,7 @@ final class Flow {
             State.GUEST_CLOSING);
     static final Set<State> PICKED_UP = EnumSet.of(State.PICKED_UP, State.PICKED_UP_FIN);
     static final Set<State> CONFIRMED = EnumSet.of(State.ESTABLISHED, State.CLOSING);
-    static final Set<State> SHADOWED = EnumSet.of(State.SHADOWED);
+    static final Set<State> REPLICATED = EnumSet.of(State.SHADOWED);
 
     /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */
     final Key key;
@@ -44,19 +44,19 @@ final class Flow {
     /** Whether an apparent reply from the target arrived on the wrong interface, and so may have been spoofed. */
     boolean unproven;
     /** Whether the client also has a direct connection to the target, bypassing Weir, from the same port. */
-    boolean another;
+    boolean hasDirectConnection;
 
-    long seen;
+    long lastSeen;
     long created;
     /** When the model last checked whether this UDP flow may stay with its target. */
-    long asked;
+    long targetCheckedAt;
 
     NodeId owner;
     final long[] packets = new long[2];
     final long[] bytes = new long[2];
     int bucket;
     /** The flow's rank for eviction: flows with lower values are evicted first. 0 means never evicted. */
-    long turn;
+    long evictionRank;
 
     Flow(Key key, int proxy, IpAddress address, int port, State state) {
         this.key = key;
@@ -67,11 +67,11 @@ final class Flow {
     }
 
     /** The lookup key (addresses, ports and protocol) of the packets that the target sends. */
-    Key answer() {
+    Key replyKey() {
         return new Key(address, port, key.source(), key.sourcePort(), key.protocol());
     }
 
-    boolean isOf(IpAddress client, int clientPort, int protocol) {
+    boolean hasClient(IpAddress client, int clientPort, int protocol) {
         return key.source().equals(client) && key.sourcePort() == clientPort && key.protocol() == protocol;
     }
 
@@ -80,36 +80,36 @@ final class Flow {
     }
 
     /** A flow's state and flags, which are always updated together. */
-    record Standing(State state, int flags) {
+    record Status(State state, int flags) {
 
         /**
          * Returns the state and flags after the client or the target has sent a packet with FIN or RST.
          *
-         * @param taken true if that packet comes from the target and acknowledges the client's FIN
+         * @param acksFin true if that packet comes from the target and acknowledges the client's FIN
          */
-        Standing closed(boolean byTarget, int tcpFlags, boolean taken) {
+        Status afterFinOrRst(boolean fromTarget, int tcpFlags, boolean acksFin) {
             boolean reset = (tcpFlags & RST) != 0;
-            int now = flags | (reset ? RESET : byTarget ? FIN_TARGET : FIN_CLIENT);
-            if (byTarget && (reset || taken)) {
-                now |= OVER;
+            int newFlags = flags | (reset ? RESET : fromTarget ? FIN_TARGET : FIN_CLIENT);
+            if (fromTarget && (reset || acksFin)) {
+                newFlags |= OVER;
             }
-            boolean bothEnded = (now & FIN_TARGET) != 0 && (now & (FIN_CLIENT | RESET)) != 0;
-            boolean closing = state == State.ESTABLISHED && (bothEnded || (reset && byTarget));
-            return new Standing(closing ? State.CLOSING : state, now);
+            boolean bothEnded = (newFlags & FIN_TARGET) != 0 && (newFlags & (FIN_CLIENT | RESET)) != 0;
+            boolean closing = state == State.ESTABLISHED && (bothEnded || (reset && fromTarget));
+            return new Status(closing ? State.CLOSING : state, newFlags);
         }
     }
 
-    Standing standing() {
-        return new Standing(state, flags);
+    Status status() {
+        return new Status(state, flags);
     }
 
-    void become(Standing standing) {
-        state = standing.state;
-        flags = standing.flags;
+    void setStatus(Status status) {
+        state = status.state;
+        flags = status.flags;
     }
 
     /** Reopens a flow that was reset. Called when more data arrives, which shows that the RST was forged. */
-    void revive() {
+    void undoReset() {
         if ((flags & RESET) != 0 && (flags & (FIN_CLIENT | FIN_TARGET)) != (FIN_CLIENT | FIN_TARGET)) {
             flags &= ~(RESET | OVER);
             state = State.ESTABLISHED;

@@ -21,48 +21,48 @@ final class Frame {
         return bytes.length;
     }
 
-    int u8(int at) {
-        return bytes[at] & 255;
+    int u8(int offset) {
+        return bytes[offset] & 255;
     }
 
-    int u16(int at) {
-        return u8(at) << 8 | u8(at + 1);
+    int u16(int offset) {
+        return u8(offset) << 8 | u8(offset + 1);
     }
 
-    int u32(int at) {
-        return u16(at) << 16 | u16(at + 2);
+    int u32(int offset) {
+        return u16(offset) << 16 | u16(offset + 2);
     }
 
-    IpAddress address(int at, IpAddress.Family family) {
-        return IpAddress.ofBytes(slice(at, at + family.bits() / 8));
+    IpAddress address(int offset, IpAddress.Family family) {
+        return IpAddress.ofBytes(slice(offset, offset + family.bits() / 8));
     }
 
     byte[] slice(int from, int to) {
         return Arrays.copyOfRange(bytes, from, to);
     }
 
-    void put8(int at, int value) {
-        bytes[at] = (byte) value;
+    void put8(int offset, int value) {
+        bytes[offset] = (byte) value;
     }
 
-    void put16(int at, int value) {
-        put8(at, value >>> 8);
-        put8(at + 1, value);
+    void put16(int offset, int value) {
+        put8(offset, value >>> 8);
+        put8(offset + 1, value);
     }
 
-    void put(int at, byte[] value) {
-        System.arraycopy(value, 0, bytes, at, value.length);
+    void put(int offset, byte[] value) {
+        System.arraycopy(value, 0, bytes, offset, value.length);
     }
 
     /**
-     * Updates the checksum at offset {@code at}, after the bytes {@code before} were replaced with {@code after} (RFC
+     * Updates the checksum at offset {@code offset}, after the bytes {@code before} were replaced with {@code after} (RFC
      * 1624, equation 3).
      */
-    void adjust(int at, byte[] before, byte[] after) {
-        put16(at, adjusted(u16(at), before, after));
+    void updateChecksum(int offset, byte[] before, byte[] after) {
+        put16(offset, updatedChecksum(u16(offset), before, after));
     }
 
-    static int adjusted(int checksum, byte[] before, byte[] after) {
+    static int updatedChecksum(int checksum, byte[] before, byte[] after) {
         byte[] complement = before.clone();
         for (int i = 0; i < complement.length; i++) {
             complement[i] = (byte) ~complement[i];

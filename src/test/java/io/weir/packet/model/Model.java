@@ -6,16 +6,16 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
-import static io.weir.packet.model.Segments.behindFin;
-import static io.weir.packet.model.Segments.isOpening;
-import static io.weir.packet.model.Segments.takesFin;
+import static io.weir.packet.model.Segments.sequenceAfterFin;
+import static io.weir.packet.model.Segments.isPureSyn;
+import static io.weir.packet.model.Segments.acksFin;
 
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hook;
 import io.weir.packet.Setup;
 import io.weir.packet.Side;
 import io.weir.packet.Tables.Key;
-import io.weir.packet.Tables.PieceKey;
+import io.weir.packet.Tables.FragmentKey;
 import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.List;
@@ -24,21 +24,21 @@ import java.util.Set;
 /** Models how the data path handles a packet: it finds or creates the flow, translates the packet, and sends it. */
 final class Model {
 
-    private static final int PIECE_SECONDS = 60;
-    private static final int TELLING = SYN | FIN | RST;
+    private static final int FRAGMENT_TIMEOUT_SECONDS = 60;
+    private static final int CONTROL_FLAGS = SYN | FIN | RST;
 
-    final Memory memory;
-    private final Peers peers;
+    final ModelState state;
+    private final ReplicaModel peers;
     private final Output output;
     private Setup setup;
-    private Choice choice;
-    private Unconfirmed unconfirmed;
+    private SelectionModel selection;
+    private FlowSetupModel unconfirmed;
 
-    /** Creates a model whose flow tables have a capacity of {@code room} flows. */
-    Model(Setup setup, int room) {
-        this.memory = new Memory(room, setup.buckets() == 1);
-        this.peers = new Peers(memory);
-        this.output = new Output(memory);
+    /** Creates a model whose flow tables have a capacity of {@code capacity} flows. */
+    Model(Setup setup, int capacity) {
+        this.state = new ModelState(capacity, setup.buckets() == 1);
+        this.peers = new ReplicaModel(state);
+        this.output = new Output(state);
         install(setup);
     }
 
@@ -51,105 +51,105 @@ final class Model {
      * <p>A client may connect from one source port to two VIPs, and reach the same target both times. The replies of
      * the two flows then look the same. The model skips an update that would create such a pair of replicas.
      */
-    boolean told(Histories.Word word) {
-        if (word.what() == Histories.What.CARRIES && peers.isAmbiguous(word.flow())) {
+    boolean applyPeerUpdate(TrafficGenerator.PeerUpdate update) {
+        if (update.type() == TrafficGenerator.UpdateType.PUT && peers.isAmbiguous(update.flow())) {
             return false;
         }
-        switch (word.what()) {
-            case CARRIES -> peers.put(word.owner(), word.flow(), choice, setup);
-            case ENDED -> peers.remove(word.owner(), word.flow());
-            case SHARED -> peers.handOver(word.owner(), word.other(), word.flow());
-            case LEFT -> peers.claim(word.owner(), word.flow(), choice, setup);
+        switch (update.type()) {
+            case PUT -> peers.put(update.owner(), update.flow(), selection, setup);
+            case REMOVE -> peers.remove(update.owner(), update.flow());
+            case HAND_OVER -> peers.handOver(update.owner(), update.otherPeer(), update.flow());
+            case CLAIM -> peers.claim(update.owner(), update.flow(), selection, setup);
         }
         return true;
     }
 
     void install(Setup changed) {
         setup = changed;
-        choice = new Choice(changed);
-        unconfirmed = new Unconfirmed(memory, output, setup, choice);
+        selection = new SelectionModel(changed);
+        unconfirmed = new FlowSetupModel(state, output, setup, selection);
     }
 
     Outcome run(Hook hook, Side side, byte[] frame) {
-        Reading packet = new Reading(frame);
+        ParsedPacket packet = new ParsedPacket(frame);
         try {
             if (hook != Hook.EGRESS && side != Side.LOOPBACK && packet.hasLoopbackAddress()) {
                 throw new Refusal(Reason.LOOPBACK);
             }
-            if (packet.refused != Reason.NONE) {
-                throw new Refusal(packet.refused);
+            if (packet.refusal != Reason.NONE) {
+                throw new Refusal(packet.refusal);
             }
             return packet.protocol == TCP || packet.protocol == UDP
                     ? balance(hook, side, packet)
-                    : error(hook, side, packet);
+                    : handleIcmpError(hook, side, packet);
         } catch (Refusal refusal) {
-            memory.count(refusal.reason);
+            state.count(refusal.reason);
             boolean dropped = refusal.reason.verdict() == Reason.Verdict.DROPPED;
             return new Outcome(dropped ? Hook.Verdict.DROPPED : Hook.Verdict.PASSED, frame);
         }
     }
 
-    private Outcome balance(Hook hook, Side side, Reading packet) throws Refusal {
-        if (packet.first) {
-            memory.pieces.put(
-                    pieceKey(packet), new Memory.Piece(packet.sourcePort, packet.destinationPort, memory.now));
+    private Outcome balance(Hook hook, Side side, ParsedPacket packet) throws Refusal {
+        if (packet.isFirstFragment) {
+            state.fragments.put(
+                    fragmentKey(packet), new ModelState.Fragment(packet.sourcePort, packet.destinationPort, state.now));
         }
-        if (packet.later) {
-            recall(packet);
+        if (packet.isLaterFragment) {
+            restoreFragmentPorts(packet);
         }
-        if (!choice.isListened(packet.destinationPort, packet.protocol) && !choice.isTargetPort(packet.sourcePort)) {
+        if (!selection.hasListener(packet.destinationPort, packet.protocol) && !selection.isTargetPort(packet.sourcePort)) {
             throw new Refusal(Reason.NOT_SERVICE);
         }
-        Found known = known(hook, packet);
-        boolean goesOn = known != null
-                && !(!known.reply() && yields(packet, known.flow()))
-                && !(!known.reply() && packet.protocol == UDP && leavesTarget(side, packet, known.flow()))
-                && follow(hook, side, packet, known)
-                && ((packet.tcpFlags & TELLING) == 0 || change(hook, side, packet, known));
-        return carry(hook, side, packet, goesOn ? known : unconfirmed.open(hook, side, packet));
+        FlowMatch match = findConfirmed(hook, packet);
+        boolean continues = match != null
+                && !(!match.isReply() && isSuperseded(packet, match.flow()))
+                && !(!match.isReply() && packet.protocol == UDP && endIfTargetRemoved(side, packet, match.flow()))
+                && updateFlow(hook, side, packet, match)
+                && ((packet.tcpFlags & CONTROL_FLAGS) == 0 || handleControlFlags(hook, side, packet, match));
+        return forward(hook, side, packet, continues ? match : unconfirmed.open(hook, side, packet));
     }
 
-    private void recall(Reading packet) throws Refusal {
-        Memory.Piece piece = memory.pieces.get(pieceKey(packet));
-        if (piece == null || memory.now - piece.seen() > (long) PIECE_SECONDS * Setup.HZ) {
+    private void restoreFragmentPorts(ParsedPacket packet) throws Refusal {
+        ModelState.Fragment fragment = state.fragments.get(fragmentKey(packet));
+        if (fragment == null || state.now - fragment.seen() > (long) FRAGMENT_TIMEOUT_SECONDS * Setup.HZ) {
             throw new Refusal(Reason.FRAGMENT_UNKNOWN);
         }
-        packet.sourcePort = piece.sourcePort();
-        packet.destinationPort = piece.destinationPort();
+        packet.sourcePort = fragment.sourcePort();
+        packet.destinationPort = fragment.destinationPort();
     }
 
-    private static PieceKey pieceKey(Reading packet) {
-        return new PieceKey(packet.source, packet.destination, packet.identification, packet.protocol);
+    private static FragmentKey fragmentKey(ParsedPacket packet) {
+        return new FragmentKey(packet.source, packet.destination, packet.identification, packet.protocol);
     }
 
     /** Returns the packet's flow if that flow is past its handshake, or else null. */
-    private Found known(Hook hook, Reading packet) {
+    private FlowMatch findConfirmed(Hook hook, ParsedPacket packet) {
         Flow flow = null;
-        if (hook != Hook.EGRESS && choice.isListened(packet.destinationPort, packet.protocol)) {
-            flow = memory.table.ofClient(packet.key(), Flow.CONFIRMED, memory.now);
+        if (hook != Hook.EGRESS && selection.hasListener(packet.destinationPort, packet.protocol)) {
+            flow = state.table.findForward(packet.key(), Flow.CONFIRMED, state.now);
         }
         if (flow != null) {
-            return new Found(flow, false, true);
+            return new FlowMatch(flow, false, true);
         }
-        if (choice.isTargetPort(packet.sourcePort)) {
-            flow = memory.table.ofTarget(packet.key(), Flow.CONFIRMED, memory.now);
+        if (selection.isTargetPort(packet.sourcePort)) {
+            flow = state.table.findReply(packet.key(), Flow.CONFIRMED, state.now);
         }
-        return flow == null ? null : new Found(flow, true, true);
+        return flow == null ? null : new FlowMatch(flow, true, true);
     }
 
     /** Whether a packet belongs to a newer connection from the same client port, rather than to this flow. */
-    private boolean yields(Reading packet, Flow flow) {
-        if ((flow.flags & Flow.CONTESTED) == 0 || isOpening(packet)) {
+    private boolean isSuperseded(ParsedPacket packet, Flow flow) {
+        if ((flow.flags & Flow.CONTESTED) == 0 || isPureSyn(packet)) {
             return false;
         }
-        if (!unconfirmed.isBegunAnew(packet)) {
-            if (memory.table.ofClient(packet.key(), Flow.HALF_OPEN, memory.now) == null) {
+        if (!unconfirmed.belongsToNewFlow(packet)) {
+            if (state.table.findForward(packet.key(), Flow.HALF_OPEN, state.now) == null) {
                 flow.flags &= ~Flow.CONTESTED;
             }
             return false;
         }
         if ((packet.tcpFlags & RST) == 0) {
-            memory.end(flow);
+            state.end(flow);
         }
         return true;
     }
@@ -158,80 +158,80 @@ final class Model {
      * Ends a UDP flow if its target is no longer allowed to serve it. Returns whether the flow was ended. Each flow is
      * checked at most once per second.
      */
-    private boolean leavesTarget(Side side, Reading packet, Flow flow) {
-        if (memory.now - flow.asked < Setup.HZ) {
+    private boolean endIfTargetRemoved(Side side, ParsedPacket packet, Flow flow) {
+        if (state.now - flow.targetCheckedAt < Setup.HZ) {
             return false;
         }
-        flow.asked = memory.now;
-        boolean leaves = !choice.mayServe(packet, side, flow.target, Choice.How.DATAGRAMS);
-        if (leaves) {
-            memory.end(flow);
+        flow.targetCheckedAt = state.now;
+        boolean mustEnd = !selection.mayServe(packet, side, flow.target, SelectionModel.PacketKind.DATAGRAM);
+        if (mustEnd) {
+            state.end(flow);
         }
-        return leaves;
+        return mustEnd;
     }
 
     /**
      * Updates a known flow for a packet that matches it. Returns false if the flow has ended, in which case the packet
      * belongs to a new flow.
      */
-    private boolean follow(Hook hook, Side side, Reading packet, Found known) {
-        Flow flow = known.flow();
-        boolean isPlain = (packet.tcpFlags & TELLING) == 0;
-        if (flow.state == State.CLOSING && known.reply()) {
+    private boolean updateFlow(Hook hook, Side side, ParsedPacket packet, FlowMatch match) {
+        Flow flow = match.flow();
+        boolean isPlain = (packet.tcpFlags & CONTROL_FLAGS) == 0;
+        if (flow.state == State.CLOSING && match.isReply()) {
             boolean isDone = (flow.flags & Flow.OVER) != 0 || (packet.tcpFlags & (SYN | RST)) != 0;
-            if (isDone && memory.table.ofTarget(packet.key(), Flow.HALF_OPEN, memory.now) != null) {
+            if (isDone && state.table.findReply(packet.key(), Flow.HALF_OPEN, state.now) != null) {
                 return false;
             }
             if (isPlain
                     && (flow.flags & Flow.OVER) == 0
-                    && takesFin(packet, flow)
+                    && acksFin(packet, flow)
                     && output.isFromTarget(hook, side, packet)) {
                 flow.flags |= Flow.OVER;
             }
         }
-        if (isPlain && memory.now - flow.seen >= Setup.HZ) {
-            flow.revive();
-            flow.seen = memory.now;
+        if (isPlain && state.now - flow.lastSeen >= Setup.HZ) {
+            flow.undoReset();
+            flow.lastSeen = state.now;
         }
         return true;
     }
 
     /** Updates a flow for a SYN, FIN or RST. Returns false if the packet is a SYN that needs a new flow. */
-    private boolean change(Hook hook, Side side, Reading packet, Found known) {
-        Flow flow = known.flow();
-        boolean ends = (packet.tcpFlags & (FIN | RST)) != 0;
-        if (!known.reply() && isOpening(packet)) {
-            return reopens(side, packet, flow);
+    private boolean handleControlFlags(Hook hook, Side side, ParsedPacket packet, FlowMatch match) {
+        Flow flow = match.flow();
+        boolean isFinOrRst = (packet.tcpFlags & (FIN | RST)) != 0;
+        if (!match.isReply() && isPureSyn(packet)) {
+            return tryReopen(side, packet, flow);
         }
-        if (!known.reply() && !ends) {
+        if (!match.isReply() && !isFinOrRst) {
             return true;
         }
-        boolean proven = !known.reply() || output.isFromTarget(hook, side, packet);
-        if (!ends) {
+        boolean proven = !match.isReply() || output.isFromTarget(hook, side, packet);
+        if (!isFinOrRst) {
             boolean accepts = (packet.tcpFlags & ACK) != 0 && flow.state == State.CLOSING;
             if (accepts && (flow.flags & Flow.OVER) == 0 && proven) {
                 flow.restart();
             }
             return true;
         }
-        flow.seen = memory.now;
+        flow.lastSeen = state.now;
         if (proven) {
-            close(packet, known);
+            close(packet, match);
         }
         return true;
     }
 
-    private void close(Reading packet, Found known) {
-        Flow flow = known.flow();
-        boolean taken = known.reply() && takesFin(packet, flow);
-        if (!known.reply() && (packet.tcpFlags & FIN) != 0) {
-            flow.acknowledgment = behindFin(packet);
+    private void close(ParsedPacket packet, FlowMatch match) {
+        Flow flow = match.flow();
+        boolean acksFin = match.isReply() && acksFin(packet, flow);
+        if (!match.isReply() && (packet.tcpFlags & FIN) != 0) {
+            flow.acknowledgment = sequenceAfterFin(packet);
         }
-        boolean early = flow.state == State.ESTABLISHED && memory.now - flow.created <= Setup.HZ;
-        if (known.reply() && early && (packet.tcpFlags & RST) != 0) {
-            memory.count(flow.target, Count.EARLY_RESETS, 1);
+        boolean early = flow.state == State.ESTABLISHED && state.now - flow.created <= Setup.HZ;
+        if (match.isReply() && early && (packet.tcpFlags & RST) != 0) {
+            state.count(flow.target, Count.EARLY_RESETS, 1);
         }
-        flow.become(flow.standing().closed(known.reply(), packet.tcpFlags, taken));
+        flow.setStatus(flow.status().afterFinOrRst(match.isReply(), packet.tcpFlags, acksFin));
     }
 
     /**
@@ -240,83 +240,83 @@ final class Model {
      *
      * <p>A SYN alone never removes an open flow. The flow stays until the new handshake completes.
      */
-    private boolean reopens(Side side, Reading packet, Flow flow) {
-        boolean late = memory.isOver(flow);
-        if ((flow.flags & Flow.OVER) != 0 || (late && flow.state == State.CLOSING)) {
-            memory.end(flow);
+    private boolean tryReopen(Side side, ParsedPacket packet, Flow flow) {
+        boolean isExpired = state.isExpired(flow);
+        if ((flow.flags & Flow.OVER) != 0 || (isExpired && flow.state == State.CLOSING)) {
+            state.end(flow);
             return false;
         }
-        if (!choice.mayServe(packet, side, flow.target, late ? Choice.How.AFRESH : Choice.How.NEW)) {
+        if (!selection.mayServe(packet, side, flow.target, isExpired ? SelectionModel.PacketKind.SYN_AFTER_TIMEOUT : SelectionModel.PacketKind.SYN)) {
             flow.flags |= Flow.CONTESTED;
             return false;
         }
         if ((flow.flags & Flow.RESET) != 0 && flow.state != State.CLOSING) {
             flow.restart();
         }
-        flow.seen = memory.now;
+        flow.lastSeen = state.now;
         return true;
     }
 
-    private Outcome carry(Hook hook, Side side, Reading packet, Found found) throws Refusal {
-        Rewrite flow = Rewrite.of(found.flow(), found.reply());
-        Way way = Way.to(flow.reply() ? packet.destination : flow.address());
-        Reason obstacle = Output.obstacle(hook, side, packet, way, flow);
-        boolean byXdp = hook == Hook.XDP && packet.isPlain() && way.side() != Side.UNLINKED;
-        if (obstacle != Reason.REPLY_BY_STACK) {
-            memory.count(flow.target(), flow.reply() ? Count.PACKETS_REPLY : Count.PACKETS_FORWARD, 1);
-            memory.count(flow.target(), flow.reply() ? Count.BYTES_REPLY : Count.BYTES_FORWARD, packet.bytes());
-            if (setup.totals() && found.confirmed()) {
-                Memory.countTotals(found.flow(), found.reply(), packet.bytes());
+    private Outcome forward(Hook hook, Side side, ParsedPacket packet, FlowMatch match) throws Refusal {
+        Rewrite rewrite = Rewrite.of(match.flow(), match.isReply());
+        RouteModel route = RouteModel.to(rewrite.isReply() ? packet.destination : rewrite.address());
+        Reason reason = Output.routingReason(hook, side, packet, route, rewrite);
+        boolean byXdp = hook == Hook.XDP && packet.isPlain() && route.side() != Side.UNLINKED;
+        if (reason != Reason.REPLY_BY_STACK) {
+            state.count(rewrite.target(), rewrite.isReply() ? Count.PACKETS_REPLY : Count.PACKETS_FORWARD, 1);
+            state.count(rewrite.target(), rewrite.isReply() ? Count.BYTES_REPLY : Count.BYTES_FORWARD, packet.ipLength());
+            if (setup.totals() && match.isConfirmed()) {
+                ModelState.countTotals(match.flow(), match.isReply(), packet.ipLength());
             }
         }
-        Output.requireNoRefusal(obstacle);
-        Translation translation = new Translation(packet, byXdp && obstacle == Reason.NONE);
-        translation.translate(flow);
-        return output.leave(hook, flow, translation, way, obstacle);
+        Output.requireNoRefusal(reason);
+        Translation translation = new Translation(packet, byXdp && reason == Reason.NONE);
+        translation.translate(rewrite);
+        return output.send(hook, rewrite, translation, route, reason);
     }
 
     /** Handles an ICMP error, which belongs to the flow of the packet that it quotes. */
-    private Outcome error(Hook hook, Side side, Reading packet) throws Refusal {
-        if (!Quote.isError(packet)) {
+    private Outcome handleIcmpError(Hook hook, Side side, ParsedPacket packet) throws Refusal {
+        if (!QuotedPacket.isError(packet)) {
             throw new Refusal(Reason.PROTOCOL);
         }
-        Quote quote = new Quote(packet);
-        if (quote.refused != Reason.NONE) {
-            throw new Refusal(quote.refused);
+        QuotedPacket quote = new QuotedPacket(packet);
+        if (quote.refusal != Reason.NONE) {
+            throw new Refusal(quote.refusal);
         }
-        Key answer = quote.answer();
-        if (!packet.destination.equals(answer.destination())) {
+        Key reverseKey = quote.reverseKey();
+        if (!packet.destination.equals(reverseKey.destination())) {
             throw new Refusal(Reason.ICMP_UNMATCHED);
         }
-        if (!choice.isListened(answer.destinationPort(), answer.protocol())
-                && !choice.isTargetPort(answer.sourcePort())) {
+        if (!selection.hasListener(reverseKey.destinationPort(), reverseKey.protocol())
+                && !selection.isTargetPort(reverseKey.sourcePort())) {
             throw new Refusal(Reason.ICMP_UNMATCHED);
         }
-        Rewrite flow = quoted(hook, packet, answer);
-        if (flow == null) {
+        Rewrite rewrite = rewriteForQuote(hook, packet, reverseKey);
+        if (rewrite == null) {
             throw new Refusal(Reason.ICMP_UNMATCHED);
         }
-        Way way = Way.to(flow.reply() ? packet.destination : flow.address());
-        Reason obstacle = Output.obstacle(hook, side, packet, way, flow);
-        Output.requireNoRefusal(obstacle);
+        RouteModel route = RouteModel.to(rewrite.isReply() ? packet.destination : rewrite.address());
+        Reason reason = Output.routingReason(hook, side, packet, route, rewrite);
+        Output.requireNoRefusal(reason);
         Translation translation = new Translation(packet, false);
-        translation.translateError(quote, flow);
-        return output.leave(hook, flow, translation, way, obstacle);
+        translation.translateError(quote, rewrite);
+        return output.send(hook, rewrite, translation, route, reason);
     }
 
     /**
      * Returns the translation for an ICMP error, based on the packet that it quotes. Returns null if no flow matches.
      */
-    private Rewrite quoted(Hook hook, Reading packet, Key answer) {
-        for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {
-            Flow flow = memory.table.ofTarget(answer, states, memory.now);
-            if (flow != null && (states != Flow.SHADOWED || Peers.resolve(flow, choice))) {
+    private Rewrite rewriteForQuote(Hook hook, ParsedPacket packet, Key reverseKey) {
+        for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.REPLICATED)) {
+            Flow flow = state.table.findReply(reverseKey, states, state.now);
+            if (flow != null && (states != Flow.REPLICATED || ReplicaModel.resolveTarget(flow, selection))) {
                 return Output.isLeftToPeer(hook, packet, flow) ? null : Rewrite.of(flow, true);
             }
         }
-        for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.SHADOWED)) {
-            Flow flow = hook == Hook.EGRESS ? null : memory.table.ofClient(answer, states, memory.now);
-            if (flow != null && (states != Flow.SHADOWED || Peers.resolve(flow, choice))) {
+        for (Set<State> states : List.of(Flow.CONFIRMED, Flow.HALF_OPEN, Flow.REPLICATED)) {
+            Flow flow = hook == Hook.EGRESS ? null : state.table.findForward(reverseKey, states, state.now);
+            if (flow != null && (states != Flow.REPLICATED || ReplicaModel.resolveTarget(flow, selection))) {
                 return Rewrite.of(flow, false);
             }
         }

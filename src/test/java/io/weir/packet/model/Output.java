@@ -12,13 +12,13 @@ import java.util.Set;
 final class Output {
 
     /** These reason codes mean that the kernel resolves the next hop's MAC address and then sends the packet. */
-    private static final Set<Reason> NEIGHBOUR_ASKED =
+    private static final Set<Reason> NEEDS_NEIGHBOUR =
             Set.of(Reason.NO_NEIGHBOUR, Reason.REPLY_NO_NEIGHBOUR, Reason.LINK_LOCAL);
 
-    private final Memory memory;
+    private final ModelState state;
 
-    Output(Memory memory) {
-        this.memory = memory;
+    Output(ModelState state) {
+        this.state = state;
     }
 
     /**
@@ -28,12 +28,12 @@ final class Output {
      * cannot tell which device will receive a VLAN-tagged packet. So for a sender behind such a device, every tagged
      * incoming reply passes.
      */
-    boolean isFromTarget(Hook hook, Side side, Reading packet) {
-        boolean isHidden = packet.tagged && hook != Hook.EGRESS && Way.mayBeTagged(packet.source);
-        if (isHidden || Way.leadsTo(packet.source, side)) {
+    boolean isFromTarget(Hook hook, Side side, ParsedPacket packet) {
+        boolean isDeviceUnknown = packet.tagged && hook != Hook.EGRESS && RouteModel.mayBeTagged(packet.source);
+        if (isDeviceUnknown || RouteModel.usesInterface(packet.source, side)) {
             return true;
         }
-        memory.count(Reason.REPLY_UNPROVEN);
+        state.count(Reason.REPLY_UNPROVEN);
         return false;
     }
 
@@ -44,35 +44,35 @@ final class Output {
      * <p>The real data path also checks whether this host has the VIP. The model omits that check, because the test
      * host never has the VIP.
      */
-    static boolean isLeftToPeer(Hook hook, Reading packet, Flow flow) {
+    static boolean isLeftToPeer(Hook hook, ParsedPacket packet, Flow flow) {
         return hook == Hook.EGRESS
                 && flow.state == State.SHADOWED
-                && packet.source.equals(Role.OWN_TARGET.address(packet.family))
-                && Way.hasGateway(packet.destination);
+                && packet.source.equals(Role.LOCAL_TARGET.address(packet.family))
+                && RouteModel.hasGateway(packet.destination);
     }
 
-    static void requireNoRefusal(Reason obstacle) throws Refusal {
-        if (obstacle.verdict() == Reason.Verdict.DROPPED || obstacle.verdict() == Reason.Verdict.PASSED) {
-            throw new Refusal(obstacle);
+    static void requireNoRefusal(Reason reason) throws Refusal {
+        if (reason.verdict() == Reason.Verdict.DROPPED || reason.verdict() == Reason.Verdict.PASSED) {
+            throw new Refusal(reason);
         }
     }
 
-    Outcome leave(Hook hook, Rewrite flow, Translation translation, Way way, Reason obstacle) {
+    Outcome send(Hook hook, Rewrite rewrite, Translation translation, RouteModel route, Reason reason) {
         if (hook == Hook.EGRESS) {
             return new Outcome(Hook.Verdict.PASSED, translation.bytes());
         }
-        if (obstacle == Reason.NONE) {
-            translation.route(way);
+        if (reason == Reason.NONE) {
+            translation.route(route);
             return new Outcome(Hook.Verdict.SENT, translation.bytes());
         }
-        memory.count(obstacle);
-        if (NEIGHBOUR_ASKED.contains(obstacle)) {
+        state.count(reason);
+        if (NEEDS_NEIGHBOUR.contains(reason)) {
             translation.routeToNeighbour();
             return new Outcome(Hook.Verdict.SENT, translation.bytes());
         }
-        boolean toLoopback6 = obstacle == Reason.LOCAL_TARGET
-                && !flow.reply()
-                && flow.address().toString().equals("::1");
+        boolean toLoopback6 = reason == Reason.LOCAL_TARGET
+                && !rewrite.isReply()
+                && rewrite.address().toString().equals("::1");
         if (toLoopback6) {
             translation.toLoopback();
             return new Outcome(Hook.Verdict.SENT, translation.bytes());
@@ -87,63 +87,63 @@ final class Output {
      * kernel forwards such packets, but it cannot find the right interface for a link-local address. So Weir drops
      * them, with LINK_UNREACHABLE.
      */
-    private static Reason linkObstacle(Reading packet, Way way) {
-        if (packet.tagged || packet.options || packet.bytes() > way.side().mtu()) {
+    private static Reason linkLocalReason(ParsedPacket packet, RouteModel route) {
+        if (packet.tagged || packet.hasOptions || packet.ipLength() > route.side().mtu()) {
             return Reason.LINK_UNREACHABLE;
         }
-        return packet.hops <= 1 ? Reason.TTL_EXCEEDED : Reason.LINK_LOCAL;
+        return packet.ttl <= 1 ? Reason.TTL_EXCEEDED : Reason.LINK_LOCAL;
     }
 
-    static Reason obstacle(Hook hook, Side side, Reading packet, Way way, Rewrite flow) {
+    static Reason routingReason(Hook hook, Side side, ParsedPacket packet, RouteModel route, Rewrite rewrite) {
         if (hook == Hook.EGRESS) {
             return Reason.NONE;
         }
-        Reason obstacle = obstacle(side, packet, way);
-        return flow.reply() ? replyObstacle(packet, way, obstacle) : obstacle;
+        Reason reason = routingReason(side, packet, route);
+        return rewrite.isReply() ? replyReason(packet, route, reason) : reason;
     }
 
     /**
      * Whether Weir can let the kernel route a packet first, and translate it afterwards at TC egress. This is
      * impossible if the packet leaves through a tunnel, or through an interface without Weir's programs.
      */
-    private static boolean isTranslatedLater(Way way) {
-        return switch (way.obstacle()) {
+    private static boolean isTranslatedLater(RouteModel route) {
+        return switch (route.reason()) {
             case NOT_REDIRECTABLE -> false;
             case NO_ROUTE, LOCAL_TARGET -> true;
-            default -> way.side() != Side.QUIET;
+            default -> route.side() != Side.UNATTACHED;
         };
     }
 
-    private static Reason replyObstacle(Reading packet, Way way, Reason obstacle) {
-        return switch (obstacle) {
-            case NONE, LOCAL_TARGET -> obstacle;
+    private static Reason replyReason(ParsedPacket packet, RouteModel route, Reason reason) {
+        return switch (reason) {
+            case NONE, LOCAL_TARGET -> reason;
             case NO_NEIGHBOUR -> Reason.REPLY_NO_NEIGHBOUR;
             case TTL_EXCEEDED -> Reason.REPLY_TTL_EXCEEDED;
             case MTU_EXCEEDED ->
-                packet.whole ? Reason.REPLY_MTU_EXCEEDED : isTranslatedLater(way) ? Reason.REPLY_BY_STACK : obstacle;
-            default -> isTranslatedLater(way) ? Reason.REPLY_BY_STACK : obstacle;
+                packet.dontFragment ? Reason.REPLY_MTU_EXCEEDED : isTranslatedLater(route) ? Reason.REPLY_BY_STACK : reason;
+            default -> isTranslatedLater(route) ? Reason.REPLY_BY_STACK : reason;
         };
     }
 
-    private static Reason obstacle(Side side, Reading packet, Way way) {
-        if (way.obstacle() == Reason.LINK_LOCAL) {
-            return linkObstacle(packet, way);
+    private static Reason routingReason(Side side, ParsedPacket packet, RouteModel route) {
+        if (route.reason() == Reason.LINK_LOCAL) {
+            return linkLocalReason(packet, route);
         }
         if (packet.tagged) {
             return Reason.VLAN;
         }
-        if (packet.options) {
+        if (packet.hasOptions) {
             return Reason.IP_OPTIONS;
         }
-        if (way.obstacle() != Reason.NONE && way.obstacle() != Reason.NO_NEIGHBOUR) {
-            return way.obstacle();
+        if (route.reason() != Reason.NONE && route.reason() != Reason.NO_NEIGHBOUR) {
+            return route.reason();
         }
-        if (packet.hops <= 1) {
+        if (packet.ttl <= 1) {
             return Reason.TTL_EXCEEDED;
         }
-        int mtu = Math.min(way.side().mtu(), 1500);
-        boolean isPieceOfLarger =
-                (packet.first || packet.later) && !packet.whole && (side == Side.LOOPBACK || mtu < side.mtu());
-        return packet.bytes() > mtu || isPieceOfLarger ? Reason.MTU_EXCEEDED : way.obstacle();
+        int mtu = Math.min(route.side().mtu(), 1500);
+        boolean mayExceedMtu =
+                (packet.isFirstFragment || packet.isLaterFragment) && !packet.dontFragment && (side == Side.LOOPBACK || mtu < side.mtu());
+        return packet.ipLength() > mtu || mayExceedMtu ? Reason.MTU_EXCEEDED : route.reason();
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet.model;
 
-import static io.weir.packet.model.Histories.CLIENTS;
-import static io.weir.packet.model.Histories.TARGETS;
+import static io.weir.packet.model.TrafficGenerator.CLIENTS;
+import static io.weir.packet.model.TrafficGenerator.TARGETS;
 
 import io.weir.model.Cidr;
 import io.weir.model.ControlPlane.Rate;
@@ -24,29 +24,29 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 
-/** Generates random configurations for the packets of {@link Histories}. */
+/** Generates random configurations for the packets of {@link TrafficGenerator}. */
 record RandomSetups(Random random) {
 
     /**
-     * Returns a random configuration. If {@code small} is true, the flow table has one bucket, which forces evictions.
+     * Returns a random configuration. If {@code singleBucket} is true, the flow table has one bucket, which forces evictions.
      */
-    Setup setup(boolean small) {
-        Setup setup = Setup.usual().withListeners(listeners());
+    Setup setup(boolean singleBucket) {
+        Setup setup = Setup.defaults().withListeners(listeners());
         for (int group = 0; group < 4; group++) {
-            setup = weights(setup, group);
+            setup = withRandomTargets(setup, group);
         }
         for (int i = random.nextInt(5); i > 0; i--) {
-            Family family = any(Family.values());
+            Family family = pick(Family.values());
             setup = setup.with(new Setup.SourceRoute(
                     chance(50) ? Setup.PROXY : Setup.OTHER_PROXY,
-                    any(CLIENTS).address(family),
+                    pick(CLIENTS).address(family),
                     random.nextInt(family.bits() + 1),
                     random.nextInt(4),
                     chance(30)));
         }
         // Routes with the same prefix are merged into one.
         setup = distinctRoutes(setup);
-        setup = setup.withBuckets(small ? 1 : 256)
+        setup = setup.withBuckets(singleBucket ? 1 : 256)
                 .withHighWatermark(chance(20) ? random.nextInt(8) : Integer.MAX_VALUE);
         setup = setup.withLimits(new RateLimits(limit(), limit()));
         if (chance(20)) {
@@ -62,16 +62,16 @@ record RandomSetups(Random random) {
      */
     private Optional<Rate> limit() {
         return chance(15)
-                ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), any(Rate.Count.values())))
+                ? Optional.of(new Rate(1 + random.nextInt(2), 1 + random.nextInt(4), pick(Rate.Count.values())))
                 : Optional.empty();
     }
 
-    Setup weights(Setup setup, int group) {
+    Setup withRandomTargets(Setup setup, int group) {
         Setup changed = setup;
         for (Family family : Family.values()) {
             Role[] targets = new Role[chance(10) ? 0 : 1 + random.nextInt(7)];
-            Arrays.setAll(targets, i -> chance(60) ? TARGETS[random.nextInt(3)] : any(TARGETS));
-            changed = changed.sending(group, family, targets);
+            Arrays.setAll(targets, i -> chance(60) ? TARGETS[random.nextInt(3)] : pick(TARGETS));
+            changed = changed.withTargets(group, family, targets);
         }
         Map<Integer, Boolean> withheld = new HashMap<>();
         for (Role target : TARGETS) {
@@ -93,16 +93,16 @@ record RandomSetups(Random random) {
                 setup.totals(),
                 setup.buckets(),
                 setup.highWatermark(),
-                setup.full(),
+                setup.maxFlows(),
                 setup.limits(),
                 setup.withheld(),
                 setup.guards(),
                 List.of());
-        List<String> known = new ArrayList<>();
+        List<String> seenKeys = new ArrayList<>();
         for (Setup.SourceRoute route : setup.routes()) {
-            String text = route.proxy() + " " + new Cidr(route.network(), route.bits());
-            if (!known.contains(text)) {
-                known.add(text);
+            String key = route.proxy() + " " + new Cidr(route.network(), route.prefixLength());
+            if (!seenKeys.contains(key)) {
+                seenKeys.add(key);
                 result = result.with(route);
             }
         }
@@ -120,11 +120,11 @@ record RandomSetups(Random random) {
     }
 
     private Listener listener(Optional<Role> vip, Family family, int proxy) {
-        Set<Protocol> protocols = chance(80) ? Setup.both() : Set.of(any(Protocol.values()));
+        Set<Protocol> protocols = chance(80) ? Setup.tcpAndUdp() : Set.of(pick(Protocol.values()));
         return new Listener(
                 vip.map(role -> role.address(family)),
                 Side.CLIENTS,
-                vip.map(Role::port).orElse(Role.ANYWHERE.port()),
+                vip.map(Role::port).orElse(Role.NON_VIP.port()),
                 protocols,
                 proxy,
                 random.nextInt(3),
@@ -137,7 +137,7 @@ record RandomSetups(Random random) {
     }
 
     @SafeVarargs
-    private <T> T any(T... of) {
-        return of[random.nextInt(of.length)];
+    private <T> T pick(T... values) {
+        return values[random.nextInt(values.length)];
     }
 }

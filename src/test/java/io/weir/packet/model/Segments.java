@@ -10,23 +10,23 @@ final class Segments {
 
     private Segments() {}
 
-    static boolean isOpening(Reading packet) {
+    static boolean isPureSyn(ParsedPacket packet) {
         return (packet.tcpFlags & (SYN | ACK | RST | FIN)) == SYN;
     }
 
     /** Whether a target's packet acknowledges the client's FIN. */
-    static boolean takesFin(Reading packet, Flow flow) {
+    static boolean acksFin(ParsedPacket packet, Flow flow) {
         return (packet.tcpFlags & ACK) != 0
                 && (flow.flags & Flow.FIN_CLIENT) != 0
-                && ((packet.frame.u32(packet.transport + 8) - flow.acknowledgment) & 0xffffff) == 0;
+                && ((packet.frame.u32(packet.l4Offset + 8) - flow.acknowledgment) & 0xffffff) == 0;
     }
 
     /** The acknowledgment number that covers a packet's data and its FIN. */
-    static int behindFin(Reading packet) {
-        return packet.frame.u32(packet.transport + 4) + payload(packet) + 1;
+    static int sequenceAfterFin(ParsedPacket packet) {
+        return packet.frame.u32(packet.l4Offset + 4) + payloadLength(packet) + 1;
     }
 
-    static int payload(Reading packet) {
-        return packet.end - packet.transport - (packet.frame.u8(packet.transport + 12) >> 4) * 4;
+    static int payloadLength(ParsedPacket packet) {
+        return packet.end - packet.l4Offset - (packet.frame.u8(packet.l4Offset + 12) >> 4) * 4;
     }
 }

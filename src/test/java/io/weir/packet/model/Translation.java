@@ -11,13 +11,13 @@ import io.weir.stats.Reason;
 /** Writes the addresses and ports of a flow into a packet. */
 final class Translation {
 
-    private final Reading packet;
+    private final ParsedPacket packet;
     private final boolean byXdp;
     private final Frame frame;
     private final boolean v4;
 
     /** Starts the translation of a packet. It models the XDP program if {@code byXdp}, and otherwise the TC program. */
-    Translation(Reading packet, boolean byXdp) {
+    Translation(ParsedPacket packet, boolean byXdp) {
         this.packet = packet;
         this.byXdp = byXdp;
         this.frame = new Frame(packet.frame.bytes());
@@ -29,20 +29,20 @@ final class Translation {
     }
 
     /** Rewrites the MAC addresses and decrements the TTL or hop limit, as a router does. */
-    void route(Way way) {
-        frame.put(0, way.next().bytes());
-        frame.put(6, way.side().mac().bytes());
-        int at = packet.network + (v4 ? 8 : 7);
-        byte[] before = frame.slice(packet.network + 8, packet.network + 10);
-        frame.put8(at, frame.u8(at) - 1);
+    void route(RouteModel route) {
+        frame.put(0, route.nextHopMac().bytes());
+        frame.put(6, route.side().mac().bytes());
+        int offset = packet.ipOffset + (v4 ? 8 : 7);
+        byte[] before = frame.slice(packet.ipOffset + 8, packet.ipOffset + 10);
+        frame.put8(offset, frame.u8(offset) - 1);
         if (v4) {
-            frame.adjust(packet.network + 10, before, frame.slice(packet.network + 8, packet.network + 10));
+            frame.updateChecksum(packet.ipOffset + 10, before, frame.slice(packet.ipOffset + 8, packet.ipOffset + 10));
         }
     }
 
     /** Decrements the hop limit and zeroes the MAC addresses. The kernel's neighbour subsystem fills them in later. */
     void routeToNeighbour() {
-        route(new Way(Reason.NONE, Side.LOOPBACK, Mac.NONE));
+        route(new RouteModel(Reason.NONE, Side.LOOPBACK, Mac.NONE));
     }
 
     /** Sets the destination MAC to that of the loopback interface, which ignores frames for other addresses. */
@@ -50,25 +50,25 @@ final class Translation {
         frame.put(0, Mac.NONE.bytes());
     }
 
-    void translate(Rewrite flow) {
-        byte[] before = address(packet.network, !flow.reply());
-        address(packet.network, !flow.reply(), flow);
-        if (packet.later) {
+    void translate(Rewrite rewrite) {
+        byte[] before = address(packet.ipOffset, !rewrite.isReply());
+        address(packet.ipOffset, !rewrite.isReply(), rewrite);
+        if (packet.isLaterFragment) {
             return;
         }
-        int port = packet.transport + (flow.reply() ? 0 : 2);
-        byte[] oldPort = frame.slice(port, port + 2);
-        frame.put16(port, flow.port());
-        int check = packet.transport + (packet.protocol == TCP ? 16 : 6);
-        if (packet.protocol == UDP && frame.u16(check) == 0) {
+        int portOffset = packet.l4Offset + (rewrite.isReply() ? 0 : 2);
+        byte[] oldPort = frame.slice(portOffset, portOffset + 2);
+        frame.put16(portOffset, rewrite.port());
+        int checksumOffset = packet.l4Offset + (packet.protocol == TCP ? 16 : 6);
+        if (packet.protocol == UDP && frame.u16(checksumOffset) == 0) {
             return;
         }
-        frame.adjust(check, before, flow.address().bytes());
-        frame.adjust(check, oldPort, frame.slice(port, port + 2));
+        frame.updateChecksum(checksumOffset, before, rewrite.address().bytes());
+        frame.updateChecksum(checksumOffset, oldPort, frame.slice(portOffset, portOffset + 2));
         // In UDP, a zero checksum means "no checksum", so write 0xffff instead. The XDP program also does this for TCP,
         // where the two values are equivalent.
-        if (frame.u16(check) == 0 && (packet.protocol == UDP || byXdp)) {
-            frame.put16(check, 0xffff);
+        if (frame.u16(checksumOffset) == 0 && (packet.protocol == UDP || byXdp)) {
+            frame.put16(checksumOffset, 0xffff);
         }
     }
 
@@ -76,50 +76,50 @@ final class Translation {
      * Translates an ICMP error and the packet that it quotes. The quoted packet travelled in the opposite direction, so
      * its translation has source and destination swapped.
      */
-    void translateError(Quote quote, Rewrite flow) {
-        int from = packet.transport;
-        int checksum = frame.u16(from + 2);
-        byte[] message = frame.slice(from, packet.end);
-        quoted(quote, flow);
-        int fixed = Frame.adjusted(checksum, message, frame.slice(from, packet.end));
-        frame.put16(from + 2, fixed);
-        if (!flow.reply() || packet.source.equals(quote.destination())) {
-            byte[] before = address(packet.network, !flow.reply());
-            address(packet.network, !flow.reply(), flow);
+    void translateError(QuotedPacket quote, Rewrite rewrite) {
+        int icmpOffset = packet.l4Offset;
+        int checksum = frame.u16(icmpOffset + 2);
+        byte[] message = frame.slice(icmpOffset, packet.end);
+        translateQuote(quote, rewrite);
+        int newChecksum = Frame.updatedChecksum(checksum, message, frame.slice(icmpOffset, packet.end));
+        frame.put16(icmpOffset + 2, newChecksum);
+        if (!rewrite.isReply() || packet.source.equals(quote.destination())) {
+            byte[] before = address(packet.ipOffset, !rewrite.isReply());
+            address(packet.ipOffset, !rewrite.isReply(), rewrite);
             if (!v4) {
-                frame.adjust(from + 2, before, flow.address().bytes());
+                frame.updateChecksum(icmpOffset + 2, before, rewrite.address().bytes());
             }
         }
     }
 
-    private void quoted(Quote quote, Rewrite flow) {
-        byte[] before = address(quote.network, flow.reply());
-        address(quote.network, flow.reply(), flow);
-        int port = quote.transport + (flow.reply() ? 2 : 0);
-        byte[] oldPort = frame.slice(port, port + 2);
-        frame.put16(port, flow.port());
-        int check = quote.transport + (quote.protocol() == TCP ? 16 : 6);
-        boolean there = packet.holds(check, 2) && !(quote.protocol() == UDP && frame.u16(check) == 0);
-        if (there) {
-            frame.adjust(check, before, flow.address().bytes());
-            frame.adjust(check, oldPort, frame.slice(port, port + 2));
+    private void translateQuote(QuotedPacket quote, Rewrite rewrite) {
+        byte[] before = address(quote.ipOffset, rewrite.isReply());
+        address(quote.ipOffset, rewrite.isReply(), rewrite);
+        int portOffset = quote.l4Offset + (rewrite.isReply() ? 2 : 0);
+        byte[] oldPort = frame.slice(portOffset, portOffset + 2);
+        frame.put16(portOffset, rewrite.port());
+        int checksumOffset = quote.l4Offset + (quote.protocol() == TCP ? 16 : 6);
+        boolean hasChecksum = packet.canRead(checksumOffset, 2) && !(quote.protocol() == UDP && frame.u16(checksumOffset) == 0);
+        if (hasChecksum) {
+            frame.updateChecksum(checksumOffset, before, rewrite.address().bytes());
+            frame.updateChecksum(checksumOffset, oldPort, frame.slice(portOffset, portOffset + 2));
         }
     }
 
-    private byte[] address(int network, boolean destination) {
-        int at = addressAt(network, destination);
-        return frame.slice(at, at + packet.family.bits() / 8);
+    private byte[] address(int ipOffset, boolean isDestination) {
+        int offset = addressOffset(ipOffset, isDestination);
+        return frame.slice(offset, offset + packet.family.bits() / 8);
     }
 
-    private void address(int network, boolean destination, Rewrite flow) {
-        byte[] before = address(network, destination);
-        frame.put(addressAt(network, destination), flow.address().bytes());
+    private void address(int ipOffset, boolean isDestination, Rewrite rewrite) {
+        byte[] before = address(ipOffset, isDestination);
+        frame.put(addressOffset(ipOffset, isDestination), rewrite.address().bytes());
         if (v4) {
-            frame.adjust(network + 10, before, flow.address().bytes());
+            frame.updateChecksum(ipOffset + 10, before, rewrite.address().bytes());
         }
     }
 
-    private int addressAt(int network, boolean destination) {
-        return network + (v4 ? destination ? 16 : 12 : destination ? 24 : 8);
+    private int addressOffset(int ipOffset, boolean isDestination) {
+        return ipOffset + (v4 ? isDestination ? 16 : 12 : isDestination ? 24 : 8);
     }
 }

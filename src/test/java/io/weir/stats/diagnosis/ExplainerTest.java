@@ -41,10 +41,10 @@ class ExplainerTest {
     private static final String SOURCE = "10.9.0.1";
 
     /** A node with one dual-stack proxy, which has two IPv4 targets with connection limits. */
-    private record Node(String keys, String settings, Map<Endpoint, String> steering) {
+    private record Node(String proxyOptions, String settings, Map<Endpoint, String> steering) {
 
-        Node(String keys, String settings) {
-            this(keys, settings, Map.of());
+        Node(String proxyOptions, String settings) {
+            this(proxyOptions, settings, Map.of());
         }
 
         Snapshot snapshot() {
@@ -54,7 +54,7 @@ class ExplainerTest {
                                                  {:ip "10.0.0.2" :port 80 :max-connections 9}
                                                  {:ip "2001:db8:2::1" :port 80}]}]
                      :settings {%s}}
-                    """.formatted(keys, settings), "weir.edn");
+                    """.formatted(proxyOptions, settings), "weir.edn");
             Proxy proxy = desired.proxies().getFirst();
             List<TargetStatus> targets = proxy.targets()
                     .limit(2)
@@ -86,7 +86,7 @@ class ExplainerTest {
          * @param source the NAT source address, or empty if the target sees the client's address
          */
         List<String> explain(String step, Protocol protocol, String client, Choice choice, String source) {
-            Question question = new Question(
+            ExplainQuery query = new ExplainQuery(
                     protocol,
                     IpAddress.parse(client),
                     Optional.empty(),
@@ -104,19 +104,19 @@ class ExplainerTest {
                     Optional.empty());
             Explanation explanation = new Explainer(
                             snapshot(),
-                            question,
+                            query,
                             prediction,
                             (group, target) -> Optional.ofNullable(steering.get(target))
                                     .filter(_ -> group.equals(new GroupName("web", Optional.empty()))))
                     .explanation("", NodeId::toString, List.of());
             return explanation.steps().stream()
-                    .filter(one -> one.name().equals(step))
+                    .filter(candidate -> candidate.name().equals(step))
                     .map(Explanation.Step::text)
                     .toList();
         }
 
         List<String> explain(String step, Protocol protocol) {
-            return explain(step, protocol, CLIENT, Choice.HASH, keys.contains(FULL_NAT) ? SOURCE : "");
+            return explain(step, protocol, CLIENT, Choice.HASH, proxyOptions.contains(FULL_NAT) ? SOURCE : "");
         }
     }
 

@@ -1,0 +1,47 @@
+package io.weir.failover;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Builds the command lines of the test client and the test server.
+ *
+ * <p>Both programs run at a raised priority, second only to keepalived, so that other processes do not delay them. Each
+ * gets its own JVM, so that a JVM pause in one does not stop the other.
+ */
+final class JvmCommands {
+
+    /**
+     * A shell script that raises the scheduling priority of its autogroup, and then runs a command. {@code nice} alone
+     * is not enough, because it has no effect between autogroups. See sched(7).
+     */
+    private static final String RAISE_AUTOGROUP_PRIORITY =
+            "if [ -e /proc/self/autogroup ]; then echo -10 >/proc/self/autogroup; fi; exec \"$@\"";
+
+    private JvmCommands() {}
+
+    /** Returns the command line that runs a Java class in a new JVM with a raised scheduling priority. */
+    static List<String> highPriority(Class<?> mainClass, String... arguments) {
+        List<String> command =
+                new ArrayList<>(List.of("setsid", "nice", "-n", "-10", "sh", "-c", RAISE_AUTOGROUP_PRIORITY, "sh"));
+        // Turn off the C2 JIT compiler (level 4) in tests, which are too short to benefit. Benchmarks keep it on.
+        String jitOption = "-XX:TieredStopAtLevel=" + (Boolean.getBoolean("weir.quickStart") ? 1 : 4);
+        command.addAll(normalPriority(jitOption, "256m", mainClass));
+        command.addAll(List.of(arguments));
+        return command;
+    }
+
+    /** Returns the command line that runs a Java class in a new JVM with normal priority. */
+    static List<String> normalPriority(String option, String heap, Class<?> mainClass) {
+        return List.of(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                option,
+                "-XX:+UseSerialGC",
+                "-Xms" + heap,
+                "-Xmx" + heap,
+                "-cp",
+                System.getProperty("java.class.path"),
+                mainClass.getName());
+    }
+}

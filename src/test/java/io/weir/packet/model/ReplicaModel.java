@@ -1,0 +1,140 @@
+package io.weir.packet.model;
+
+import io.weir.flow.FlowRecord;
+import io.weir.model.NodeId;
+import io.weir.packet.PeerFlows;
+import io.weir.packet.Setup;
+import io.weir.packet.Tables.Key;
+import io.weir.packet.Tables.State;
+
+/** Models how the data path stores and takes over the flows that peers replicate to this node. */
+final class ReplicaModel {
+
+    private final ModelState state;
+
+    ReplicaModel(ModelState state) {
+        this.state = state;
+    }
+
+    /**
+     * Whether a reply from the target would match both this flow and a stored replica of another flow. That happens if
+     * the two flows have different VIPs, but the same client address, client port and target.
+     */
+    boolean isAmbiguous(FlowRecord flow) {
+        Flow reported = toReplica(flow);
+        Flow existing = state.table.findReply(reported.replyKey(), Flow.REPLICATED, state.now);
+        return existing != null && !existing.key.equals(reported.key);
+    }
+
+    private Flow toReplica(FlowRecord reported) {
+        Flow flow = new Flow(
+                PeerFlows.key(reported),
+                PeerFlows.proxyId(reported),
+                reported.target().address(),
+                reported.target().port(),
+                State.SHADOWED);
+        flow.created = state.now - ageJiffies(reported);
+        flow.lastSeen = state.now;
+        return flow;
+    }
+
+    private static long ageJiffies(FlowRecord reported) {
+        return reported.age().toSeconds() * Setup.HZ;
+    }
+
+    /**
+     * Adds a replica of a peer's flow. If this node already picked up the same connection mid-stream (state PICKED_UP),
+     * it takes over the flow at once.
+     */
+    void put(NodeId owner, FlowRecord reported, SelectionModel selection, Setup setup) {
+        if (putReplica(owner, reported, setup)
+                && state.table.findForward(PeerFlows.key(reported), Flow.PICKED_UP, state.now) != null) {
+            claim(owner, reported, selection, setup);
+        }
+    }
+
+    /**
+     * Stores a replica of a peer's flow, and returns whether it was stored.
+     *
+     * <p>If this node has its own flow with the same key, only one of the two can stay. Flows with different targets
+     * are different connections, so the newer flow stays. Flows with the same target are one connection, which belongs
+     * to the node that saw its latest packet. However, this node never gives up that connection within two seconds of
+     * seeing a packet.
+     */
+    boolean putReplica(NodeId owner, FlowRecord reported, Setup setup) {
+        Flow flow = toReplica(reported);
+        flow.owner = owner;
+        Flow existing = state.table.findForward(flow.key, Flow.REPLICATED, state.now);
+        if (existing != null) {
+            boolean sameTarget = existing.replyKey().equals(flow.replyKey());
+            if (!sameTarget && !existing.owner.equals(owner) && state.now - existing.created < ageJiffies(reported)) {
+                return false; // keep the stored flow, which is the newer connection from this client port
+            }
+            if (sameTarget) {
+                existing.owner = owner;
+                existing.created = flow.created;
+                existing.proxy = flow.proxy;
+                return true;
+            }
+            state.remove(existing);
+        } else if (!state.canAddReplica(setup)) {
+            return false;
+        }
+        Flow local = state.table.findForward(flow.key, Flow.CONFIRMED, state.now);
+        boolean hasLocal = local != null && local.state == State.ESTABLISHED;
+        if (hasLocal && !peerWins(local, flow, reported)) {
+            return false;
+        }
+        if (hasLocal) {
+            state.end(local);
+        }
+        state.put(flow);
+        return true;
+    }
+
+    private boolean peerWins(Flow local, Flow flow, FlowRecord reported) {
+        if (!local.replyKey().equals(flow.replyKey())) {
+            return state.now - local.created >= ageJiffies(reported);
+        }
+        long idleJiffies = state.now - local.lastSeen;
+        return idleJiffies >= reported.idle().toSeconds() * Setup.HZ && idleJiffies >= 2L * Setup.HZ;
+    }
+
+    private Flow findReplica(NodeId owner, Key key) {
+        Flow flow = state.table.findForward(key, Flow.REPLICATED, state.now);
+        return flow != null && flow.owner.equals(owner) ? flow : null;
+    }
+
+    void remove(NodeId owner, FlowRecord reported) {
+        state.remove(findReplica(owner, PeerFlows.key(reported)));
+    }
+
+    void handOver(NodeId from, NodeId to, FlowRecord reported) {
+        Flow flow = findReplica(from, PeerFlows.key(reported));
+        if (flow != null && flow.replyKey().equals(toReplica(reported).replyKey())) {
+            flow.owner = to;
+        }
+    }
+
+    /** Makes this node the owner of a replicated flow, and restarts the flow's idle time. */
+    void claim(NodeId owner, FlowRecord reported, SelectionModel selection, Setup setup) {
+        Flow flow = findReplica(owner, PeerFlows.key(reported));
+        if (flow == null || !resolveTarget(flow, selection)) {
+            return;
+        }
+        switch (state.confirm(flow, new Flow.Status(State.ESTABLISHED, 0), setup)) {
+            case REPLY_TAKEN, DUPLICATE -> state.remove(flow);
+            default -> {}
+        }
+    }
+
+    /** Looks up a flow's target and stores its index in the flow. Returns false if this node has no such target. */
+    static boolean resolveTarget(Flow flow, SelectionModel selection) {
+        return selection.target(flow.address, flow.port)
+                .map(index -> {
+                    flow.target = index;
+                    return true;
+                })
+                .orElse(false);
+    }
+}

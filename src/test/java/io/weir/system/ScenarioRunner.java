@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.weir.system;
+
+import static io.weir.system.Violation.Invariant.BOTH_ENDS_SEE_CLOSE;
+import static io.weir.system.Violation.Invariant.IDLE_CONNECTIONS_ARE_RESET;
+import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
+import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.weir.lab.Lab;
+import io.weir.system.Connection.Kind;
+import io.weir.system.Connection.Opening;
+import io.weir.system.Connection.Plan;
+import io.weir.system.History.Rule;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Runs one scenario. The run stops at the first step that violates an invariant. */
+final class ScenarioRunner {
+
+    private static final Duration PAUSE_BETWEEN_EVENTS = Duration.ofMillis(2500);
+    private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(30);
+
+    /** The maximum delay between the end of a connection's idle timeout and the RST that Weir then sends. */
+    private static final int RESET_DELAY_SEC = 6;
+
+    /**
+     * How long to wait for Weir to reset an idle connection. The wait allows for a busy machine, and for a failover,
+     * which restarts the connection's idle time.
+     */
+    private static final Duration IDLE_RESET_TIMEOUT = Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
+
+    private static final int BURST_CONNECTIONS = 24;
+
+    private final Site site;
+    private final History history;
+    private final Traffic traffic;
+
+    private ScenarioRunner(Site site, Traffic traffic) {
+        this.site = site;
+        this.history = site.history;
+        this.traffic = traffic;
+    }
+
+    /** Runs a scenario with the Weir build in the source tree {@code checkout}. */
+    static Outcome run(Scenario scenario, Path checkout) {
+        History history = new History();
+        try (Lab lab = new Lab()) {
+            Site site = new Site(lab, scenario, history, checkout);
+            Traffic traffic = lab.autoClose(new Traffic(site));
+            List<Violation> violations = new ArrayList<>();
+            try {
+                new ScenarioRunner(site, traffic).runSteps();
+            } catch (Violation violation) {
+                violations.add(violation);
+            } catch (RuntimeException e) {
+                violations.add(
+                        e instanceof CompletionException && e.getCause() instanceof Violation violation
+                                ? violation
+                                : Violation.Invariant.OPERATIONS_SUCCEED.violated(e.toString()));
+            }
+            violations.addAll(0, new HistoryChecker(history).violations());
+            return Outcome.of(site, violations);
+        }
+    }
+
+    /**
+     * Waits between two disruptions, so that the next disruption hits connections that must survive it. A connection
+     * must survive only if it is at least {@code History.LEAD_SECONDS} old, so the wait is longer than that.
+     */
+    static void letTrafficRun() {
+        LockSupport.parkNanos(PAUSE_BETWEEN_EVENTS.toNanos());
+    }
+
+    private void runSteps() {
+        List<Runnable> steps = new ArrayList<>(List.of(this::startUp));
+        site.scenario
+                .events()
+                .forEach(event -> steps.add(() -> {
+                    if (event.kind == Feature.Kind.CONFIG_FAULT) {
+                        new ConfigFaults(site, traffic, event).inject();
+                    } else if (TargetFiles.EVENTS.contains(event)) {
+                        new TargetFiles(site).runWithFilesMissing(() -> runEvent(event));
+                    } else {
+                        runEvent(event);
+                    }
+                    history.log(event + " is over");
+                    letTrafficRun();
+                }));
+        steps.add(this::runFinalChecks);
+        for (Runnable step : steps) {
+            step.run();
+            if (!new HistoryChecker(history).violations().isEmpty()) {
+                return;
+            }
+        }
+    }
+
+    private void startUp() {
+        site.start();
+        history.log("the nodes are ready");
+        List<Service> services = site.scenario.services();
+        services.forEach(new PoolWaiter(site)::restore);
+        if (!site.scenario.releasedKeysOnly()) { // earlier releases do not report the problem "connections_fail"
+            new ClosedFirewalls(site, traffic).inject();
+        }
+        services.stream()
+                .filter(service -> service.has(Feature.STORED_PERSISTENCE))
+                .forEach(this::primePersistence);
+        List<Service> smallBacklogServices = services.stream()
+                .filter(service -> service.has(Feature.SMALL_BACKLOG))
+                .toList();
+        if (!smallBacklogServices.isEmpty()) {
+            sendBurst(smallBacklogServices);
+        }
+        history.log("the traffic begins");
+        traffic.start();
+        letTrafficRun();
+        awaitNoOutage();
+        letTrafficRun();
+    }
+
+    /**
+     * Opens one connection from each client, so that Weir stores the client's server for session persistence. If a
+     * client began with several concurrent connections instead, they could go to different servers.
+     */
+    private void primePersistence(Service service) {
+        for (Address client : traffic.clients(service)) {
+            for (Address.Family family : service.families()) {
+                history.during(
+                        Rule.POOL_CHANGES,
+                        connection -> connection.plan.service() == service,
+                        () -> traffic.prepare(new Plan(
+                                        service,
+                                        service.name(),
+                                        service.firstPort(),
+                                        family,
+                                        client,
+                                        Kind.CLIENT_CLOSES,
+                                        Opening.PLAIN,
+                                        false))
+                                .ifPresent(Traffic.PreparedConnection::run));
+            }
+        }
+        site.awaitSync();
+    }
+
+    /**
+     * Opens many connections while the servers are too busy to call accept(). Every client must eventually be served.
+     */
+    private void sendBurst(List<Service> services) {
+        history.log("a burst of clients for busy servers");
+        // If a busy server does not answer a SYN, Weir retries on another server. So during the burst, allow clients to
+        // change servers despite session persistence.
+        History.Period retryPeriod =
+                history.begin(Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
+        List<Traffic.PreparedConnection> clients = services.stream()
+                .flatMap(service -> Stream.generate(
+                                () -> traffic.plan(service, Kind.CLIENT_CLOSES, Address.CLIENTS.getFirst()))
+                        .limit(BURST_CONNECTIONS))
+                .flatMap(plan -> traffic.prepare(plan).stream())
+                .toList();
+        site.network.withSlowLink(() -> {
+            services.forEach(service -> Service.SERVERS.forEach(
+                    server -> site.server(service, server).pauseAccepting(Duration.ofSeconds(1))));
+            clients.forEach(Traffic.PreparedConnection::start);
+            NEW_CONNECTIONS_SUCCEED.await(
+                    CONNECTION_TIMEOUT,
+                    () -> clients.stream()
+                            .map(Traffic.PreparedConnection::connection)
+                            .filter(connection -> connection.isOpenAtClient() && !connection.wasServed())
+                            .map(Connection::toString)
+                            .findFirst());
+        });
+        services.forEach(new PoolWaiter(site)::restore);
+        retryPeriod.end();
+    }
+
+    private void runEvent(Feature event) {
+        NodeEvents nodeEvents = new NodeEvents(site, history);
+        ServerEvents serverEvents = new ServerEvents(site, history, site.scenario.affectedServer(event));
+        switch (event) {
+            case RESIZE ->
+                nodeEvents.restart(false, node -> {
+                    node.enlargeFlowTable();
+                    node.startAndAwait();
+                });
+            case KILL, RESTART -> nodeEvents.restart(event == Feature.KILL, Node::startAndAwait);
+            case POWER_OFF -> nodeEvents.powerOff(Node::startAndAwait);
+            case STANDBY, PLANNED_REBOOT -> nodeEvents.standby(event == Feature.PLANNED_REBOOT);
+            case SPLIT, TWO_MASTERS -> nodeEvents.split(event == Feature.TWO_MASTERS);
+            case RELOAD, REVISION -> new ServerEvents(site, history, Configuration.REMOVED_SERVER).reconfigure();
+            case DRAIN -> serverEvents.drain();
+            case SERVER_DIES, SERVER_STOPS_LISTENING -> serverEvents.fail(event == Feature.SERVER_DIES);
+            case FORCE_UNHEALTHY -> serverEvents.forceUnhealthy();
+            case DELETE_CONNECTIONS -> serverEvents.deleteConnections();
+            case REBALANCE -> new RebalanceEvent(site, traffic).run();
+            default -> throw new IllegalArgumentException(event + " is not an event");
+        }
+    }
+
+    private void runFinalChecks() {
+        history.log("stop opening connections");
+        traffic.stop();
+        history.connections().filter(connection -> connection.plan.kind() == Kind.UDP).forEach(connection -> connection.finishRequested = true);
+        awaitClosed(
+                IDLE_CONNECTIONS_ARE_RESET,
+                IDLE_RESET_TIMEOUT,
+                connection -> connection.isDueForIdleReset(history.now() - RESET_DELAY_SEC) && !history.mayBeLost(connection));
+        ConnectionCountCheck.awaitMatch(site);
+        site.scenario.services().forEach(new ExplainCheck(site, traffic)::check);
+        history.log("close all connections");
+        history.connections().forEach(connection -> connection.finishRequested = true);
+        awaitClosed(BOTH_ENDS_SEE_CLOSE, CONNECTION_TIMEOUT, _ -> true);
+        ConnectionCountCheck.awaitMatch(site);
+        awaitNoOutage();
+    }
+
+    private void awaitClosed(Violation.Invariant invariant, Duration timeout, Predicate<Connection> mustClose) {
+        invariant.await(
+                timeout,
+                () -> history.connections()
+                        .filter(connection -> connection.isOpen() && mustClose.test(connection))
+                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
+                        .findFirst());
+    }
+
+    private void awaitNoOutage() {
+        NO_FALSE_OUTAGE.await(
+                Duration.ofSeconds(15),
+                () -> site.findProblem(node -> {
+                    JsonNode outages = node.get("status").path("outages");
+                    return outages.isEmpty() ? Optional.empty() : Optional.of(outages.toString());
+                }));
+    }
+}
