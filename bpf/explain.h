@@ -184,7 +184,7 @@ static __always_inline enum reason explain_new(hook_context *context, struct scr
  * Whether the flow in scratch->entry has ended. A TCP flow ends when its connection closes. A UDP flow ends when its
  * target goes out of service.
  */
-__noinline bool explain_is_over(struct scratch *scratch)
+__noinline bool explain_has_ended(struct scratch *scratch)
 {
 	const struct flow *flow = scratch ? &scratch->entry.flow : NULL;
 
@@ -223,7 +223,7 @@ static __always_inline void explain(hook_context *context, struct scratch *scrat
 	    record_peek(entry, DIRECTION_FORWARD, HALF_OPEN | SHADOWED)) {
 		question->ends.proxy = flow_proxy(flow);
 		question->state = flow->state;
-		question->is_over = explain_is_over(scratch);
+		question->is_over = explain_has_ended(scratch);
 		question->owner = flow->state == FLOW_SHADOWED ? flow->owner : 0;
 		question->age = elapsed(flow->created, jiffies());
 		question->idle = elapsed(flow->seen, jiffies());

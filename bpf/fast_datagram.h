@@ -19,7 +19,7 @@
  * The slow path also cleans up: if the client socket still has an ordinary flow from before :per-datagram was enabled,
  * that flow is ended.
  */
-#define RENEWALS_A_SECOND 4
+#define RENEWALS_PER_SECOND 4
 
 /*
  * Packs a flow's proxy, target, mode and source into one word, so that two flows can be compared in one step. With a
@@ -52,7 +52,7 @@ static __always_inline bool read_datagram_record(struct flow_entry *entry, const
 	fresh = record_summary(&entry->flow);
 	entry->id = flow_id(entry->home.bucket, first_way(ways));
 	return record_copy(entry, DIRECTION_FORWARD, PER_DATAGRAM, false) && record_summary(&entry->flow) == fresh &&
-	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_A_SECOND;
+	       elapsed(entry->flow.seen, jiffies()) < settings->hz / RENEWALS_PER_SECOND;
 }
 
 /*

@@ -163,7 +163,7 @@ __noinline bool accept_syn_ack(hook_context *context, __u32 id, __u64 word, __u3
 }
 
 /* Whether the flow table and the flow's target have room for another established flow. */
-static __always_inline bool has_room_for(const struct flow *flow, const struct settings *settings)
+static __always_inline bool has_capacity_for(const struct flow *flow, const struct settings *settings)
 {
 	const struct expiry *expiry = expiry_find();
 
@@ -213,7 +213,7 @@ __noinline bool accept_final_ack(hook_context *context, __u32 id, __u64 word, __
 	if (!counters || !target_hop_is_fresh(counters, settings, now) ||
 	    !(family == FAMILY_V4 ? is_final_ack(&read, context, FAMILY_V4, &counters->hop, settings) :
 				    is_final_ack(&read, context, FAMILY_V6, &counters->hop, settings)) ||
-	    !has_room_for(read.flow, settings) || !is_sole_record(&read, id))
+	    !has_capacity_for(read.flow, settings) || !is_sole_record(&read, id))
 		return false;
 	bpf_spin_lock(&read.bucket->lock);
 	if (!is_unchanged(&read)) {

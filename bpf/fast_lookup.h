@@ -109,11 +109,11 @@ static __always_inline bool find_by_client(struct found_flow *found, struct pack
 		bucket_prefetch(bucket, hashed.home.way, packet->family); /* accept_syn_ack() will use the bucket */
 	if (unlikely(may_cross_to_ipv6(packet, direction, settings))) {
 		key = short_key_of(packet, frame, direction);
-		if (flow_find_quickly(found, bucket, &hashed.home, &key, direction, FAMILY_V6))
+		if (flow_find_fast(found, bucket, &hashed.home, &key, direction, FAMILY_V6))
 			return true;
 	} else {
 		key = short_key_of(packet, frame, direction);
-		if (likely(flow_find_quickly(found, bucket, &hashed.home, &key, direction, packet->family)))
+		if (likely(flow_find_fast(found, bucket, &hashed.home, &key, direction, packet->family)))
 			return likely(match_full_addresses(found->flow, packet, frame, direction));
 	}
 	return find_by_id(found,

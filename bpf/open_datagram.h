@@ -73,7 +73,7 @@ static __always_inline enum step insert_datagram_record(struct flow_entry *entry
 	 */
 	if (id >= 0)
 		remove_duplicate(id, flow_word(&entry->flow));
-	return record_insert(entry) == INSERT_NO_ROOM ? STEP_REFUSE : STEP_TRANSLATE;
+	return record_insert(entry) == INSERT_NO_SPACE ? STEP_REFUSE : STEP_TRANSLATE;
 }
 
 __noinline enum step open_datagram(hook_context *context, struct scratch *scratch)

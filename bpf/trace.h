@@ -16,7 +16,7 @@
 #include "packet/icmp.h"
 #endif
 
-#define TRACES_A_SECOND 1000
+#define TRACES_PER_SECOND 1000
 
 static __always_inline struct tracing *tracing_find(void)
 {
@@ -231,7 +231,7 @@ __noinline bool trace_begin(hook_context *context, struct scratch *scratch, enum
 	 * If the trace rate limit is reached, do not capture the packet. Set is_active anyway, so that trace_end()
 	 * counts the packet as omitted.
 	 */
-	if (!budget_has_room(BUDGET_TRACE, TRACES_A_SECOND, settings))
+	if (!budget_allows(BUDGET_TRACE, TRACES_PER_SECOND, settings))
 		return tracing->is_active = true;
 	trace_sample_reasons();
 	tracing->trace.reason = REASON_NONE;
@@ -264,7 +264,7 @@ __noinline int trace_end(hook_context *context, struct scratch *scratch, enum tr
 	}
 	if (!trace_matches(true))
 		return 0;
-	if (!trace->length_in || !budget_take(BUDGET_TRACE, TRACES_A_SECOND, settings)) {
+	if (!trace->length_in || !budget_take(BUDGET_TRACE, TRACES_PER_SECOND, settings)) {
 		count_omitted(BUDGET_TRACE);
 		return 0;
 	}

@@ -297,7 +297,7 @@ __noinline enum step track_unconfirmed_reply(hook_context *context, struct scrat
 		return STEP_RETRY;
 	if (mode_header_is_pending(&entry->flow))
 		return STEP_TRACK_HEADER;
-	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_matters(packet, &entry->flow, settings))
+	if (packet->flags & PACKET_LATER_FRAGMENT || !mode_reply_changes_state(packet, &entry->flow, settings))
 		return STEP_TRANSLATE;
 	if (!is_from_target(context, packet, entry->flow.target)) {
 		note_unproven_reply(packet, entry);

@@ -111,9 +111,9 @@ static __always_inline __u32 retention_of(const struct flow *flow, __u64 word, c
 static __always_inline __u32 active_timeout(const struct flow *flow, __u64 word, const struct settings *settings)
 {
 	__u32 timeout = flow_timeout(flow_proxy(flow), state_of(word), flow->protocol);
-	bool seems_over = flags_of(word) & FLOW_RESET || is_closed_unseen(flow, word);
+	bool seems_closed = flags_of(word) & FLOW_RESET || is_closed_unseen(flow, word);
 
-	return seems_over && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
+	return seems_closed && settings->closing_timeout < timeout ? settings->closing_timeout : timeout;
 }
 
 /*

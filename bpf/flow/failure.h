@@ -16,7 +16,7 @@
 #include "abi/diagnosis_maps.h"
 #include "flow/table.h"
 
-#define FAILURES_A_SECOND 100 /* the most reports per second for each kind of failure */
+#define FAILURES_PER_SECOND 100 /* the most reports per second for each kind of failure */
 /* How long a failure is remembered. This time exceeds the longest interval between a client's SYN retransmissions. */
 #define REPEAT_SECONDS 70
 
@@ -28,7 +28,7 @@ static __always_inline void count_omitted(__u32 number)
 		(*counter)++;
 }
 
-static __always_inline bool budget_has_room(__u32 number, __u32 most, const struct settings *settings)
+static __always_inline bool budget_allows(__u32 number, __u32 most, const struct settings *settings)
 {
 	const struct budget *budget = bpf_map_lookup_elem(&budgets, &number);
 
@@ -115,8 +115,9 @@ __noinline int report_failure(struct flow_entry *entry, __u32 proxy, enum failur
 	if (!entry || is_repeated_failure(entry, attempt, settings))
 		return 0;
 	count_failure((struct failure_key){ .proxy = proxy, .target = entry->flow.target, .kind = kind });
-	failure = budget_take(kind, FAILURES_A_SECOND, settings) ? bpf_ringbuf_reserve(&failures, sizeof(*failure), 0) :
-								   NULL;
+	failure = budget_take(kind, FAILURES_PER_SECOND, settings) ?
+			  bpf_ringbuf_reserve(&failures, sizeof(*failure), 0) :
+			  NULL;
 	if (!failure) {
 		count_omitted(kind);
 		return 0;

@@ -196,9 +196,9 @@ static __always_inline bool match_short_key(struct found_flow *found, struct flo
  *
  * Only 32 bits of each address are compared, so the caller must verify an IPv6 match.
  */
-static __always_inline bool flow_find_quickly(struct found_flow *found, struct flow_bucket *bucket,
-					      const struct flow_home *home, const struct short_key *key,
-					      enum direction direction, enum family expected)
+static __always_inline bool flow_find_fast(struct found_flow *found, struct flow_bucket *bucket,
+					   const struct flow_home *home, const struct short_key *key,
+					   enum direction direction, enum family expected)
 {
 	__u64 way = expected == FAMILY_V6 ? pair_of(home->way) : way_of(home->way);
 
@@ -224,7 +224,7 @@ static __always_inline bool flow_find_quickly(struct found_flow *found, struct f
  * Searches one bucket for a flow, and returns the flow's id or NO_FLOW. "client" and "end" are the two fields of struct
  * short_key.
  *
- * This is the second of three lookups, after flow_find_quickly() and before the complete flow_find(). For speed, it
+ * This is the second of three lookups, after flow_find_fast() and before the complete flow_find(). For speed, it
  * checks at most two records with the right tag (a 16-bit hash), so it can miss the flow. It can also return an old
  * flow of the same client, so the caller must check the flow's state.
  */

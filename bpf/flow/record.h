@@ -339,7 +339,7 @@ enum insert_result {
 	INSERT_DONE,
 	INSERT_EXISTS, /* the flow exists already, and its record was copied into the entry */
 	INSERT_REPLY_TAKEN, /* a half-open flow has the same client and target, so replies would match both flows */
-	INSERT_NO_ROOM,
+	INSERT_NO_SPACE,
 };
 
 /*
@@ -381,7 +381,7 @@ __noinline enum insert_result record_insert(struct flow_entry *entry)
 	struct vacancy vacancy = {};
 
 	if (!entry)
-		return INSERT_NO_ROOM;
+		return INSERT_NO_SPACE;
 	entry->states = ANY_STATE;
 #pragma clang loop unroll(disable)
 	for (int i = 0; i < INSERT_TRIES && vacancy_find(entry, &vacancy); i++) {
@@ -394,7 +394,7 @@ __noinline enum insert_result record_insert(struct flow_entry *entry)
 		if (record_put(entry, vacancy.id, vacancy.inserts))
 			return INSERT_DONE;
 	}
-	return INSERT_NO_ROOM;
+	return INSERT_NO_SPACE;
 }
 
 #endif

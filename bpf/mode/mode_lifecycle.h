@@ -304,10 +304,10 @@ static __always_inline bool mode_request_confirms(hook_context *context, const s
 }
 
 /* Whether a packet from the target would change the state of its half-open flow. */
-static __always_inline bool mode_reply_matters(const struct packet *packet, const struct flow *flow,
-					       const struct settings *settings)
+static __always_inline bool mode_reply_changes_state(const struct packet *packet, const struct flow *flow,
+						     const struct settings *settings)
 {
-	return nat_reply_matters(packet, flow, settings);
+	return nat_reply_changes_state(packet, flow, settings);
 }
 
 /*

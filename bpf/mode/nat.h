@@ -115,8 +115,8 @@ static __always_inline bool nat_request_confirms(hook_context *context, const st
  * Whether a reply would change the state of a half-open flow. The caller must run the reverse path check on such a
  * reply first, because the reply could be forged.
  */
-static __always_inline bool nat_reply_matters(const struct packet *packet, const struct flow *flow,
-					      const struct settings *settings)
+static __always_inline bool nat_reply_changes_state(const struct packet *packet, const struct flow *flow,
+						    const struct settings *settings)
 {
 	if (is_udp(packet))
 		return flow->state != FLOW_PER_DATAGRAM &&

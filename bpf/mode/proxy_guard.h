@@ -163,7 +163,7 @@ __noinline int guard_note_fin(hook_context *context, struct packet *packet, stru
  *
  * Old flows need no probe, because their SYN cookie has expired.
  */
-static __always_inline bool shadow_awaits_answer(struct flow_entry *entry, const struct settings *settings)
+static __always_inline bool shadow_awaits_reply(struct flow_entry *entry, const struct settings *settings)
 {
 	struct flow *flow = &entry->flow;
 
@@ -205,7 +205,7 @@ __noinline bool guard_unconfirmed(hook_context *context, struct scratch *scratch
 	if (may_open_connection(context, &scratch->packet, &entry->flow))
 		return true;
 	if (entry->flow.state == FLOW_SHADOWED)
-		return !(flags & TCP_RST) && shadow_awaits_answer(entry, settings);
+		return !(flags & TCP_RST) && shadow_awaits_reply(entry, settings);
 	if (flags & (TCP_FIN | TCP_RST)) {
 		entry_apply(entry, ON_FLAGS, flags & TCP_RST ? FLOW_RESET : FLOW_FIN_CLIENT);
 		record_write(entry, GUESTS);

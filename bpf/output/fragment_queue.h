@@ -86,7 +86,7 @@ __noinline bool queue_enter(hook_context *context, __s32 max_waiting)
 /* Queues a fragment whose datagram's first fragment has not arrived yet. Returns false if it cannot be queued. */
 __noinline bool fragment_hold(hook_context *context, struct packet *packet)
 {
-	if (!packet || fragment_is_given_up(packet) || !queue_enter(context, QUEUE_MAX_FRAGMENTS))
+	if (!packet || fragment_is_abandoned(packet) || !queue_enter(context, QUEUE_MAX_FRAGMENTS))
 		return false;
 	count_reason(REASON_FRAGMENT_EARLY);
 	return true;
@@ -133,7 +133,7 @@ static __always_inline int queue_poll(hook_context *context, struct scratch *scr
 	if (must_wait && !is_later_fragment)
 		return drop(REASON_HEADER_PENDING);
 	if (must_wait)
-		fragment_give_up(&scratch->packet);
+		fragment_abandon(&scratch->packet);
 	return bpf_redirect(context->cb[WAITING_INTERFACE], BPF_F_INGRESS);
 }
 

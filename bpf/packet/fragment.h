@@ -50,7 +50,7 @@ __noinline int fragment_store_ports(struct packet *packet)
  * Stops waiting for a datagram's overdue first fragment. Stores 0 as the datagram's ports, which tells later fragments
  * not to wait.
  */
-static __always_inline void fragment_give_up(struct packet *packet)
+static __always_inline void fragment_abandon(struct packet *packet)
 {
 	packet->key.source_port = 0;
 	packet->key.destination_port = 0;
@@ -66,7 +66,7 @@ static __always_inline struct fragment *fragment_find(const struct packet *packe
 	return fragment && elapsed(fragment->seen, jiffies()) <= FRAGMENT_SECONDS * settings->hz ? fragment : NULL;
 }
 
-__noinline bool fragment_is_given_up(struct packet *packet)
+__noinline bool fragment_is_abandoned(struct packet *packet)
 {
 	const struct fragment *fragment = packet ? fragment_find(packet) : NULL;
 

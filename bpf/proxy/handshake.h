@@ -29,7 +29,7 @@
  * constant limits how often per second the header is sent in a packet of its own. A client's retransmissions are at
  * least 200 ms apart, so the limit does not slow down recovery from packet loss.
  */
-#define HEADERS_A_SECOND 10
+#define HEADERS_PER_SECOND 10
 
 /*
  * Forwards a handshake packet, such as a SYN or SYN-ACK. Weir will later insert the PROXY header into the TCP stream.
@@ -76,7 +76,7 @@ static __always_inline enum reason note_header_sent(struct flow_entry *entry)
  * has data or a FIN.
  *
  * If the header and the client's data fit into one packet, they are sent together. Otherwise the header is sent alone,
- * at most HEADERS_A_SECOND times per second. The data then waits in a queue, so that the client need not retransmit it.
+ * at most HEADERS_PER_SECOND times per second. The data then waits in a queue, so that the client need not retransmit it.
  *
  * If the header is lost, a later client packet makes this function send it again.
  */
@@ -89,7 +89,7 @@ static __always_inline enum step send_header_or_wait(hook_context *context, stru
 	enum reason reason;
 
 	if (!(entry->flow.answered & ANSWERED_HEADER) ||
-	    elapsed(entry->flow.created, jiffies()) > settings->hz / HEADERS_A_SECOND) {
+	    elapsed(entry->flow.created, jiffies()) > settings->hz / HEADERS_PER_SECOND) {
 		reason = note_header_sent(entry);
 		if (reason)
 			return refuse(scratch, reason);

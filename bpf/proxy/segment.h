@@ -19,7 +19,7 @@
  * Gives the new IP header the same source and destination as the client's packet. This undoes the address swap in
  * answer_ip_header().
  */
-static __always_inline void answer_turn_around(struct answer *answer, const struct packet *packet)
+static __always_inline void answer_swap_ends(struct answer *answer, const struct packet *packet)
 {
 	struct ipv6hdr *ip6 = (void *)answer->packet;
 	struct iphdr *ip4 = (void *)answer->packet;
@@ -94,7 +94,7 @@ __noinline int header_segment_build(hook_context *context, struct scratch *scrat
 	transport = at_most(request->doff * 4 - sizeof(*tcp), TCP_HEADER_MAX - sizeof(*tcp)) + sizeof(*tcp);
 	length = proxy_header_write(&scratch->entry, network + transport);
 	answer_ip_header(answer, &scratch->packet, IPPROTO_TCP, transport + length + bytes);
-	answer_turn_around(answer, &scratch->packet);
+	answer_swap_ends(answer, &scratch->packet);
 	tcp = (void *)(answer->packet + network);
 	if (bpf_skb_load_bytes(context, scratch->packet.transport, tcp, transport) ||
 	    (bytes && !append_data(context, &scratch->packet, network + transport + length, bytes)))
@@ -122,7 +122,7 @@ __noinline int guard_probe_build(hook_context *context, struct packet *packet)
 	if (!request || !answer)
 		return 0;
 	answer_ip_header(answer, packet, IPPROTO_TCP, sizeof(*tcp));
-	answer_turn_around(answer, packet);
+	answer_swap_ends(answer, packet);
 	tcp = (void *)(answer->packet + answer_header_length(packet));
 	*tcp = (struct tcphdr){
 		.source = request->source,

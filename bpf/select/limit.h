@@ -141,15 +141,15 @@ static __always_inline bool limit_allows_new(bool source, const struct flow_entr
  * Applies the rate limits to a new flow. Returns REASON_NONE, or the reason why the flow is refused.
  *
  * The client's limit is checked first, so that a refused client does not use up the target's tokens. Set
- * source_has_paid if the SYN proxy has already counted this connection against the client's limit.
+ * source_is_counted if the SYN proxy has already counted this connection against the client's limit.
  */
-__noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has_paid)
+__noinline enum reason limit_check_new(struct flow_entry *entry, bool source_is_counted)
 {
 	const struct settings *settings = settings_find();
 
 	if (!entry)
 		return REASON_NONE;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && !source_has_paid && !limit_allows_new(true, entry, settings))
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && !source_is_counted && !limit_allows_new(true, entry, settings))
 		return REASON_SOURCE_LIMITED;
 	if (settings->flags & SETTINGS_LIMIT_TARGETS && !limit_allows_new(false, entry, settings))
 		return REASON_TARGET_LIMITED;
@@ -166,7 +166,7 @@ __noinline enum reason limit_check_new(struct flow_entry *entry, bool source_has
  *   become full in between.
  * - This node takes connections over from a peer. They are counted, but never refused.
  */
-__noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_has_paid)
+__noinline enum reason limit_check_handshake(struct flow_entry *entry, bool source_is_counted)
 {
 	const struct settings *settings = settings_find();
 
@@ -174,8 +174,8 @@ __noinline enum reason limit_check_handshake(struct flow_entry *entry, bool sour
 		return REASON_NONE;
 	if (is_target_full(entry->flow.target, settings))
 		return REASON_TARGET_FULL;
-	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES && !source_has_paid &&
-	    !limit_source(entry, settings, LIMIT_TAKE))
+	if (settings->flags & SETTINGS_LIMIT_SOURCES && settings->flags & SETTINGS_PROVEN_SOURCES &&
+	    !source_is_counted && !limit_source(entry, settings, LIMIT_TAKE))
 		return REASON_SOURCE_LIMITED;
 	if (settings->flags & SETTINGS_LIMIT_TARGETS && settings->flags & SETTINGS_PROVEN_TARGETS &&
 	    !limit_target(entry->flow.target, settings, LIMIT_TAKE))

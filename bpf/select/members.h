@@ -39,9 +39,9 @@
  * The number of Maglev slots that one call of has_slot_in_part() searches. It is small, because the BPF verifier checks
  * each loop iteration separately.
  */
-#define SLOTS_IN_PART 96
+#define SLOTS_PER_PART 96
 /*
- * The loop limit of has_slot(), which searches a Maglev table for a target, SLOTS_IN_PART slots at a time.
+ * The loop limit of has_slot(), which searches a Maglev table for a target, SLOTS_PER_PART slots at a time.
  *
  * The limit covers a table of 8,209 slots. has_slot() never gets a larger table, because the targets of larger tables
  * are always looked up in the map "members".
@@ -103,7 +103,7 @@ static __always_inline bool is_listed(__u32 from, __u32 count, __u32 target)
 
 __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 {
-	for (__u32 i = 0; i < SLOTS_IN_PART && i < size; i++)
+	for (__u32 i = 0; i < SLOTS_PER_PART && i < size; i++)
 		if (slot_target(offset + i) == (int)target)
 			return true;
 	return false;
@@ -113,7 +113,7 @@ __noinline bool has_slot_in_part(__u32 offset, __u32 size, __u32 target)
 static __always_inline bool has_slot(__u32 offset, __u32 size, __u32 target)
 {
 	for (__u32 part = 0; part < PARTS_SEARCHED; part++) {
-		__u32 passed = part * SLOTS_IN_PART;
+		__u32 passed = part * SLOTS_PER_PART;
 
 		if (passed >= size)
 			break;

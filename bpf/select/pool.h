@@ -22,7 +22,7 @@
 #include "select/persistence.h"
 
 /* The search for the least loaded target stops after this many targets, unless all of them are full. */
-#define LEAST_SAMPLE 64
+#define LEAST_LOADED_SAMPLE 64
 /*
  * The number of targets per compare_members() call. Targets are batched because the call overhead is as large as the
  * work for one target.
@@ -62,7 +62,7 @@ struct search {
 	 * ties are distributed in proportion to the targets' weights.
 	 */
 	__u16 preferred;
-	bool has_room; /* for the best target so far: open connections + pending handshakes < connection limit */
+	bool has_capacity; /* for the best target so far: open connections + pending handshakes < connection limit */
 };
 
 /*
@@ -73,7 +73,7 @@ static __always_inline void compare_member(struct search *search, __u32 n)
 {
 	const struct load *load;
 	__u32 expected, weight;
-	bool has_room;
+	bool has_capacity;
 	__u16 target;
 
 	n = search->list.first + (n < search->list.active ? n : n - search->list.active);
@@ -84,14 +84,14 @@ static __always_inline void compare_member(struct search *search, __u32 n)
 	if (!load || load_is_full(load))
 		return;
 	expected = load_expected(load, search->now);
-	has_room = !load->limit || expected < load->limit;
-	if (has_room != search->has_room ?
-		    has_room :
+	has_capacity = !load->limit || expected < load->limit;
+	if (has_capacity != search->has_capacity ?
+		    has_capacity :
 		    (__u64)expected * search->weight < (__u64)search->load * weight + (target == search->preferred)) {
 		search->load = expected;
 		search->weight = weight;
 		search->target = target;
-		search->has_room = has_room;
+		search->has_capacity = has_capacity;
 	}
 }
 
@@ -112,7 +112,7 @@ __noinline bool compare_members(struct search *search, __u32 first, __u32 count)
 		barrier_var(count);
 		compare_member(search, first + i);
 	}
-	return search->has_room;
+	return search->has_capacity;
 }
 
 /* The target with the fewest connections relative to its weight; -1 if all are full. */
@@ -124,10 +124,11 @@ static __always_inline int least_loaded(const struct choice *choice, __u32 prefe
 	search.list = member_list_of(choice->slice);
 	if (!search.list.active)
 		return load_is_full(load_of(READ_ONCE(search.preferred))) ? -1 : READ_ONCE(search.preferred);
-	from = search.list.active > LEAST_SAMPLE ? choice->slot % search.list.active : 0;
+	from = search.list.active > LEAST_LOADED_SAMPLE ? choice->slot % search.list.active : 0;
 #pragma clang loop unroll(disable)
 	for (__u32 n = 0; n < MEMBERS_SEARCHED && n < READ_ONCE(search.list.active); n += LEAST_BATCH)
-		if (compare_members(&search, from + n, search.list.active - n) && n + LEAST_BATCH >= LEAST_SAMPLE)
+		if (compare_members(&search, from + n, search.list.active - n) &&
+		    n + LEAST_BATCH >= LEAST_LOADED_SAMPLE)
 			break;
 	return search.weight ? search.target : -1;
 }
@@ -173,7 +174,7 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 {
 	const struct settings *settings = settings_find();
 	const __u64 *turn;
-	bool is_least;
+	bool is_least_loaded;
 
 	if (!packet || !service || !choice)
 		return -REASON_NO_TARGET;
@@ -200,8 +201,8 @@ __noinline int pool_select(struct packet *packet, struct service *service, struc
 	index = slot_target(choice->slice.offset + choice->slot);
 	if (index < 0)
 		return -REASON_NO_TARGET;
-	is_least = service->flags & SERVICE_LEAST && !choice->is_by_client;
-	if (is_least ||
+	is_least_loaded = service->flags & SERVICE_LEAST && !choice->is_by_client;
+	if (is_least_loaded ||
 	    (settings->flags & SETTINGS_LIMIT_CONNECTIONS && load_is_filling(load_of(index), seconds(settings))))
 		index = least_loaded(choice, index, seconds(settings));
 	return index < 0 ? -REASON_TARGET_FULL : index;

@@ -62,8 +62,8 @@ enum bind_step {
 };
 
 #define READING_SECONDS 10 /* the minimum time that a client gets to send the server name; see reading_timeout() */
-#define REMAINDER_SECONDS 7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
-#define REPLAYS_A_SECOND 5 /* 1/5 s (Linux's minimum RTO) passes before data is first resent to a target */
+#define PARTIAL_HELLO_SECONDS 7 /* extra seconds for a client to finish a partial ClientHello; see reading_timeout() */
+#define REPLAYS_PER_SECOND 5 /* 1/5 s (Linux's minimum RTO) passes before data is first resent to a target */
 
 static __always_inline enum bind_step bind_drop(struct hello_scratch *binding, enum reason reason)
 {
@@ -102,7 +102,7 @@ static __always_inline struct hello *current_hello(const struct hello_scratch *b
  */
 static __always_inline __u32 reading_timeout(const struct hello *hello, const struct settings *settings)
 {
-	__u32 timeout = hello->timeout + REMAINDER_SECONDS * settings->hz, least = READING_SECONDS * settings->hz;
+	__u32 timeout = hello->timeout + PARTIAL_HELLO_SECONDS * settings->hz, least = READING_SECONDS * settings->hz;
 
 	return timeout > least ? timeout : least;
 }

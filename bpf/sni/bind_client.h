@@ -352,7 +352,7 @@ __noinline enum bind_step receive_segment(hook_context *context, struct scratch 
 	}
 	if (hello->stage == STAGE_CONNECTING)
 		return BIND_CONNECT;
-	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
+	hello_back_off(hello, settings->hz / REPLAYS_PER_SECOND, settings);
 	/* Retransmit in smaller segments, in case the first ones were lost because they exceeded the path MTU. */
 	hello->replay_mss = min_u32(hello->replay_mss, default_mss(scratch->packet.family));
 	return BIND_REPLAY;

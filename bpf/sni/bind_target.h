@@ -177,7 +177,7 @@ __noinline enum reason accept_syn_ack(struct scratch *scratch, struct hello *hel
 	 */
 	resolve_conflicts(entry);
 	hello_enter(hello, STAGE_REPLAYING);
-	hello_back_off(hello, settings->hz / REPLAYS_A_SECOND, settings);
+	hello_back_off(hello, settings->hz / REPLAYS_PER_SECOND, settings);
 	return record_write(entry, HALF_OPEN) ? REASON_NONE : REASON_HELLO_DROPPED;
 }
 

@@ -21,10 +21,10 @@
 #define NAME_MAX_BYTES 254 /* including a trailing dot */
 
 /*
- * The parser's functions return READ_ON (continue), READ_MORE or an enum hello_outcome. In this file, HELLO_ROUTED only
+ * The parser's functions return READ_CONTINUE (continue), READ_MORE or an enum hello_outcome. In this file, HELLO_ROUTED only
  * means that a server name was found. Whether a route matches the name is decided later.
  */
-#define READ_ON -1
+#define READ_CONTINUE -1
 #define READ_MORE -2 /* the parser needs more bytes from the client */
 
 /*
@@ -55,12 +55,12 @@ static __always_inline int read_proxy_header(struct hello_reader *reader, __u8 f
 		*reader = (struct hello_reader){
 			.at = reader->at, .start = reader->at, .field = FIELD_MESSAGE, .wanted = 4
 		};
-	return header == PROXY_HEADER_INVALID ? HELLO_NOT_TLS : READ_ON;
+	return header == PROXY_HEADER_INVALID ? HELLO_NOT_TLS : READ_CONTINUE;
 }
 
 /*
  * Tells the parser which field comes next, how many bytes to skip before it, and how long it is. Returns:
- * - READ_ON if the field fits into the ClientHello.
+ * - READ_CONTINUE if the field fits into the ClientHello.
  * - HELLO_NO_NAME if the ClientHello ends cleanly, with no further extension.
  * - HELLO_UNREADABLE if the ClientHello is truncated.
  */
@@ -75,7 +75,7 @@ static __always_inline int reader_expect(struct hello_reader *reader, __u32 skip
 	reader->field = field;
 	reader->wanted = bytes;
 	reader->value = 0;
-	return READ_ON;
+	return READ_CONTINUE;
 }
 
 /*
@@ -130,7 +130,7 @@ static __always_inline int read_record_header(struct hello_reader *reader, __u8 
 		return reader->at - reader->start <= RECORD_HEADER ? HELLO_NOT_TLS : HELLO_UNREADABLE;
 	reader->record = reader->record << 8 | byte; /* keeps the header's last two bytes, which are the length */
 	return index == RECORD_HEADER - 1 && (!reader->record || reader->record > RECORD_MAX_BYTES) ? HELLO_UNREADABLE :
-												      READ_ON;
+												      READ_CONTINUE;
 }
 
 /*
@@ -180,22 +180,22 @@ __noinline int read_step(struct hello *hello)
 		reader->header = 0;
 	if (reader->skip) {
 		reader->skip -= step;
-		return READ_ON;
+		return READ_CONTINUE;
 	}
 	if (reader->field == FIELD_NAME && !read_name(hello, byte))
 		return HELLO_UNKNOWN_NAME;
 	reader->value = reader->value << 8 | byte;
-	return --reader->wanted ? READ_ON : read_field(reader);
+	return --reader->wanted ? READ_CONTINUE : read_field(reader);
 }
 
 #define READ_STEPS 128
 
 __noinline int read_steps(struct hello *hello)
 {
-	int result = READ_ON;
+	int result = READ_CONTINUE;
 
 #pragma clang loop unroll(disable)
-	for (int i = 0; i < READ_STEPS && result == READ_ON; i++)
+	for (int i = 0; i < READ_STEPS && result == READ_CONTINUE; i++)
 		result = read_step(hello);
 	return result;
 }
@@ -203,10 +203,10 @@ __noinline int read_steps(struct hello *hello)
 /* Parses the buffered ClientHello up to the first missing byte. Returns an enum hello_outcome, or READ_MORE. */
 __noinline int hello_read(struct hello *hello)
 {
-	int result = READ_ON;
+	int result = READ_CONTINUE;
 
 #pragma clang loop unroll(disable)
-	for (int i = 0; i <= HELLO_ROOM / READ_STEPS && result == READ_ON; i++)
+	for (int i = 0; i <= HELLO_ROOM / READ_STEPS && result == READ_CONTINUE; i++)
 		result = read_steps(hello);
 	return result;
 }

@@ -7,8 +7,8 @@ GLIBC_LIBRARIES=(ld-linux-x86-64.so.2 ld-linux-aarch64.so.1 libc.so.6 libdl.so.2
 HOST_LIBRARIES=(libelf.so.1 libz.so.1)
 
 # The glibc version and the extra libraries that a package may require if the user asks for Debian's OpenJDK (see runtime.sh).
-GLIBC_OF_DEBIAN_JDK=2.38
-LIBRARIES_OF_DEBIAN_JDK=(libgcc_s.so.1 libstdc++.so.6)
+DEBIAN_JDK_GLIBC=2.38
+DEBIAN_JDK_LIBRARIES=(libgcc_s.so.1 libstdc++.so.6)
 
 elf_files() {
     local file magic
@@ -38,7 +38,7 @@ needed_libraries() {
 # Prints one line for each reason why a file in the directory would not run on the oldest supported system for ARCHITECTURE.
 portability_problems() {
     local file name glibc library limit=$OLDEST_GLIBC allowed=("${HOST_LIBRARIES[@]}")
-    [[ $(jdk_override) != debian ]] || limit=$GLIBC_OF_DEBIAN_JDK allowed+=("${LIBRARIES_OF_DEBIAN_JDK[@]}")
+    [[ $(jdk_override) != debian ]] || limit=$DEBIAN_JDK_GLIBC allowed+=("${DEBIAN_JDK_LIBRARIES[@]}")
     while read -r file; do
         name=${file#"$1"/}
         is_for_architecture "$file" || echo "$name is not for $ARCHITECTURE"

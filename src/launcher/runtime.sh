@@ -47,7 +47,7 @@ fetch_temurin() {
     need_packages curl=curl
     fetch_java "$ARCHITECTURE" "$JDK" "release_name/eclipse/${1/+/%2B}" ||
         die "package: cannot download Temurin $1 for $ARCHITECTURE: set WEIR_JDK_${ARCHITECTURE^^} to the directory of a Temurin 25 for" \
-            "$ARCHITECTURE, or to 'debian' for Debian's OpenJDK, whose packages need glibc $GLIBC_OF_DEBIAN_JDK instead of $OLDEST_GLIBC"
+            "$ARCHITECTURE, or to 'debian' for Debian's OpenJDK, whose packages need glibc $DEBIAN_JDK_GLIBC instead of $OLDEST_GLIBC"
 }
 
 # The version is not pinned, because Debian removes an OpenJDK from its archive with each quarterly update.

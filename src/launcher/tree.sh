@@ -17,9 +17,9 @@ LIBBPF_SUITE=bookworm
 LIBBPF_VERSION=1:1.1.2-0+deb12u1
 
 # Where the package installs its Java runtime, its architecture-independent jars and its libbpf.
-HOME_OF_PACKAGE=usr/lib/weir
+PACKAGE_HOME=usr/lib/weir
 JARS_OF_PACKAGE=usr/share/weir/lib
-LIBBPF_OF_PACKAGE=$HOME_OF_PACKAGE/libbpf.so.1
+PACKAGE_LIBBPF=$PACKAGE_HOME/libbpf.so.1
 
 # The classes to put into the JVM's class data sharing (CDS) archive, which speeds up the start. The list comes from a training run, which
 # runs Weir and records the classes that it loads. Two runs can load different classes, so the list is committed to keep builds
@@ -42,8 +42,8 @@ build_tree() {
     chmod -R u=rwX,go=rX "$tree" # the modes must not depend on the umask
     set_times "$tree"
     say "installed size for $ARCHITECTURE: $(mebibytes "$(du -sb "$tree" | cut -f 1)")," \
-        "including $(mebibytes "$(du -sb "$tree/$HOME_OF_PACKAGE/runtime" | cut -f 1)") for Java and" \
-        "$(mebibytes "$(stat -c %s "$tree/$HOME_OF_PACKAGE/weir.jsa")") for its class archive"
+        "including $(mebibytes "$(du -sb "$tree/$PACKAGE_HOME/runtime" | cut -f 1)") for Java and" \
+        "$(mebibytes "$(stat -c %s "$tree/$PACKAGE_HOME/weir.jsa")") for its class archive"
 }
 
 # Nothing is downloaded if this host has the right version installed.
@@ -70,8 +70,8 @@ program_checksum() {
 assemble_program() {
     local program=$1.program
     say "building the installation tree for $ARCHITECTURE"
-    install -D -m 644 "$1.libbpf/libbpf.so.1" "$program/$LIBBPF_OF_PACKAGE"
-    cp -a "$1.runtime/runtime" "$program/$HOME_OF_PACKAGE/"
+    install -D -m 644 "$1.libbpf/libbpf.so.1" "$program/$PACKAGE_LIBBPF"
+    cp -a "$1.runtime/runtime" "$program/$PACKAGE_HOME/"
     copy_program "$program" "$2"
     set_times "$program"
     if [[ -z $EMULATED ]]; then # qemu's user mode does not pass BPF system calls on
@@ -86,7 +86,7 @@ assemble_program() {
 
 # A jar records the order and the timestamps of its entries, so both are fixed to make the build reproducible.
 copy_program() {
-    local home=$1/$HOME_OF_PACKAGE lib=$1/$JARS_OF_PACKAGE jars
+    local home=$1/$PACKAGE_HOME lib=$1/$JARS_OF_PACKAGE jars
     mkdir -p "$lib"
     (cd "$TARGET/classes" && find . -type f | sort | sed 's/^\.\///') >"$TARGET/jar.files"
     (cd "$TARGET/classes" && "$JAVA_HOME/bin/jar" --create --no-compress --file "$lib/weir.jar" \
@@ -94,8 +94,8 @@ copy_program() {
     mapfile -t jars < <(libraries)
     cp "${jars[@]/#*\//$TARGET/lib/}" "$lib/"
     (IFS=:; jars=("${jars[@]/#*\///$JARS_OF_PACKAGE/}")
-     printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$HOME_OF_PACKAGE/weir.jsa" -Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off,os+container=off:stderr' \
-         "-Dweir.package.version=$2" "-Dweir.libbpf=/$LIBBPF_OF_PACKAGE" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
+     printf '%s\n' "${JVM_OPTIONS[@]}" "-XX:SharedArchiveFile=/$PACKAGE_HOME/weir.jsa" -Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off,os+container=off:stderr' \
+         "-Dweir.package.version=$2" "-Dweir.libbpf=/$PACKAGE_LIBBPF" -cp "/$JARS_OF_PACKAGE/weir.jar:${jars[*]}") >"$home/java.options"
 }
 
 copy_support_files() {
@@ -104,7 +104,7 @@ copy_support_files() {
     "$JAVA_HOME/bin/java" --enable-native-access=ALL-UNNAMED "-Dweir.package.version=$2" -cp "$(runtime_class_path)" \
         io.weir.cli.local.PackageFiles "$made" "$ROOT/packaging/weir.edn"
     install -D -m 755 "$ROOT/packaging/weir" "$tree/usr/bin/weir"
-    install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$tree/$HOME_OF_PACKAGE/"
+    install -m 755 "$ROOT/packaging/own-pins" "$ROOT/packaging/move-logs" "$tree/$PACKAGE_HOME/"
     install -D -m 644 -t "$tree/usr/share/weir/selinux" "$ROOT/cluster-config/weir-keepalived.cil"
     install -D -m 755 "$ROOT/packaging/restore-addresses" "$tree/usr/lib/NetworkManager/dispatcher.d/50-weir"
     install -D -m 644 "$ROOT/packaging/network-manager.conf" "$tree/usr/lib/NetworkManager/conf.d/50-weir.conf"
@@ -118,7 +118,7 @@ copy_support_files() {
     install -D -m 644 "$ROOT/packaging/systemd/keepalived.conf" "$tree/usr/lib/systemd/system/keepalived.service.d/weir.conf"
     install -D -m 644 "$ROOT/packaging/systemd/weir.sysusers" "$tree/usr/lib/sysusers.d/weir.conf"
     install -D -m 644 "$made/weir.edn" "$tree/etc/weir/weir.edn"
-    install -D -m 644 "$made/tables" "$tree/$HOME_OF_PACKAGE/tables"
+    install -D -m 644 "$made/tables" "$tree/$PACKAGE_HOME/tables"
     cat "$ROOT/packaging/weir.bash" >>"$made/weir.bash"
     install -D -m 644 "$made/weir.bash" "$tree/usr/share/bash-completion/completions/weir"
     install -D -m 644 "$ROOT/packaging/weir.zsh" "$tree/usr/share/zsh/vendor-completions/_weir"
@@ -137,7 +137,7 @@ copy_support_files() {
 # timestamps of the jars are unchanged, so the caller must set the timestamps first. Do not add -XX:+AOTClassLinking, which build.sh uses:
 # it makes the archive differ from build to build.
 archive_classes() {
-    local path copy runtime=$1/$HOME_OF_PACKAGE/runtime
+    local path copy runtime=$1/$PACKAGE_HOME/runtime
     if [[ -n $EMULATED ]]; then
         emulate_tool "$runtime" java "$1.emulated"
         runtime=$1.emulated
@@ -151,15 +151,15 @@ archive_classes() {
         trap 'rm -rf "$copy"' EXIT # also after Ctrl-C
         # weir.jsa stores the jar paths as given here. Use relative paths, so that it does not contain the temporary directory's name.
         cd "$1" && cp -a --parents "$JARS_OF_PACKAGE" "$copy" && cd "$copy" &&
-            dump_archive "$runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$1/$HOME_OF_PACKAGE/weir.jsa"
+            dump_archive "$runtime" "${path//"$1/"/}" "$ROOT/$ARCHIVED_CLASSES" "$1/$PACKAGE_HOME/weir.jsa"
     ) || die "Java could not archive its classes: see $TARGET/archive.log"
 }
 
 # Runs the packaged program and records the classes that it loads. Even a build that does not update the class list needs this run. It
 # proves that the trimmed Java runtime has everything the program needs.
 train_package() {
-    local JVM_OPTIONS=("${JVM_OPTIONS[@]}" "-Dweir.libbpf=$1/$LIBBPF_OF_PACKAGE")
-    record_classes "$1/$HOME_OF_PACKAGE/runtime" "$(packaged_class_path "$1")" ||
+    local JVM_OPTIONS=("${JVM_OPTIONS[@]}" "-Dweir.libbpf=$1/$PACKAGE_LIBBPF")
+    record_classes "$1/$PACKAGE_HOME/runtime" "$(packaged_class_path "$1")" ||
         die "the packaged program failed in its training run: see $TARGET/training.log"
 }
 
@@ -184,6 +184,6 @@ warn_of_stale_classes() {
 
 packaged_class_path() {
     local path
-    path=$(tail -n 1 "$1/$HOME_OF_PACKAGE/java.options")
+    path=$(tail -n 1 "$1/$PACKAGE_HOME/java.options")
     echo "${path//\/$JARS_OF_PACKAGE/$1/$JARS_OF_PACKAGE}"
 }

@@ -17,7 +17,7 @@ struct nat_key {
 };
 
 /* A next hop: the outgoing interface, then the destination and source MACs. */
-struct nat_way {
+struct nat_direction {
 	__u32 interface;
 	__u8 macs[12];
 };
@@ -31,7 +31,7 @@ struct nat_entry {
 	__u32 both_delta; /* the combined checksum delta for rewriting the address and the port */
 	__u64 seen;
 	__u32 backend;
-	struct nat_way way;
+	struct nat_direction way;
 	__u32 pad[5];
 };
 
@@ -45,8 +45,8 @@ struct nat_backend {
 	__be32 address;
 	__be16 port;
 	__u16 pad;
-	struct nat_way to_backend;
-	struct nat_way to_client;
+	struct nat_direction to_backend;
+	struct nat_direction to_client;
 };
 
 struct nat_count {

@@ -76,7 +76,7 @@ static __always_inline struct walk *walk_find(void)
 }
 
 /* Sets the client address and port in walk->entry to those of the flow with this number. */
-static __always_inline void aim(struct walk *walk, __u32 number)
+static __always_inline void select_flow(struct walk *walk, __u32 number)
 {
 	struct flow_entry *entry = &walk->entry;
 
@@ -121,7 +121,7 @@ __noinline int add(void)
 
 	if (!walk)
 		return 0;
-	aim(walk, walk->next);
+	select_flow(walk, walk->next);
 	if (walk->targets)
 		walk->entry.flow.target = walk->next % walk->targets;
 	walk->next++;
@@ -149,8 +149,8 @@ int add_flows(struct xdp_md *context)
 	return XDP_PASS;
 }
 
-/* Looks up a random flow with flow_find_quickly(). look_once(false) only builds the key, as a baseline. */
-__noinline int look_once(bool really)
+/* Looks up a random flow with flow_find_fast(). lookup_once(false) only builds the key, as a baseline. */
+__noinline int lookup_once(bool do_lookup)
 {
 	const struct settings *settings = settings_find();
 	struct walk *walk = walk_find();
@@ -163,24 +163,24 @@ __noinline int look_once(bool really)
 	if (!walk)
 		return 0;
 	entry = &walk->entry;
-	aim(walk, random_next(&walk->random) & walk->mask);
+	select_flow(walk, random_next(&walk->random) & walk->mask);
 	home = flow_home(settings, 0, entry->flow.family, entry->addresses.client, entry->flow.client_port,
 			 entry->flow.protocol);
 	key.client = flow_word(&entry->flow);
 	key.end = word_at(&entry->flow, offsetof(struct flow, vip));
-	if (!really) {
+	if (!do_lookup) {
 		walk->sum += home.bucket + home.tag + home.way + key.client;
 		return 0;
 	}
 	bucket = bucket_find(home.bucket);
-	if (bucket && flow_find_quickly(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family))
+	if (bucket && flow_find_fast(&found, bucket, &home, &key, DIRECTION_FORWARD, entry->flow.family))
 		walk->sum += found.flow->target;
 	else if (flow_find_by_tag(home.bucket, home.tag, key.client, key.end, DIRECTION_FORWARD) == NO_FLOW)
 		walk->missed++;
 	return 0;
 }
 
-static __always_inline int look(bool really)
+static __always_inline int run_lookups(bool do_lookup)
 {
 	struct walk *walk = walk_find();
 
@@ -188,7 +188,7 @@ static __always_inline int look(bool really)
 		return XDP_ABORTED;
 	begin(walk);
 	for (int i = 0; i < LOOKUPS; i++)
-		look_once(really);
+		lookup_once(do_lookup);
 	return XDP_PASS;
 }
 
@@ -196,17 +196,17 @@ SEC("xdp.frags")
 int make_keys(struct xdp_md *context)
 {
 	(void)context;
-	return look(false);
+	return run_lookups(false);
 }
 
 SEC("xdp.frags")
 int look_up(struct xdp_md *context)
 {
 	(void)context;
-	return look(true);
+	return run_lookups(true);
 }
 
-__noinline int look_once_of_pairs(bool really)
+__noinline int pair_lookup_once(bool do_lookup)
 {
 	const struct pair_entry *found;
 	struct walk *walk = walk_find();
@@ -214,13 +214,13 @@ __noinline int look_once_of_pairs(bool really)
 
 	if (!walk)
 		return 0;
-	aim(walk, random_next(&walk->random) & walk->mask);
+	select_flow(walk, random_next(&walk->random) & walk->mask);
 	key = (struct pair_key){ .source = walk->entry.addresses.client[0],
 				 .destination = walk->entry.addresses.vip[0],
 				 .source_port = walk->entry.flow.client_port,
 				 .destination_port = walk->entry.flow.vip_port,
 				 .protocol = walk->entry.flow.protocol };
-	if (!really) {
+	if (!do_lookup) {
 		walk->sum += key.source + key.source_port;
 		return 0;
 	}
@@ -232,7 +232,7 @@ __noinline int look_once_of_pairs(bool really)
 	return 0;
 }
 
-static __always_inline int look_for_pairs(bool really)
+static __always_inline int run_pair_lookups(bool do_lookup)
 {
 	struct walk *walk = walk_find();
 
@@ -240,7 +240,7 @@ static __always_inline int look_for_pairs(bool really)
 		return XDP_ABORTED;
 	begin(walk);
 	for (int i = 0; i < LOOKUPS; i++)
-		look_once_of_pairs(really);
+		pair_lookup_once(do_lookup);
 	return XDP_PASS;
 }
 
@@ -248,14 +248,14 @@ SEC("xdp.frags")
 int make_pair_keys(struct xdp_md *context)
 {
 	(void)context;
-	return look_for_pairs(false);
+	return run_pair_lookups(false);
 }
 
 SEC("xdp.frags")
 int look_up_pairs(struct xdp_md *context)
 {
 	(void)context;
-	return look_for_pairs(true);
+	return run_pair_lookups(true);
 }
 
 struct aging {

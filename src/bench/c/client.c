@@ -22,7 +22,7 @@ static SSL_CTX *context;
 static SSL_SESSION *session;
 static int poll;
 
-static long underway, handshakes, broken, bytes;
+static long in_flight, handshakes, broken, bytes;
 static double durations[SAMPLES];
 
 static double now(void)
@@ -37,7 +37,7 @@ static double now(void)
  * The busy time of all CPUs, in seconds. It is derived from the idle time, because the kernel measures idle time
  * exactly but only samples busy time.
  */
-static double machine_seconds(void)
+static double host_cpu_seconds(void)
 {
 	FILE *file = fopen("/proc/stat", "r");
 	double idle = 0, waiting = 0, stolen = 0;
@@ -51,46 +51,46 @@ static double machine_seconds(void)
 static void begin(void)
 {
 	int socket = socket_new();
-	double began = now();
-	struct talk *talk;
+	double start_time = now();
+	struct connection *connection;
 
 	require(!connect(socket, (struct sockaddr *)&address, sizeof(address)) || errno == EINPROGRESS, "connect");
-	talk = talk_new(socket, poll, context, false);
-	talk->began = began;
-	if (talk->tls)
-		require(SSL_set_tlsext_host_name(talk->tls, name) && SSL_set_session(talk->tls, session),
+	connection = connection_new(socket, poll, context, false);
+	connection->start_time = start_time;
+	if (connection->tls)
+		require(SSL_set_tlsext_host_name(connection->tls, name) && SSL_set_session(connection->tls, session),
 			"set the server name and the session");
-	underway++;
+	in_flight++;
 }
 
-static void count_handshake(const struct talk *talk)
+static void count_handshake(const struct connection *connection)
 {
-	durations[handshakes++ % SAMPLES] = now() - talk->began;
+	durations[handshakes++ % SAMPLES] = now() - connection->start_time;
 	if (session)
-		require(SSL_session_reused(talk->tls), "resume the session");
+		require(SSL_session_reused(connection->tls), "resume the session");
 	else if (kind == RESUMED)
-		session = SSL_get1_session(talk->tls);
+		session = SSL_get1_session(connection->tls);
 }
 
-static enum progress go_on(struct talk *talk, double until)
+static enum progress advance_connection(struct connection *connection, double until)
 {
 	static char chunk[CHUNK];
-	enum progress progress = talk_shake(talk);
+	enum progress progress = connection_handshake(connection);
 	ssize_t length;
 
 	if (progress != DONE)
 		return progress;
-	while ((length = read(talk->socket, chunk, CHUNK)) > 0) {
-		if (!talk->received)
-			count_handshake(talk);
-		talk->received += length;
+	while ((length = read(connection->socket, chunk, CHUNK)) > 0) {
+		if (!connection->received)
+			count_handshake(connection);
+		connection->received += length;
 		bytes += length;
 		if (kind == BULK && now() >= until)
 			return DONE;
 	}
 	if (length < 0 && errno == EAGAIN)
-		return WAITS;
-	return !length && talk->received == 1 ? DONE : BROKEN;
+		return PENDING;
+	return !length && connection->received == 1 ? DONE : BROKEN;
 }
 
 /*
@@ -101,18 +101,18 @@ static void run(int connections, double until)
 {
 	struct epoll_event events[EVENTS];
 
-	while (now() < until && (connections || underway)) {
+	while (now() < until && (connections || in_flight)) {
 		int ready;
 
-		while (underway < connections)
+		while (in_flight < connections)
 			begin();
 		ready = epoll_wait(poll, events, EVENTS, 10);
 		for (int i = 0; i < ready; i++) {
-			enum progress progress = go_on(events[i].data.ptr, connections ? until : 0);
+			enum progress progress = advance_connection(events[i].data.ptr, connections ? until : 0);
 
-			if (progress != WAITS) {
-				talk_end(events[i].data.ptr);
-				underway--;
+			if (progress != PENDING) {
+				connection_close(events[i].data.ptr);
+				in_flight--;
 				broken += progress == BROKEN;
 			}
 		}
@@ -128,22 +128,22 @@ static int compare(const void *one, const void *other)
 
 static void measure(int connections, double seconds)
 {
-	double worked = machine_seconds(), began = now();
+	double cpu_start = host_cpu_seconds(), start_time = now();
 	long samples;
 
 	handshakes = bytes = 0;
-	run(connections, began + seconds);
+	run(connections, start_time + seconds);
 	/*
 	 * Wait for the pending handshakes: they have already used CPU time, so they must be counted too. Keep the wait
 	 * short, or one stalled handshake would distort the rate.
 	 */
 	run(0, now() + seconds / 5);
-	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - began,
-	       machine_seconds() - worked, handshakes, bytes);
+	printf("{\"seconds\": %f, \"machineSeconds\": %f, \"handshakes\": %ld, \"bytes\": %ld, ", now() - start_time,
+	       host_cpu_seconds() - cpu_start, handshakes, bytes);
 	run(0, now() + HANDSHAKE_TIMEOUT);
 	samples = handshakes < SAMPLES ? handshakes : SAMPLES;
 	qsort(durations, samples, sizeof(*durations), compare);
-	printf("\"broken\": %ld, \"medianMillis\": %f, \"slowMillis\": %f}\n", broken + underway,
+	printf("\"broken\": %ld, \"medianMillis\": %f, \"slowMillis\": %f}\n", broken + in_flight,
 	       1e3 * durations[samples / 2], 1e3 * durations[samples * 99 / 100]);
 }
 
@@ -151,7 +151,7 @@ int main(int count, char **arguments)
 {
 	require(count == 7, "run without KIND NAME ADDRESS PORT CONNECTIONS MILLISECONDS");
 	signal(SIGPIPE, SIG_IGN);
-	kind = kind_named(arguments[1]);
+	kind = parse_kind(arguments[1]);
 	name = arguments[2];
 	address = address_of(arguments[3], arguments[4]);
 	context = kind < RECORDED ? context_new(kind, false) : NULL;

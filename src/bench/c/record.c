@@ -22,7 +22,7 @@ int main(int count, char **arguments)
 	require(SSL_set_tlsext_host_name(ends[0], arguments[1]), "set the server name");
 	for (int i = 0; i < FLIGHTS; i++) {
 		FILE *file = flight_open(i, "w");
-		char bytes[FLIGHT_ROOM];
+		char bytes[FLIGHT_MAX_BYTES];
 		int length;
 
 		SSL_do_handshake(ends[i % 2]);

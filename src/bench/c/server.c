@@ -17,7 +17,7 @@ static void listen_on(const char *port, int poll)
 			!bind(listener, (struct sockaddr *)&address, sizeof(address)) && !listen(listener, 4096),
 		"listen");
 	/* Add the listening socket to epoll. Passing false distinguishes it from the accepted connections. */
-	talk_new(listener, poll, NULL, false);
+	connection_new(listener, poll, NULL, false);
 }
 
 static void accept_all(int listener, int poll, SSL_CTX *context)
@@ -25,21 +25,21 @@ static void accept_all(int listener, int poll, SSL_CTX *context)
 	int accepted;
 
 	while ((accepted = accept4(listener, NULL, NULL, SOCK_NONBLOCK)) >= 0)
-		talk_new(accepted, poll, context, true);
+		connection_new(accepted, poll, context, true);
 	require(errno == EAGAIN, "accept");
 }
 
-static enum progress serve(struct talk *talk, enum kind kind)
+static enum progress serve(struct connection *connection, enum kind kind)
 {
 	static char zeros[CHUNK];
-	enum progress progress = talk_shake(talk);
+	enum progress progress = connection_handshake(connection);
 
 	if (progress != DONE)
 		return progress;
-	while (write(talk->socket, zeros, kind == BULK ? CHUNK : 1) > 0)
+	while (write(connection->socket, zeros, kind == BULK ? CHUNK : 1) > 0)
 		if (kind != BULK)
 			return DONE;
-	return errno == EAGAIN ? WAITS : BROKEN;
+	return errno == EAGAIN ? PENDING : BROKEN;
 }
 
 int main(int count, char **arguments)
@@ -51,7 +51,7 @@ int main(int count, char **arguments)
 
 	require(count >= 3, "run without KIND PORT...");
 	signal(SIGPIPE, SIG_IGN);
-	kind = kind_named(arguments[1]);
+	kind = parse_kind(arguments[1]);
 	context = kind < RECORDED ? context_new(kind, true) : NULL;
 	flights_load();
 	for (int i = 2; i < count; i++)
@@ -61,12 +61,12 @@ int main(int count, char **arguments)
 		int ready = epoll_wait(poll, events, EVENTS, -1);
 
 		for (int i = 0; i < ready; i++) {
-			struct talk *talk = events[i].data.ptr;
+			struct connection *connection = events[i].data.ptr;
 
-			if (!talk->is_server)
-				accept_all(talk->socket, poll, context);
-			else if (serve(talk, kind) != WAITS)
-				talk_end(talk);
+			if (!connection->is_server)
+				accept_all(connection->socket, poll, context);
+			else if (serve(connection, kind) != PENDING)
+				connection_close(connection);
 		}
 	}
 }

@@ -9,20 +9,20 @@
 #include <unistd.h>
 
 static struct flight {
-	char bytes[FLIGHT_ROOM];
+	char bytes[FLIGHT_MAX_BYTES];
 	size_t length;
 } flights[FLIGHTS];
 
-void require(bool holds, const char *what)
+void require(bool condition, const char *what)
 {
-	if (holds)
+	if (condition)
 		return;
 	fprintf(stderr, "cannot %s (last error: %s)\n", what, strerror(errno));
 	ERR_print_errors_fp(stderr);
 	exit(1);
 }
 
-enum kind kind_named(const char *name)
+enum kind parse_kind(const char *name)
 {
 	static const char *const names[KINDS] = { "FULL", "RESUMED", "RECORDED", "BULK" };
 	enum kind kind = FULL;
@@ -86,81 +86,82 @@ void flights_load(void)
 	for (int i = 0; i < FLIGHTS; i++) {
 		FILE *file = flight_open(i, "r");
 
-		flights[i].length = fread(flights[i].bytes, 1, FLIGHT_ROOM, file);
+		flights[i].length = fread(flights[i].bytes, 1, FLIGHT_MAX_BYTES, file);
 		require(flights[i].length && !fclose(file), "read a recorded flight");
 	}
 }
 
-struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server)
+struct connection *connection_new(int socket, int poll, SSL_CTX *context, bool is_server)
 {
-	struct talk *talk = malloc(sizeof(*talk));
-	struct epoll_event event = { .events = EPOLLIN | EPOLLOUT | EPOLLET, .data.ptr = talk };
+	struct connection *connection = malloc(sizeof(*connection));
+	struct epoll_event event = { .events = EPOLLIN | EPOLLOUT | EPOLLET, .data.ptr = connection };
 
-	require(talk && !epoll_ctl(poll, EPOLL_CTL_ADD, socket, &event), "watch a connection");
-	*talk = (struct talk){ .socket = socket, .is_server = is_server };
+	require(connection && !epoll_ctl(poll, EPOLL_CTL_ADD, socket, &event), "watch a connection");
+	*connection = (struct connection){ .socket = socket, .is_server = is_server };
 	if (context) {
-		talk->tls = SSL_new(context);
-		require(talk->tls && SSL_set_fd(talk->tls, socket), "begin TLS");
+		connection->tls = SSL_new(context);
+		require(connection->tls && SSL_set_fd(connection->tls, socket), "begin TLS");
 	}
-	return talk;
+	return connection;
 }
 
 /*
  * Replays a recorded TLS handshake, one flight (a group of handshake messages) at a time. Sends this side's flights,
  * and checks that the peer's flights match the recording.
  */
-static enum progress replay(struct talk *talk)
+static enum progress replay(struct connection *connection)
 {
-	char got[FLIGHT_ROOM];
+	char got[FLIGHT_MAX_BYTES];
 
-	while (talk->flight < FLIGHTS) {
-		const char *next = flights[talk->flight].bytes + talk->at;
-		size_t left = flights[talk->flight].length - talk->at;
-		bool sends = talk->flight % 2 == talk->is_server;
-		ssize_t passed = sends ? write(talk->socket, next, left) : read(talk->socket, got, left);
+	while (connection->flight < FLIGHTS) {
+		const char *next = flights[connection->flight].bytes + connection->at;
+		size_t left = flights[connection->flight].length - connection->at;
+		bool sends = connection->flight % 2 == connection->is_server;
+		ssize_t passed = sends ? write(connection->socket, next, left) : read(connection->socket, got, left);
 
 		if (passed < 0 && errno == EAGAIN)
-			return WAITS;
+			return PENDING;
 		if (passed <= 0 || (!sends && memcmp(got, next, passed)))
 			return BROKEN;
-		talk->at += passed;
+		connection->at += passed;
 		if ((size_t)passed == left) {
-			talk->flight++;
-			talk->at = 0;
+			connection->flight++;
+			connection->at = 0;
 		}
 	}
 	return DONE;
 }
 
-static enum progress negotiate(struct talk *talk)
+static enum progress negotiate(struct connection *connection)
 {
-	switch (SSL_get_error(talk->tls, talk->is_server ? SSL_accept(talk->tls) : SSL_connect(talk->tls))) {
+	switch (SSL_get_error(connection->tls,
+			      connection->is_server ? SSL_accept(connection->tls) : SSL_connect(connection->tls))) {
 	case SSL_ERROR_NONE:
 		return DONE;
 	case SSL_ERROR_WANT_READ:
 	case SSL_ERROR_WANT_WRITE:
-		return WAITS;
+		return PENDING;
 	default:
 		ERR_clear_error(); /* otherwise the next connection would see this error too */
 		return BROKEN;
 	}
 }
 
-enum progress talk_shake(struct talk *talk)
+enum progress connection_handshake(struct connection *connection)
 {
 	enum progress progress = DONE;
 
-	if (!talk->has_shaken)
-		progress = talk->tls ? negotiate(talk) : replay(talk);
-	talk->has_shaken = progress == DONE;
+	if (!connection->handshake_done)
+		progress = connection->tls ? negotiate(connection) : replay(connection);
+	connection->handshake_done = progress == DONE;
 	return progress;
 }
 
-void talk_end(struct talk *talk)
+void connection_close(struct connection *connection)
 {
-	if (talk->tls) /* mark the shutdown as clean, or OpenSSL would not resume the session */
-		SSL_set_shutdown(talk->tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
-	SSL_free(talk->tls);
-	close(talk->socket);
-	free(talk);
+	if (connection->tls) /* mark the shutdown as clean, or OpenSSL would not resume the session */
+		SSL_set_shutdown(connection->tls, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
+	SSL_free(connection->tls);
+	close(connection->socket);
+	free(connection);
 }

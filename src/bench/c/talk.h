@@ -14,27 +14,27 @@
 #include <stdbool.h>
 
 #define FLIGHTS 3 /* in a TLS 1.3 handshake: client, server, client */
-#define FLIGHT_ROOM 8192
+#define FLIGHT_MAX_BYTES 8192
 #define CHUNK (128 * 1024)
 #define EVENTS 128
 
 enum kind { FULL, RESUMED, RECORDED, BULK, KINDS };
 
-enum progress { WAITS, DONE, BROKEN };
+enum progress { PENDING, DONE, BROKEN };
 
-struct talk {
+struct connection {
 	int socket;
 	bool is_server;
-	bool has_shaken;
+	bool handshake_done;
 	SSL *tls;   /* NULL if a recorded handshake is replayed instead of real TLS */
 	int flight; /* the index of the current flight (the handshake messages that one side sends in one go) */
 	size_t at;  /* the number of bytes of the current TLS flight that have been sent or received */
-	double began;
+	double start_time;
 	long received; /* bytes received after the handshake */
 };
 
-void require(bool holds, const char *what);
-enum kind kind_named(const char *name);
+void require(bool condition, const char *what);
+enum kind parse_kind(const char *name);
 struct sockaddr_in address_of(const char *address, const char *port);
 int socket_new(void);
 SSL_CTX *context_new(enum kind kind, bool is_server);
@@ -42,8 +42,8 @@ FILE *flight_open(int flight, const char *mode);
 void flights_load(void);
 
 /* Registers a connection with epoll. If context is NULL, the connection replays a recorded handshake. */
-struct talk *talk_new(int socket, int poll, SSL_CTX *context, bool is_server);
-enum progress talk_shake(struct talk *talk);
-void talk_end(struct talk *talk);
+struct connection *connection_new(int socket, int poll, SSL_CTX *context, bool is_server);
+enum progress connection_handshake(struct connection *connection);
+void connection_close(struct connection *connection);
 
 #endif

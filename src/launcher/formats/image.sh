@@ -28,7 +28,7 @@ build_image() {
     # Remove the default configuration, so that a container fails to start if the user forgot to mount one. Otherwise the container would
     # load the empty default, and so remove all proxies from the running data path.
     rm "$work/root/etc/weir/weir.edn"
-    install -m 755 "$ROOT/packaging/container/entrypoint" "$work/root/$HOME_OF_PACKAGE/"
+    install -m 755 "$ROOT/packaging/container/entrypoint" "$work/root/$PACKAGE_HOME/"
     install -D -m 644 -t "$work/root/usr/share/weir/container" "$ROOT"/packaging/container/{compose.yaml,weir.container}
     chmod -R u=rwX,go=rX "$work/root"
     reproducible_tar "$work/root" "$SOURCE_DATE_EPOCH" | gzip -n >"$work/weir.tar.gz"

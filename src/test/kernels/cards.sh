@@ -47,7 +47,7 @@ list_arrangements() { # FORMAT
     local name
     for name in "${ARRANGEMENTS[@]}"; do
         # shellcheck disable=SC2059
-        printf "$1" "$name" "${SENTENCES[$name]}"
+        printf "$1" "$name" "${DESCRIPTIONS[$name]}"
     done
 }
 

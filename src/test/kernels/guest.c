@@ -34,21 +34,21 @@ static struct bpf_object *objects[OBJECTS];
 static char log_text[LOG_SIZE];
 static int failures;
 
-bool check(bool fine, const char *what)
+bool check(bool passed, const char *what)
 {
-	printf("%s %s\n", fine ? "ok" : "FAIL", what);
-	failures += !fine;
-	return fine;
+	printf("%s %s\n", passed ? "ok" : "FAIL", what);
+	failures += !passed;
+	return passed;
 }
 
 static bool kernel_is_at_least(int major, int minor)
 {
 	struct utsname name;
-	int its_major = 0, its_minor = 0;
+	int running_major = 0, running_minor = 0;
 
 	uname(&name);
-	sscanf(name.release, "%d.%d", &its_major, &its_minor);
-	return its_major > major || (its_major == major && its_minor >= minor);
+	sscanf(name.release, "%d.%d", &running_major, &running_minor);
+	return running_major > major || (running_major == major && running_minor >= minor);
 }
 
 struct bpf_map *map_of(const char *name)
@@ -192,16 +192,16 @@ static void explain_object(const char *directory, const char *name)
 static bool load(const char *directory)
 {
 	char line[128];
-	int fine = 0;
+	int passed = 0;
 
 	for (int i = 0; i < OBJECTS; i++) {
 		objects[i] = load_object(directory, object_names[i]);
 		if (!objects[i])
 			explain_object(directory, object_names[i]);
 		snprintf(line, sizeof(line), "load: %s", object_names[i]);
-		fine += check(objects[i], line);
+		passed += check(objects[i], line);
 	}
-	return fine == OBJECTS;
+	return passed == OBJECTS;
 }
 
 static void attach_tc(int interface, enum bpf_tc_attach_point point, const char *program)

@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include "abi/abi.h"
 
-/* Prints "ok" if "fine" is true and "FAIL" otherwise, followed by the text "what". Returns "fine". */
-bool check(bool fine, const char *what);
+/* Prints "ok" if "passed" is true and "FAIL" otherwise, followed by the text "what". Returns "passed". */
+bool check(bool passed, const char *what);
 
 /* Returns the loaded map with this name, or NULL. */
 struct bpf_map *map_of(const char *name);

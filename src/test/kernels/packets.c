@@ -26,7 +26,7 @@ enum tcp_flag {
 	ACK = 16,
 };
 
-struct party {
+struct test_endpoint {
 	struct in6_addr address; /* an IPv4 address is stored in the first word */
 	__u16 port;
 };
@@ -36,12 +36,12 @@ struct frame {
 	__u32 size;
 };
 
-static struct party party(int family, const char *v4, const char *v6, __u16 port)
+static struct test_endpoint test_endpoint(int family, const char *v4, const char *v6, __u16 port)
 {
-	struct party party = { .port = port };
+	struct test_endpoint test_endpoint = { .port = port };
 
-	inet_pton(family == FAMILY_V4 ? AF_INET : AF_INET6, family == FAMILY_V4 ? v4 : v6, &party.address);
-	return party;
+	inet_pton(family == FAMILY_V4 ? AF_INET : AF_INET6, family == FAMILY_V4 ? v4 : v6, &test_endpoint.address);
+	return test_endpoint;
 }
 
 static __u32 sum(const void *data, __u32 size, __u32 begin)
@@ -70,7 +70,7 @@ static __u32 segment_sum(const struct frame *frame, int family)
 	return sum(ip + network_size(family), size, addresses + htons(IPPROTO_TCP) + htons(size));
 }
 
-static struct frame segment(int family, struct party from, struct party to, __u8 flags, __u32 sequence,
+static struct frame segment(int family, struct test_endpoint from, struct test_endpoint to, __u8 flags, __u32 sequence,
 			    __u32 acknowledgment)
 {
 	struct frame frame = { .size = ETH_HLEN + network_size(family) + sizeof(struct tcphdr) };
@@ -108,7 +108,8 @@ static struct frame segment(int family, struct party from, struct party to, __u8
  * Whether the frame has these endpoints and valid checksums. If mac is not NULL, the frame must also have been routed:
  * it must have that destination MAC and a decremented TTL.
  */
-static bool is_between(const struct frame *frame, int family, struct party from, struct party to, const char *mac)
+static bool is_between(const struct frame *frame, int family, struct test_endpoint from, struct test_endpoint to,
+		       const char *mac)
 {
 	const struct iphdr *v4 = (void *)(frame->bytes + ETH_HLEN);
 	const struct ipv6hdr *v6 = (void *)(frame->bytes + ETH_HLEN);
@@ -140,7 +141,7 @@ static int run(const char *program, int interface, struct frame *frame)
 	return error ? error : (int)options.retval;
 }
 
-static int sent_on(const char *program)
+static int forward_verdict(const char *program)
 {
 	if (!strcmp(program, "weir_egress"))
 		return TC_ACT_UNSPEC;
@@ -148,7 +149,7 @@ static int sent_on(const char *program)
 }
 
 /* Whether the flow table has an established record for this connection. */
-static bool is_established(int family, struct party client, struct party vip)
+static bool is_established(int family, struct test_endpoint client, struct test_endpoint vip)
 {
 	struct flow_bucket bucket;
 
@@ -165,14 +166,15 @@ static bool is_established(int family, struct party client, struct party vip)
 	return false;
 }
 
-static bool step(const char *program, int interface, int family, struct frame frame, const struct party *between,
-		 const char *mac, const char *what)
+static bool step(const char *program, int interface, int family, struct frame frame,
+		 const struct test_endpoint *between, const char *mac, const char *what)
 {
 	int verdict = run(program, interface, &frame);
 	char line[128];
 
 	snprintf(line, sizeof(line), "packet: IPv%d %s by %s, verdict %d", family, what, program, verdict);
-	return check(verdict == sent_on(program) && is_between(&frame, family, between[0], between[1], mac), line);
+	return check(verdict == forward_verdict(program) && is_between(&frame, family, between[0], between[1], mac),
+		     line);
 }
 
 /*
@@ -184,10 +186,10 @@ static bool step(const char *program, int interface, int family, struct frame fr
  */
 static bool connect_through(const char *there, const char *back, int family, int interface, __u16 client_port)
 {
-	struct party client = party(family, "10.0.0.2", "fd00::2", client_port);
-	struct party vip = party(family, "10.0.0.1", "fd00::1", LISTENER_PORT);
-	struct party target = party(family, "10.0.0.3", "fd00::3", TARGET_PORT);
-	struct party forward[] = { client, target }, reply[] = { vip, client };
+	struct test_endpoint client = test_endpoint(family, "10.0.0.2", "fd00::2", client_port);
+	struct test_endpoint vip = test_endpoint(family, "10.0.0.1", "fd00::1", LISTENER_PORT);
+	struct test_endpoint target = test_endpoint(family, "10.0.0.3", "fd00::3", TARGET_PORT);
+	struct test_endpoint forward[] = { client, target }, reply[] = { vip, client };
 	const char *client_mac = strcmp(back, "weir_egress") ? CLIENT : NULL;
 
 	step(there, interface, family, segment(family, client, vip, SYN, 100, 0), forward, TARGET, "SYN");
@@ -228,15 +230,15 @@ void read_element(const char *map, __u32 index, void *value)
 
 static void write_target(int family, __u32 index, __u32 slice)
 {
-	struct party party_of = party(family, "10.0.0.3", "fd00::3", TARGET_PORT);
+	struct test_endpoint target_endpoint = test_endpoint(family, "10.0.0.3", "fd00::3", TARGET_PORT);
 	struct target target = { .port = htons(TARGET_PORT), .family = family };
 	struct target_key key = { .port = htons(TARGET_PORT), .family = family };
 	/* One 64-bit map value holds several Maglev slots. Put the target's index into the first slot. */
 	__u64 word = index;
 	struct group group = { .offset = SLOTS_IN_WORD * index, .size = 1 };
 
-	memcpy(target.address, &party_of.address, sizeof(target.address));
-	memcpy(key.address, &party_of.address, sizeof(key.address));
+	memcpy(target.address, &target_endpoint.address, sizeof(target.address));
+	memcpy(key.address, &target_endpoint.address, sizeof(key.address));
 	write_element("targets", &index, &target);
 	write_element("target_indices", &key, &index);
 	write_element("slots", &index, &word);
@@ -273,7 +275,7 @@ void configure(int interface)
 	 * Build a key for the local_macs map. The top 16 bits hold the interface index. The low 48 bits hold the
 	 * destination MAC, which is zero in all test frames.
 	 */
-	__u64 station = (__u64)interface << 48;
+	__u64 mac_key = (__u64)interface << 48;
 	__u32 here = 1;
 
 	write_target(FAMILY_V4, 1, 0);
@@ -282,7 +284,7 @@ void configure(int interface)
 	write_port(LISTENER_PORT, PORT_LISTENER_TCP);
 	write_port(TARGET_PORT, PORT_TARGET_TCP);
 	write_element("links", &interface, &link);
-	write_element("local_macs", &station, &here);
+	write_element("local_macs", &mac_key, &here);
 	write_settings(1000 * 1000);
 }
 

@@ -26,7 +26,7 @@ has_vip() { in_machine "$1" ip -brief address | grep -F 192.0.2.80/ >/dev/null; 
 started_at() { in_machine "$1" systemctl show weir --value -p ExecMainStartTimestampMonotonic; }
 revisions() { in_machine "$1" weir history --json | grep -o '"number"' | wc -l; }
 
-play() { : >"$OUTPUT" && type_on admin "ansible-playbook -i inventory.yml site.yml $*"; }
+play() { : >"$OUTPUT" && run_on admin "ansible-playbook -i inventory.yml site.yml $*"; }
 play_fails() { ! (play "$@") 2>/dev/null || fail "the playbook must fail"; }
 expect_changed() { expect_output "^$1 +: ok=[0-9]+ +changed=$2 .*failed=0"; }
 set_version() { sed -i "s/weir_version: .*/weir_version: $1/" "$SHARED/home/inventory.yml"; }
@@ -100,7 +100,7 @@ before=$(revisions lb-1)
 play
 for lb in lb-1 lb-2; do
     (($(revisions "$lb") == before + 1)) || fail "$lb did not get exactly one revision"
-    type_on "$lb" "weir status | grep -F '192.0.2.21:80 ' && ! curl --silent http://127.0.0.1:9090/metrics"
+    run_on "$lb" "weir status | grep -F '192.0.2.21:80 ' && ! curl --silent http://127.0.0.1:9090/metrics"
 done
 say "both nodes have the new settings, and the new proxies as one revision"
 
@@ -116,21 +116,21 @@ play_fails --diff
 expect_output "^$backup +: .*failed=1"
 [[ $(state "$master") == "$before" ]] || fail "the master has changed after the backup's upgrade failed"
 say "a failed upgrade of the backup stops the play before the master"
-type_on "lb-1 lb-2" "touch /etc/fixed"
+run_on "lb-1 lb-2" "touch /etc/fixed"
 play
-type_on "lb-1 lb-2" "dpkg-query -W weir | grep later && test ! -e /usr/lib/weir-previous"
+run_on "lb-1 lb-2" "dpkg-query -W weir | grep later && test ! -e /usr/lib/weir-previous"
 (($(started_at "$backup") < $(started_at "$master"))) || fail "the master was not upgraded last"
 downloaded "a failed upgrade, and then an upgrade of $backup and $master"
 
 replace_machine "$master" "25${master#lb-}" clients
 allow_ssh "$master"
-type_on "$master" "touch /etc/fixed"
+run_on "$master" "touch /etc/fixed"
 play -vvv --diff
 in_machine "$master" journalctl --quiet >>"$OUTPUT"
 in_machine "$backup" journalctl --quiet >>"$OUTPUT"
 ! grep -E -- '--token [0-9a-f]{64}' "$OUTPUT" || fail "a log has the join token"
 ! grep -F "$(in_machine "$master" cat /etc/weir/keyring /etc/weir/api-key)" "$OUTPUT" || fail "a log has a key"
-type_on "lb-1 lb-2" "weir cluster sync && weir cluster diff"
+run_on "lb-1 lb-2" "weir cluster sync && weir cluster diff"
 changes_nothing play
 expect_changed lb-1 0
 expect_changed lb-2 0
@@ -151,5 +151,5 @@ expect_output '"changed" *: true'
 follow automation 3
 expect_output '"running" *: *true'
 all_blocks automation | expect_followed
-type_on admin "ansible-doc -t role -r roles weir | grep weir_node_settings"
+run_on admin "ansible-doc -t role -r roles weir | grep weir_node_settings"
 say "ansible-doc lists the role's variables"

@@ -94,7 +94,7 @@ END
 listen_on() {
     echo "{:proxies [{:name \"web\" :listen {:addresses [$(printf '"%s" ' "$@")] :port 80} :mode :full-nat
         :source-addresses [\"$SOURCE\"] :default-target [\"10.0.0.21:80\"]}]}" >"$SHARED/revision.edn"
-    type_on lb-1 "sudo weir apply /shared/revision.edn"
+    run_on lb-1 "sudo weir apply /shared/revision.edn"
 }
 
 # "split on" blocks all traffic between the balancers, both on the switch and through the router. "split off" restores the traffic.
@@ -137,14 +137,14 @@ api=$!
 
 follow clouds "$BLOCK"
 await "the VIP answers" client "http://$VIP/"
-type_on lb-2 "grep -x '    advert_int 1' /etc/keepalived/keepalived.conf"
+run_on lb-2 "grep -x '    advert_int 1' /etc/keepalived/keepalived.conf"
 listen_on "$VIP" "$VIP6"
 await "both VIPs answer" serves
 routed_to 251 >/dev/null || fail "lb-1 started first, but does not have the addresses"
 say "lb-1 has taken the VIP, the source address, and an IPv6 VIP that a revision added"
 
 writes=$(requests "lb-1 write")
-type_on lb-1 "systemctl restart weir"
+run_on lb-1 "systemctl restart weir"
 await "the restarted master checks the addresses" more_requests lb-1 $(($(requests lb-1) + 3))
 [[ $(requests "lb-1 write") == "$writes" && $(requests lb-2) == 0 ]] || fail "a restart took the addresses again, or the backup called the API"
 say "after a restart the master only checks the addresses, and the backup has never called the API"
@@ -152,7 +152,7 @@ say "after a restart the master only checks the addresses, and the backup has ne
 touch "$SHARED/refuse"
 await "the failing API is an outage" reports lb-1 "credentials have expired"
 say "$(reports lb-1 "credentials have expired")"
-type_on lb-1 "! weir doctor >/tmp/doctor && grep 'credentials have expired' /tmp/doctor"
+run_on lb-1 "! weir doctor >/tmp/doctor && grep 'credentials have expired' /tmp/doctor"
 serves >/dev/null || fail "a failing API has interrupted the service"
 rm "$SHARED/refuse"
 await "the outage is over" reports_nothing lb-1
@@ -182,7 +182,7 @@ await "lb-2 serves" serves
 say "after 'weir standby' lb-2 has the addresses, although the cloud refuses one VIP"
 listen_on "$VIP" "$VIP6"
 await "the outage is over" reports_nothing lb-2
-type_on lb-1 "weir standby --off"
+run_on lb-1 "weir standby --off"
 await "lb-1 is the backup" role_is lb-1 BACKUP
 
 download

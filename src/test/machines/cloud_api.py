@@ -142,7 +142,7 @@ class Api(BaseHTTPRequestHandler):
         with open(DIRECTORY / "requests", "a") as log:
             print(caller, "read" if is_read else "write", path, body.strip(), file=log)
         try:
-            self.refuse_if_told(caller)
+            self.inject_failure(caller)
             with lock:
                 self.reply(200, is_ec2, f"<Response>{ec2(form)}</Response>" if is_ec2 else json.dumps(hetzner(path, body)))
         except Refusal as refusal:
@@ -152,7 +152,7 @@ class Api(BaseHTTPRequestHandler):
 
     do_POST = do_GET
 
-    def refuse_if_told(self, caller):
+    def inject_failure(self, caller):
         stall = DIRECTORY / f"stall-{caller}"
         if stall.exists():
             while stall.exists():

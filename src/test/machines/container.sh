@@ -29,10 +29,10 @@ client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time 600 "$
 serves() { client --max-time 3 http://192.0.2.80/ >/dev/null; }
 container_id() { in_machine lb-1 podman inspect --format '{{.Id}}' weir; }
 has_vip() { [[ $(in_machine "$1" ip -brief address) == *192.0.2.80* ]]; }
-compose() { type_on lb-1 "podman compose --file /shared/compose.yaml $*"; }
+compose() { run_on lb-1 "podman compose --file /shared/compose.yaml $*"; }
 
 # Runs a command on a host, and leaves only that command's output for expect_output.
-on() { : >"$OUTPUT" && type_on "$@"; }
+on() { : >"$OUTPUT" && run_on "$@"; }
 
 boot_container_host() { # NAME HOST [replace_machine]
     SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 "${3:-boot}" "$1" "$2" clients # a machine cannot write to cgroups of version 1
@@ -43,7 +43,7 @@ boot_container_host() { # NAME HOST [replace_machine]
 }
 
 # Installs the shipped Quadlet file on a host, changed by a sed script.
-install_quadlet() { type_on "$1" "sed '$2' /shared/weir.container >$QUADLET; systemctl daemon-reload"; }
+install_quadlet() { run_on "$1" "sed '$2' /shared/weir.container >$QUADLET; systemctl daemon-reload"; }
 
 # Breaks the Quadlet file and expects the start to fail. Arguments: what is missing, a sed script that removes it, and a log pattern.
 refuses_to_start() {

@@ -36,12 +36,12 @@ client() { in_machine client curl --silent --fail --max-time 1800 "$@"; }
 expect_pair_runs() {
     local host version
     version=$(dpkg-deb --field "$1" Version) host=$(master)
-    type_on "lb-1 lb-2" "dpkg-query -W weir | grep -F $version; test ! -e /usr/lib/weir-previous"
+    run_on "lb-1 lb-2" "dpkg-query -W weir | grep -F $version; test ! -e /usr/lib/weir-previous"
     await_command "lb-1 lb-2" weir-ready
     await_command "$host" "weir standby"
     [[ $(master) != "$host" ]] || fail "$host kept the VIP"
     await "the peer of $host serves" serves
-    type_on "$host" "weir standby --off"
+    run_on "$host" "weir standby --off"
     echo "the pair fails over with $version"
 }
 
@@ -50,15 +50,15 @@ clean_up
 office "$PACKAGE"
 # Answer dpkg's question about weir.edn as the guide advises.
 KEEP_CONFIGURATION="echo 'Dpkg::Options { --force-confold; };' >/etc/apt/apt.conf.d/keep-configuration"
-type_on "lb-1 lb-2" "$KEEP_CONFIGURATION"
+run_on "lb-1 lb-2" "$KEEP_CONFIGURATION"
 follow getting-started 2
-EDIT="sed -i s/8080/80/" type_on lb-1 "sudo weir edit" # download.sh watches the servers' port 80
+EDIT="sed -i s/8080/80/" run_on lb-1 "sudo weir edit" # download.sh watches the servers' port 80
 await "the pair serves" serves
 download web-1 web-2
 
 # weir setup has written :local-clients, which the release does not know.
-type_on "lb-1 lb-2" "sed -i s/:local-clients.true// /etc/weir/weir.edn"
-EDIT="sed -i s/:local-clients.true//" type_on lb-1 "sudo weir edit"
+run_on "lb-1 lb-2" "sed -i s/:local-clients.true// /etc/weir/weir.edn"
+EDIT="sed -i s/:local-clients.true//" run_on lb-1 "sudo weir edit"
 cp "$RELEASE" "$SHARED/home/"
 follow upgrading 2
 expect_pair_runs "$RELEASE"
@@ -74,9 +74,9 @@ kill_machine lb-2
 replace_machine lb-1 251 clients
 in_machine client ip neigh flush all
 follow getting-started 1
-type_on lb-1 "$KEEP_CONFIGURATION; sed -i s/:local-clients.true// /etc/weir/weir.edn"
+run_on lb-1 "$KEEP_CONFIGURATION; sed -i s/:local-clients.true// /etc/weir/weir.edn"
 cp "$RELEASE" "$SHARED/home/"
-type_on lb-1 "$(block upgrading sh 2 | sed -E '/standby|keepalived.conf|cluster sync/d; s/ keepalived$//')"
-type_on lb-1 "dpkg-query -W weir | grep -F $(dpkg-deb --field "$RELEASE" Version); test ! -e /usr/lib/weir-previous"
+run_on lb-1 "$(block upgrading sh 2 | sed -E '/standby|keepalived.conf|cluster sync/d; s/ keepalived$//')"
+run_on lb-1 "dpkg-query -W weir | grep -F $(dpkg-deb --field "$RELEASE" Version); test ! -e /usr/lib/weir-previous"
 await "the downgraded single node serves" serves
 echo "a single node was downgraded, and serves"

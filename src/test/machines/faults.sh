@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # shellcheck shell=bash
-# shellcheck disable=SC2034 # guides.sh reads FAULTS and SIGNS.
+# shellcheck disable=SC2034 # guides.sh reads FAULTS and SYMPTOMS.
 # Creates the network for guides.sh, and injects faults into the pair of load balancers. Sourced after machines.sh. Each stage_… function
 # causes one fault for the client 192.0.2.9.
 
 FAULTS=(no_route_back no_vip denied no_port differ)
 # For each fault, a pattern that must match the output of the first sh block in docs/troubleshooting.md.
-declare -A SIGNS=(
+declare -A SYMPTOMS=(
     [no_route_back]='192.0.2.9:.* 192.0.2.22:8080 +unanswered'
     [no_vip]='not at the VIP|192.0.2.22:80 +unanswered'
     [denied]=':deny 192.0.2.8/29'

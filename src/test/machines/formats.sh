@@ -30,13 +30,13 @@ lb() { in_machine lb "$@"; }
 client() { ip netns exec "$PREFIX-client" curl --silent --fail --max-time "${TIME:-3}" "$@"; }
 serves() { client http://192.0.2.80/ >/dev/null; }
 node_pid() { lb systemctl show weir --value -p MainPID; }
-run() { : >"$OUTPUT" && type_on lb "$1"; }
+run() { : >"$OUTPUT" && run_on lb "$1"; }
 refused() { ! (run "$1") 2>/dev/null || fail "this must fail: $1"; expect_output "$2"; }
 install_commands() { block install sh "${INSTALL_BLOCK[$1]}"; }
 remove_commands() { block install sh $((INSTALL_BLOCK[$1] + 1)); }
 
 # Copies the packages of version $1 to the test machine's working directory, replacing any others. See build_versions for the versions.
-offer() { rm -f "$SHARED"/home/weir[-_]* && ln "$SHARED/$1"/weir[-_]* "$SHARED/home/"; }
+stage_packages() { rm -f "$SHARED"/home/weir[-_]* && ln "$SHARED/$1"/weir[-_]* "$SHARED/home/"; }
 
 # Builds the rpm and the tarball from the files in $SHARED/tree. Arguments: the output directory's name, and a suffix for the version.
 # shellcheck disable=SC2034,SC2317 # the launcher's scripts use these variables and functions
@@ -130,7 +130,7 @@ expect_node_from() {
 }
 
 test_installation() {
-    offer first
+    stage_packages first
     run "umask 077; $(install_commands "$format")"
     run "systemctl is-active weir; systemctl is-enabled weir; weir setup --yes --mode full-nat --vip 192.0.2.80 --target 192.0.2.21:80
         systemctl restart weir"
@@ -145,7 +145,7 @@ test_upgrades() {
     before=$(node_pid)
     run "sha256sum /etc/weir/weir.edn /etc/weir/api-key >/shared/sums"
     download
-    offer later
+    stage_packages later
     run "$(install_commands "$format")"
     run "sha256sum --check /shared/sums; test -e /usr/lib/weir/only-later; test ! -e /usr/lib/weir-previous"
     [[ $(node_pid) != "$before" ]] || fail "the upgrade did not restart the service"
@@ -153,7 +153,7 @@ test_upgrades() {
 
     [[ $format == rpm ]] && retry="dnf reinstall" || retry=install.sh
     download
-    offer faulty
+    stage_packages faulty
     refused "$(install_commands "$format")" "previous version runs again.*$retry"
     expect_node_from /usr/lib/weir-previous
     downloaded "a failed upgrade"
@@ -185,7 +185,7 @@ test_refused_removal() {
 }
 
 test_conflicts() {
-    offer first
+    stage_packages first
     case $format in
         deb) refused "$(install_commands tarball)" "remove it with apt" ;;
         rpm) refused "$(install_commands tarball)" "remove it with dnf" ;;

@@ -22,7 +22,7 @@ groups=() # the process ids of the groups of scripts that --all runs in the back
 trap 'clean_up; ((${#groups[@]} == 0)) || wait "${groups[@]}"; rm -rf "$SHARED"' EXIT
 
 # The sh blocks that other scripts run, as "PAGE N". Without --all, these blocks are not required.
-ELSEWHERE='^(automation|clouds|containers|install|kubernetes|moving-a-pair) |^upgrading 2$'
+TESTED_ELSEWHERE='^(automation|clouds|containers|install|kubernetes|moving-a-pair) |^upgrading 2$'
 
 # Prints the path of the only package in the directory of PACKAGE that matches a pattern.
 sibling_package() {
@@ -84,13 +84,13 @@ office "$PACKAGE"
 
 follow getting-started 1
 expect_output '^web-[12]$'
-type_on lb-1 "curl -f http://127.0.0.1:8081/ | grep -i '<html'
+run_on lb-1 "curl -f http://127.0.0.1:8081/ | grep -i '<html'
     cp /etc/weir/addresses addresses; sed s/192.0.2.80/192.0.2.81/ addresses >>/etc/weir/addresses"
 kill_machine lb-1
 start lb-1
 await "the single node serves after a reboot" serves
-type_on lb-1 "ip address | grep -F 192.0.2.81/; ip address del 192.0.2.81/32 dev eth0; cat addresses >/etc/weir/addresses"
-type_on lb-1 "sudo weir setup --undo; ! ip address | grep -F 192.0.2.80/ && weir check | grep 'no proxy'"
+run_on lb-1 "ip address | grep -F 192.0.2.81/; ip address del 192.0.2.81/32 dev eth0; cat addresses >/etc/weir/addresses"
+run_on lb-1 "sudo weir setup --undo; ! ip address | grep -F 192.0.2.80/ && weir check | grep 'no proxy'"
 in_machine lb-1 apt-get purge -y -q weir >/dev/null
 follow getting-started 2
 await "the pair serves" serves
@@ -105,16 +105,16 @@ done
 await_command lb-1 "weir standby"
 kill_machine lb-1
 start lb-1
-type_on lb-1 "! weir-ready && weir standby --off"
+run_on lb-1 "! weir-ready && weir standby --off"
 await_command lb-1 weir-ready
 [[ $(master) == lb-2 ]] || fail "the rebooted host did not return as the backup"
 
-type_on lb-1 "weir target add web 192.0.2.23:8080"
+run_on lb-1 "weir target add web 192.0.2.23:8080"
 await_command lb-2 "weir status | grep -F 192.0.2.23:8080"
 follow recovery 1
-type_on lb-1 "weir target remove web 192.0.2.22:8080"
+run_on lb-1 "weir target remove web 192.0.2.22:8080"
 follow recovery 2
-type_on lb-2 "weir status | grep -F 192.0.2.22:8080"
+run_on lb-2 "weir status | grep -F 192.0.2.22:8080"
 follow recovery 3
 replace_machine lb-1 251 clients
 follow recovery 4
@@ -124,11 +124,11 @@ await "the pair serves with its new host" serves
 later_package "$PACKAGE" "$SHARED/later.deb"
 mv "$SHARED/later.deb" "$SHARED/home/weir_1.deb"
 follow upgrading 1
-type_on "lb-1 lb-2" "dpkg-query -W weir | grep later"
+run_on "lb-1 lb-2" "dpkg-query -W weir | grep later"
 serves >/dev/null || fail "the upgraded pair does not serve"
 
 # An error in weir.edn makes an upgrade fall back to the previous version. Then disable the fallback.
-type_on lb-1 "cp /etc/weir/weir.edn good.edn; echo '{' >/etc/weir/weir.edn
+run_on lb-1 "cp /etc/weir/weir.edn good.edn; echo '{' >/etc/weir/weir.edn
     if dpkg -i weir_1.deb; then exit 1; fi; test -d /usr/lib/weir-previous; cat good.edn >/etc/weir/weir.edn
     systemctl stop weir; rm -r /usr/lib/weir-previous; dpkg --configure weir; systemctl start weir"
 await_command lb-1 "weir cluster sync"
@@ -139,37 +139,37 @@ follow troubleshooting 2
 kill "$requests"
 expect_output '192.0.2.9:[0-9]+ > 192.0.2.80:80 .* => .* forwarded'
 follow troubleshooting 3
-type_on client "ip neigh show 192.0.2.80 | grep -F $(in_machine "$(master)" cat /sys/class/net/eth0/address)"
-type_on "$(master)" "weir explain 192.0.2.9 192.0.2.80:81 | grep not_service; weir cluster nodes | grep lb-2"
+run_on client "ip neigh show 192.0.2.80 | grep -F $(in_machine "$(master)" cat /sys/class/net/eth0/address)"
+run_on "$(master)" "weir explain 192.0.2.9 192.0.2.80:81 | grep not_service; weir cluster nodes | grep lb-2"
 
 for fault in "${FAULTS[@]}"; do
     "stage_$fault"
     follow troubleshooting 1
-    expect_output "${SIGNS[$fault]}"
-    echo "        $fault: $(grep -m 1 -E "${SIGNS[$fault]}" "$OUTPUT" | tr -s ' ')"
+    expect_output "${SYMPTOMS[$fault]}"
+    echo "        $fault: $(grep -m 1 -E "${SYMPTOMS[$fault]}" "$OUTPUT" | tr -s ' ')"
     undo_faults
 done
 
 # The getting started guide's options for virtual machines, in a network without multicast.
 replace_machine lb-1 251 clients
 replace_machine lb-2 252 clients
-type_on "lb-1 lb-2" "sudo apt install ./weir_*.deb keepalived"
-type_on lb-1 "$(block getting-started sh 2 | grep -m 1 'weir setup') --unicast --vm-timers
+run_on "lb-1 lb-2" "sudo apt install ./weir_*.deb keepalived"
+run_on lb-1 "$(block getting-started sh 2 | grep -m 1 'weir setup') --unicast --vm-timers
     systemctl restart weir keepalived; weir cluster invite >invitation"
-type_on lb-2 "$(<"$SHARED/home/invitation") --yes; systemctl restart weir keepalived"
-type_on "lb-1 lb-2" "grep unicast_peer /etc/keepalived/keepalived.conf"
+run_on lb-2 "$(<"$SHARED/home/invitation") --yes; systemctl restart weir keepalived"
+run_on "lb-1 lb-2" "grep unicast_peer /etc/keepalived/keepalived.conf"
 await_command "lb-1 lb-2" "weir doctor"
 
 # Restore the old pair's backup on this new pair. Only the backup has the third server, so a node that loses its state must ask its peer.
 follow recovery 2
 await_command lb-1 "weir status | grep -F 192.0.2.23:8080"
-type_on lb-2 "systemctl stop weir; rm -r /var/lib/weir; systemctl start weir"
+run_on lb-2 "systemctl stop weir; rm -r /var/lib/weir; systemctl start weir"
 await_command lb-2 "weir status | grep -F 192.0.2.23:8080 && weir-ready"
 
 kill_machine "$(master)"
 await "the backup of the unicast pair has taken over" serves
 
-through_old() { in_machine client curl -sf --max-time 3 http://192.0.2.250/; }
+fetch_via_old() { in_machine client curl -sf --max-time 3 http://192.0.2.250/; }
 boot old 250 clients
 in_machine old sh -ec 'cat >/etc/haproxy/haproxy.cfg; systemctl enable -q --now haproxy' <<'END'
 defaults
@@ -184,8 +184,8 @@ listen web
 END
 for block in 1 2 3; do
     follow moving "$block"
-    await "the old balancer's address serves" through_old
-    [[ $block != 2 ]] || type_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
+    await "the old balancer's address serves" fetch_via_old
+    [[ $block != 2 ]] || run_on old "! systemctl is-active haproxy && weir connections | grep 192.0.2.9"
 done
 
 clean_up
@@ -198,5 +198,5 @@ if [[ $all ]]; then
     [[ ! -e $SHARED/failed ]] || { cat "$SHARED/failed" >&2 && exit 1; }
     all_blocks '*' | expect_followed
 else
-    all_blocks '*' | grep -vE "$ELSEWHERE" | expect_followed
+    all_blocks '*' | grep -vE "$TESTED_ELSEWHERE" | expect_followed
 fi

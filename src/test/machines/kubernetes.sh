@@ -46,7 +46,7 @@ give_kubeconfig() { in_machine "$1" cat /etc/kubernetes/admin.conf | in_machine 
 # Starts a second API server. It gets a copy of the first server's keys, as it would with "kubeadm join --control-plane".
 join() {
     copy "$1" "$2" /etc/kubernetes/pki/{ca.crt,ca.key,sa.key,sa.pub,front-proxy-ca.crt,front-proxy-ca.key}
-    type_on "$2" "kubeadm init --control-plane-endpoint 192.0.2.80:6443 --apiserver-advertise-address $3"
+    run_on "$2" "kubeadm init --control-plane-endpoint 192.0.2.80:6443 --apiserver-advertise-address $3"
     await "the API server of $2 is healthy" has_health "$3:6443" healthy
 }
 
@@ -76,12 +76,12 @@ start_watch() {
 # every kubectl process connects to the API server SERVER.
 watch_at() {
     local server=$1 other=$2 host
-    type_on "$(master)" "weir drain $other:6443"
+    run_on "$(master)" "weir drain $other:6443"
     for host in "${@:3}"; do
         start_watch "$host-at-$server" "$host"
-        type_on "$(master)" "weir connections --target $server:6443 | grep -F '${socket_of[$host-at-$server]% *} '"
+        run_on "$(master)" "weir connections --target $server:6443 | grep -F '${socket_of[$host-at-$server]% *} '"
     done
-    type_on "$(master)" "weir undrain $other:6443"
+    run_on "$(master)" "weir undrain $other:6443"
 }
 
 # Creates a Kubernetes namespace, and checks that the given watches report it without having reconnected.
@@ -195,7 +195,7 @@ for _ in 1 2; do
     await_command "$from" "weir standby"
     await "$to has the VIP" has_vip "$to"
     watches_continue "${!host_of[@]}"
-    type_on "$from" "weir standby --off"
+    run_on "$from" "weir standby --off"
     say "the VIP moved from $from to $to: all ${#host_of[@]} watches continue on the same connections"
 done
 cut_master
@@ -233,13 +233,13 @@ served_by() {
 
 script_keeps_the_file() {
     # shellcheck disable=SC2016 # The machine's shell expands the variables.
-    type_on "lb-1 lb-2" 'before=$(cat /etc/weir/ingress.txt); if '"$1"'; then exit 1; fi; [[ $(cat /etc/weir/ingress.txt) == "$before" ]]'
+    run_on "lb-1 lb-2" 'before=$(cat /etc/weir/ingress.txt); if '"$1"'; then exit 1; fi; [[ $(cat /etc/weir/ingress.txt) == "$before" ]]'
     served_by node-2 node-3 || fail "the ingress does not serve after: $1"
 }
 
 await_command client "kubectl create clusterrole list-nodes --verb list --resource nodes"
 kubectl create clusterrolebinding balancer --clusterrole list-nodes --user balancer >/dev/null
-type_on "lb-1 lb-2" "/shared/bin/kubeadm kubeconfig user --client-name balancer >/root/.kube/new; mv /root/.kube/new /root/.kube/config"
+run_on "lb-1 lb-2" "/shared/bin/kubeadm kubeconfig user --client-name balancer >/root/.kube/new; mv /root/.kube/new /root/.kube/config"
 add_node node-1 31
 add_node node-2 32
 add_node node-4 34 '"node.kubernetes.io/exclude-from-external-load-balancers": ""'
@@ -251,7 +251,7 @@ EDIT="bash /shared/add-ingress" follow kubernetes 5
 await "both nodes serve" served_by node-1 node-2
 add_node node-3 33
 kubectl delete node node-1 >/dev/null
-type_on "lb-1 lb-2" ingress-targets
+run_on "lb-1 lb-2" ingress-targets
 await "the ingress follows the nodes" served_by node-2 node-3
 say "the ingress follows a new and a deleted node"
 script_keeps_the_file "KUBECONFIG=/dev/null ingress-targets"

@@ -10,8 +10,8 @@ FOLLOWED=${FOLLOWED:-$SHARED/followed}
 fail() { echo "FAILED: $*" >&2 && cat "$OUTPUT" >&2 && exit 1; }
 expect_output() { grep -qE "$1" "$OUTPUT" || fail "the output does not match '$1'"; }
 
-# type_on HOSTS COMMAND runs a command of the manual on each host, in the directory that has the package. Prompts are answered with yes.
-type_on() {
+# run_on HOSTS COMMAND runs a command of the manual on each host, in the directory that has the package. Prompts are answered with yes.
+run_on() {
     local host
     for host in $1; do
         # shellcheck disable=SC2016 # The machine's shell expands the variables.
@@ -31,7 +31,7 @@ block() { awk -v fence="\`\`\`$2" -v n="$3" '/^```/ { inside = $0 == fence && ++
 quoted() { grep -o '`[^`]*`' "docs/$1.md" | grep -F -- "$2" | sed -n '1s/`//gp' || fail "docs/$1.md has no command with '$2'"; }
 
 # Prints the block on standard input. A block for "each node in turn" is printed twice, so that lb-2 finishes before lb-1 begins.
-expand_turns() {
+expand_per_node() {
     local lines turns="# on each node in turn"
     lines=$(cat)
     [[ $lines != "$turns"* ]] || echo "${lines/"$turns"/# on lb-2}"
@@ -49,13 +49,13 @@ follow() {
         "# on the old balancer") hosts=old ;;
         "# on a client") hosts=client ;;
         "# on "*) hosts=${line#"# on "} ;;
-        *TOKEN*) type_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$OUTPUT" | tail -n 1)}" ;;
+        *TOKEN*) run_on "$hosts" "${line/TOKEN/$(sed -n 's/.*--token //p' "$OUTPUT" | tail -n 1)}" ;;
         *"weir doctor" | *"weir cluster" | *"weir cluster sync" | *"weir cluster forget "* | *weir-ready | curl* | \
             *"weir rebalance "* | *"weir standby")
             await_command "$hosts" "$line" ;;
-        *) type_on "$hosts" "$line" ;;
+        *) run_on "$hosts" "$line" ;;
         esac
-    done < <(block "$1" sh "$2" | expand_turns)
+    done < <(block "$1" sh "$2" | expand_per_node)
     echo "$1 $2" >>"$FOLLOWED"
     printf '%4d s  %s.md, block %s\n' "$SECONDS" "$1" "$2"
 }
@@ -83,4 +83,4 @@ await_command() {
     cat "$OUTPUT.attempt" >>"$OUTPUT"
     ((status == 0)) || fail "on $1: $2"
 }
-attempt() { : >"$OUTPUT.attempt" && (OUTPUT=$OUTPUT.attempt type_on "$@"); }
+attempt() { : >"$OUTPUT.attempt" && (OUTPUT=$OUTPUT.attempt run_on "$@"); }

@@ -31,7 +31,7 @@ provision() { # NAME STATE PRIORITY
         printf '%s\n' "vrrp_script check_nginx {" 'script "/usr/bin/test -e /run/nginx.pid"' "weight 2" "}"
         vrrp_instance "$2" "$3" 192.0.2.80 $'track_script {\ncheck_nginx\n}'
     } | in_machine "$1" sh -c "cat >$KEEPALIVED"
-    type_on "$1" "$ADD_STREAM; systemctl enable --now nginx keepalived; sudo apt install ./weir_*.deb"
+    run_on "$1" "$ADD_STREAM; systemctl enable --now nginx keepalived; sudo apt install ./weir_*.deb"
 }
 
 step() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
@@ -41,9 +41,9 @@ is_seen_as() { [[ $(ip netns exec "$PREFIX-client" timeout 1 bash -c "head -n 1 
 await_source() { await "the server behind $1 sees $2" is_seen_as "$@" || fail "$1 does not serve"; }
 
 # Runs weir setup, and saves its output for printed().
-setup() { : >"$OUTPUT" && type_on "$@" && cp "$OUTPUT" "$SHARED/setup"; }
+setup() { : >"$OUTPUT" && run_on "$@" && cp "$OUTPUT" "$SHARED/setup"; }
 printed() { grep -o -m 1 "$1 .*" "$SHARED/setup" || fail "setup has not printed '$1'"; }
-run_printed_commands() { local commands && commands=$(printed systemctl) && type_on "$1" "$commands"; }
+run_printed_commands() { local commands && commands=$(printed systemctl) && run_on "$1" "$commands"; }
 
 # Sends a line over the long-lived connection, and expects the server's echo.
 expect_echo() {
@@ -81,7 +81,7 @@ for command in "$from_nginx" "$(quoted moving-a-pair 'weir check')"; do
 done
 setup lb-2 "$from_nginx ${source_option/ADDRESS/$SOURCE}"
 expect_output 'stream block'
-type_on lb-2 "sed -i /^stream/d $NGINX"
+run_on lb-2 "sed -i /^stream/d $NGINX"
 run_printed_commands lb-2
 await_command lb-2 weir-ready
 await_source 192.0.2.80 10.0.0.251
@@ -90,14 +90,14 @@ step "switch the master from nginx"
 # The machines have no SSH. Like scp -p, this copy keeps the file's mode but not its group.
 read -r _ _ keyring destination <<<"$(printed scp)"
 [[ $destination == root@192.0.2.251:* ]] || fail "setup copies the keys to $destination"
-type_on lb-2 "cp --preserve=mode $keyring ."
-type_on lb-1 "cp --preserve=mode ${keyring##*/} ${destination#*:}"
+run_on lb-2 "cp --preserve=mode $keyring ."
+run_on lb-1 "cp --preserve=mode ${keyring##*/} ${destination#*:}"
 setup lb-1 "${from_nginx/192.0.2.251/192.0.2.252} ${source_option/ADDRESS/$SOURCE}"
-type_on lb-1 "sed -i /^stream/d $NGINX"
+run_on lb-1 "sed -i /^stream/d $NGINX"
 run_printed_commands lb-1
 await "lb-1 has taken the VIP back" has_vip lb-1
 await_source 192.0.2.80 $SOURCE
-type_on "lb-1 lb-2" "weir check"
+run_on "lb-1 lb-2" "weir check"
 await_command "lb-1 lb-2" "weir doctor"
 
 step "kill the master"
@@ -113,20 +113,20 @@ expect_echo "in the failover"
 step "replace the master with a freshly installed host"
 follow recovery 4
 # A host can join only a cluster with a shared configuration.
-type_on lb-2 "sed -i 's/:source-addresses/:revisions true &/' /etc/weir/weir.edn; systemctl restart weir"
+run_on lb-2 "sed -i 's/:source-addresses/:revisions true &/' /etc/weir/weir.edn; systemctl restart weir"
 in_machine lb-2 sed 's/state BACKUP/state MASTER/; s/priority 100/priority 101/' $KEEPALIVED | in_machine lb-1 sh -c "cat >$KEEPALIVED"
 follow recovery 5
 await_command lb-1 "weir-ready && weir doctor"
-type_on lb-2 "systemctl stop keepalived"
+run_on lb-2 "systemctl stop keepalived"
 await "the new lb-1 has the VIP" has_vip lb-1
 expect_echo "in the failover to the new host"
 await_source 192.0.2.80 $SOURCE
 
 step "go back to nginx"
 # The new host has no nginx configuration to go back to, so it must give up the VIP.
-type_on lb-1 "systemctl stop keepalived"
+run_on lb-1 "systemctl stop keepalived"
 follow moving-a-pair 4
-type_on lb-2 "$ADD_STREAM; $(grep -o -m 1 'systemctl reload .*' "$OUTPUT")"
+run_on lb-2 "$ADD_STREAM; $(grep -o -m 1 'systemctl reload .*' "$OUTPUT")"
 await_source 192.0.2.80 10.0.0.252
 [[ $(in_machine lb-2 cat $KEEPALIVED) == "$original" ]] || fail "keepalived.conf differs from the file before the migration"
 [[ $(ip -n "$PREFIX-lb-1" address && ip -n "$PREFIX-lb-2" address) != *" $SOURCE/"* ]] || fail "a host still has Weir's source address"
@@ -138,13 +138,13 @@ original=$(vrrp_instance MASTER 100 192.0.2.81 && printf '%s\n' "virtual_server 
     "real_server 10.0.0.21 8080 {" "TCP_CHECK {" "connect_timeout 3" "}" "}" "}")
 replace_machine lb-1 251
 in_machine lb-1 sh -c "cat >$KEEPALIVED" <<<"$original"
-type_on lb-1 "systemctl enable keepalived; sudo apt install ./weir_*.deb"
+run_on lb-1 "systemctl enable keepalived; sudo apt install ./weir_*.deb"
 ip -n "$PREFIX-web" route add default via 10.0.0.251
 setup lb-1 "$(block moving sh 2 | sed -n "s|/etc/haproxy/haproxy.cfg|$KEEPALIVED|p")"
 run_printed_commands lb-1
 await_source 192.0.2.81 192.0.2.9
 await_command lb-1 "weir doctor"
 # Without ip_vs, keepalived cannot start with the restored file, and the undo reports that failure.
-type_on lb-1 "sudo $(quoted moving 'weir setup --undo') || test ! -e /proc/net/ip_vs; ! systemctl is-active weir"
+run_on lb-1 "sudo $(quoted moving 'weir setup --undo') || test ! -e /proc/net/ip_vs; ! systemctl is-active weir"
 [[ $(in_machine lb-1 cat $KEEPALIVED) == "$original" ]] || fail "keepalived.conf differs from the file before the migration"
 step "all variants work"

@@ -91,7 +91,7 @@ provision lb-1 MASTER 101
 provision lb-2 BACKUP 100
 checksums() { in_machine "$1" sha256sum /etc/haproxy/haproxy.cfg /etc/keepalived/keepalived.conf; }
 original=$(checksums lb-1 && checksums lb-2)
-type_on "lb-1 lb-2" "systemctl enable --now haproxy keepalived"
+run_on "lb-1 lb-2" "systemctl enable --now haproxy keepalived"
 await "HAProxy on lb-1 serves" answers 192.0.2.80:80 192.0.2.251
 
 exec {traffic}> >(exec ip netns exec "$PREFIX-client" python3 src/test/machines/traffic.py clients 192.0.2.251 192.0.2.252)
@@ -124,11 +124,11 @@ verify_traffic
 # The removal of the VIP races with the end of keepalived's service, so one attempt could pass by chance.
 step "stop and start keepalived on the master"
 for _ in {1..4}; do
-    type_on lb-1 "systemctl stop keepalived"
+    run_on lb-1 "systemctl stop keepalived"
     await "lb-1 has released the new VIP" lacks_vip lb-1 192.0.2.81
     await "lb-2 has the new VIP" has_vip lb-2 192.0.2.81
     verify_traffic
-    type_on lb-1 "systemctl start keepalived"
+    run_on lb-1 "systemctl start keepalived"
     await "lb-1 has taken the new VIP back" has_vip lb-1 192.0.2.81
     verify_traffic
 done
@@ -145,7 +145,7 @@ await "the new lb-1 has the new VIP" has_vip lb-1 192.0.2.81
 verify_traffic
 
 step "make a mistake, and restore the backup"
-type_on lb-1 "weir target add shop 192.0.2.21:8080 && weir target remove shop 192.0.2.22:8080"
+run_on lb-1 "weir target add shop 192.0.2.21:8080 && weir target remove shop 192.0.2.22:8080"
 await "the mistake has been applied" answers 192.0.2.81:80 web-1
 follow recovery 2
 for _ in {1..10}; do
@@ -165,12 +165,12 @@ await "HAProxy on lb-1 serves again" answers 192.0.2.80:80 192.0.2.251
 verify_traffic
 [[ $(checksums lb-1 && checksums lb-2) == "$original" ]] || fail "the files differ from those before the migration"
 for host in lb-1 lb-2; do
-    type_on "$host" "systemctl is-enabled haproxy && systemctl is-active haproxy && ! systemctl is-enabled weir"
+    run_on "$host" "systemctl is-enabled haproxy && systemctl is-active haproxy && ! systemctl is-enabled weir"
     lacks_vip "$host" 192.0.2.81 || fail "$host still has the VIP that only Weir served"
 done
 
 step "fail over with HAProxy"
-type_on lb-1 "systemctl stop keepalived"
+run_on lb-1 "systemctl stop keepalived"
 await "HAProxy on lb-2 serves" answers 192.0.2.80:80 192.0.2.252
 verify_traffic
 
@@ -180,7 +180,7 @@ wait "$clients"
 
 step "switch a host again"
 follow moving-a-pair 1
-type_on lb-2 "test ! -e /var/lib/weir/revisions || ! grep -rq shop /var/lib/weir/revisions"
+run_on lb-2 "test ! -e /var/lib/weir/revisions || ! grep -rq shop /var/lib/weir/revisions"
 follow moving-a-pair 2
-type_on lb-2 "weir history current | grep database && ! weir history current | grep shop"
-type_on lb-2 "grep -rq shop /var/lib/weir/revisions.old"
+run_on lb-2 "weir history current | grep database && ! weir history current | grep shop"
+run_on lb-2 "grep -rq shop /var/lib/weir/revisions.old"

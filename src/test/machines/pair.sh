@@ -7,8 +7,8 @@
 # With --one-card all machines are on one switch, the backends have no route through the pair, and MODE is full-nat or dsr.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
-one_card=
-[[ $1 != --one-card ]] || { one_card=$2 && shift 2; }
+one_nic=
+[[ $1 != --one-card ]] || { one_nic=$2 && shift 2; }
 PACKAGE=$(readlink -f "$1") SUITE=${2:-bookworm}
 ROOT_OF_MACHINES=${ROOT_OF_MACHINES:-$PWD/target/machines/$SUITE} SHARED=$(mktemp -d)
 # shellcheck source=src/test/machines/machines.sh
@@ -31,10 +31,10 @@ network
 ip netns add "$PREFIX-client"
 plug client eth0 clients 192.0.2.9/24 2001:db8::9/64
 own=10.0.0 backends=backends balancers=both
-if [[ $one_card ]]; then
+if [[ $one_nic ]]; then
     own=192.0.2 backends=clients balancers=clients
     sed -i '/^ip /d' "$SHARED/web.sh"
-    sed -i "s/--gateway .* /--mode $one_card /; s/10\.0\.0/192.0.2/g; s/db8:1:/db8:/g" "$SHARED/balancer.sh"
+    sed -i "s/--gateway .* /--mode $one_nic /; s/10\.0\.0/192.0.2/g; s/db8:1:/db8:/g" "$SHARED/balancer.sh"
 fi
 boot web-1 1 "$backends"
 boot web-2 2 "$backends"
@@ -47,7 +47,7 @@ began=$SECONDS
 say "two bare hosts"
 in_machine lb-1 /shared/balancer.sh "$own.252" /shared >"$SHARED/lb-1.log" 2>&1 || { tail -n 20 "$SHARED/lb-1.log"; exit 1; }
 in_machine lb-2 /shared/balancer.sh "$own.251" /shared >"$SHARED/lb-2.log" 2>&1 || { tail -n 20 "$SHARED/lb-2.log"; exit 1; }
-if [[ $one_card == dsr ]]; then
+if [[ $one_nic == dsr ]]; then
     { in_machine lb-1 weir backend web && in_machine lb-1 weir backend web-v6; } >"$SHARED/backend.sh"
     for web in web-1 web-2; do
         in_machine "$web" sh /shared/backend.sh
@@ -73,20 +73,20 @@ fi
 . src/test/machines/changes.sh
 join_again
 download web-1 web-2
-[[ $one_card ]] || change_on "$backup"
+[[ $one_nic ]] || change_on "$backup"
 await "the backup holds the download" in_machine "$active" weir cluster sync
 has_vip "$active" || fail "the VIP has moved without a reason"
 say "$active has the VIP, and dies"
 cut "$active"
 await "the VIPs answer again" serves
 say "served after the failover: $(serves)"
-[[ $one_card ]] || await "the new VIPs have moved too" serves_second
+[[ $one_nic ]] || await "the new VIPs have moved too" serves_second
 downloaded "$active died"
 
 # The failed host returns as the backup. It has no VIP, so removing the package is allowed.
 role_is() { in_machine "$active" journalctl -q -u keepalived -o cat | grep '(clients) Entering' | tail -n 1 | grep -q "$1"; }
 ip -n "$SWITCH" link set "$active-clients" up
-[[ $one_card ]] || ip -n "$SWITCH" link set "$active-backends" up
+[[ $one_nic ]] || ip -n "$SWITCH" link set "$active-backends" up
 await "$active is the backup" role_is BACKUP
 in_machine "$active" dpkg --remove weir >"$SHARED/remove.log" 2>&1 || fail "the backup keeps the package: $(<"$SHARED/remove.log")"
 await "keepalived finds that the host without Weir is not ready" role_is FAULT

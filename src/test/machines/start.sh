@@ -13,16 +13,16 @@ trap '[[ -z $NODE ]] || kill "$NODE" 2>/dev/null; rm -rf "$FILES"' EXIT
 # Starts and stops the node. Prints four numbers: time until it forwards (ms), time until it is ready (ms), CPU time (ms) and resident
 # memory (MB). The node writes its tables before it attaches to interfaces, so it forwards as soon as the last interface is attached.
 start() {
-    local began line said='' attached='' ready='' fields
+    local began line output='' attached='' ready='' fields
     began=${EPOCHREALTIME/[.,]/}
     exec 3< <(exec "$FILES/usr/bin/weir" run -c "$FILES/weir.edn" 2>&1)
     NODE=$!
     while [[ -z $ready ]] && read -r -t 60 -u 3 line; do
         [[ $line != *" ready: "* ]] || ready=${EPOCHREALTIME/[.,]/}
         [[ $line != *" attached to "* ]] || attached=${EPOCHREALTIME/[.,]/}
-        said+=$line$'\n'
+        output+=$line$'\n'
     done
-    [[ -n $attached && -n $ready ]] || { echo "FAILED: the node did not get ready: $said" >&2; exit 1; }
+    [[ -n $attached && -n $ready ]] || { echo "FAILED: the node did not get ready: $output" >&2; exit 1; }
     read -ra fields <"/proc/$NODE/stat"
     echo "$(((attached - began) / 1000)) $(((ready - began) / 1000)) $(((fields[13] + fields[14]) * 1000 / $(getconf CLK_TCK)))" \
         "$(awk '/^VmRSS/ { print int($2 / 1024) }' "/proc/$NODE/status")"

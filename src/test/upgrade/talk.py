@@ -28,11 +28,11 @@ def exchange(connection, message):
 def main(address, port, seconds):
     end = math.inf
 
-    def wind_up(*_):
+    def request_stop(*_):
         nonlocal end
         end = time.monotonic() + float(seconds)
 
-    signal.signal(signal.SIGUSR1, wind_up)
+    signal.signal(signal.SIGUSR1, request_stop)
     signal.alarm(LONGEST_SECONDS)  # the process that should send SIGUSR1 may have been killed
     service = (address, int(port))
     held = [socket.create_connection(service, timeout=10) for _ in range(HELD)]

@@ -85,13 +85,13 @@ ip -n weirmix-client address add fd77:1::9/64 dev eth0 nodad
 ip -n weirmix-new address add fd77:1::2/64 dev front nodad
 
 # Routes all packets of both directions through the given node.
-lead() {
+route_via() {
 	local router=192.0.2.1 gateway=10.77.2.1
 	[[ $1 == old ]] || router=192.0.2.2 gateway=10.77.2.2
 	ip -n weirmix-client route replace 192.0.2.80 via "$router"
 	ip -n weirmix-server route replace default via "$gateway" mtu 1400 # fits the links of both nodes
 }
-lead old
+route_via old
 
 (umask 077 && openssl rand -base64 32 >"$work/keyring")
 peer=10.77.2.2
@@ -121,7 +121,7 @@ sed -i 's/^{:proxies \[/&{:name "routed" :mode :full-nat :listen {:interfaces ["
 sed -i 's/^{:proxies \[/&{:name "split" :mode :full-nat :listen {:interfaces ["front"] :address "192.0.2.80" :port 55 :protocols [:udp]}\
     :default-target {:ip "10.77.2.9" :port 8080}}/' "${files[@]}"
 [[ $expected == unprotected ]] || sed -i 's/:settings {/&:source-addresses ["10.77.9.1"] /' "$work/old.edn"
-# No BIRD runs here. The shell function "lead" changes the routes, as BGP would.
+# No BIRD runs here. The shell function route_via changes the routes, as BGP would.
 sed -i -e 's|:settings {|&:bgp {:enabled true :control-socket "'"$work"'/bird.ctl"} :source-networks ["10.77.9.0/28"] :source-addresses ["10.77.9.2"] |' \
 	-e 's/:name "idle"/& :connection-timeout-sec 5 :on-idle :reset/' \
 	-e 's/^{:proxies \[/&{:name "spread" :per-datagram true :listen {:interfaces ["front"] :address "192.0.2.80" :port 53 :protocols [:udp]}\
@@ -140,13 +140,13 @@ for host in old new; do
 	processes+=($!) nodes+=($!)
 done
 # shellcheck disable=SC2317 # await calls it
-held() { metric "$1" lb_cluster_conntrack_sync ">= 20"; }
+has_replicas() { metric "$1" lb_cluster_conntrack_sync ">= 20"; }
 # shellcheck disable=SC2317 # await calls it
-together() { in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_cluster_nodes_total{state="alive",*} 2' >/dev/null; }
+is_clustered() { in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_cluster_nodes_total{state="alive",*} 2' >/dev/null; }
 # Whether a metric of a node satisfies a comparison, such as "== 0".
 # shellcheck disable=SC2317 # await calls it
 metric() { in_host "$1" curl -s http://127.0.0.1:9090/metrics | awk -v name="$2" "\$1 == name && \$2 $3 { found = 1 } END { exit !found }"; }
-await "both nodes know each other" together
+await "both nodes know each other" is_clustered
 await "the node of this revision is ready" grep -q "ready:" "$work/new.log"
 nsenter --net=/run/netns/weirmix-client python3 "$here/clients.py" hold fd77:1::2 80 >"$work/cross.log" 2>&1 &
 cross=$!
@@ -155,27 +155,27 @@ await "the connections across families are open" grep -q connected "$work/cross.
 await "$withheld connections across families are unprotected" metric new lb_unprotected_connections "== $withheld"
 await "the earlier node holds only the others" metric old lb_cluster_conntrack_sync "== 5 - $withheld"
 nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.80 80 30 >"$work/talk.log" 2>&1 &
-talk=$!
-processes+=("$talk")
-await "the node of this revision holds the connections of the earlier one" held new
-lead new
-await "the earlier node holds them now" held old
-lead old
-await "the connections are back on the node of this revision" held new
+traffic_pid=$!
+processes+=("$traffic_pid")
+await "the node of this revision holds the connections of the earlier one" has_replicas new
+route_via new
+await "the earlier node holds them now" has_replicas old
+route_via old
+await "the connections are back on the node of this revision" has_replicas new
 nsenter --net=/run/netns/weirmix-client python3 "$here/talk.py" 192.0.2.81 80 1 >"$work/full.log" 2>&1 &
 full=$!
 processes+=("$full")
 # shellcheck disable=SC2317 # await calls it
 unprotected() { metric new lb_unprotected_connections ">= 20 + $withheld"; }
 # shellcheck disable=SC2317 # await calls it
-replicated() { held old && metric new lb_unprotected_connections "== $withheld"; }
+replicated() { has_replicas old && metric new lb_unprotected_connections "== $withheld"; }
 await "connections in full NAT are $expected" "$expected"
-kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
+kill -USR1 "$traffic_pid" || true # if the client has already failed, its log has the reason
 status=0
-wait "$talk" || status=$?
+wait "$traffic_pid" || status=$?
 cat "$work/talk.log"
 await "connections in full NAT are still $expected" "$expected"
-await "the nodes are still in one cluster" together
+await "the nodes are still in one cluster" is_clustered
 in_host new curl -s http://127.0.0.1:9090/metrics | grep '^lb_unprotected_connections'
 kill -USR1 "$full" || true
 wait "$full" || status=$?
@@ -203,7 +203,7 @@ done
 connect quiet hold 81
 quiet=$!
 await "the node of this revision has replicas of the earlier node's quiet connections" metric new lb_cluster_conntrack_sync "== 5"
-lead new
+route_via new
 connect routed hold 82
 routed=$!
 replicas=5
@@ -221,7 +221,7 @@ await "the earlier node has dropped its replica" metric old lb_cluster_conntrack
 # The client named "quiet" has been silent for longer than the client that was just reset, but its connections must still work. They were
 # opened through the old node, which does not reset idle connections. Their idle timeout starts only when the new node takes them over.
 resume quiet "$quiet"
-[[ $expected == unprotected ]] || lead old
+[[ $expected == unprotected ]] || route_via old
 resume routed "$routed"
 
 # Test fragmented UDP flows last, because UDP flows stay until their timeout and would change the replica counts above.
@@ -230,23 +230,23 @@ for host in old new; do
 done
 # Open one UDP flow through each node, and count the replicas before rerouting either flow to the other node. After rerouting, the first
 # node keeps the flow as its own for a while, so the number of replicas would depend on the timing.
-lead new
+route_via new
 connect split large 55
 split=$!
 [[ $expected == unprotected ]] ||
 	await "the earlier node has a replica of the flow that this revision fragments" metric old lb_cluster_conntrack_sync "== 1"
-lead old
+route_via old
 connect large large 54
 large=$!
 await "the node of this revision has a replica of the earlier node's fragmented flow" metric new lb_cluster_conntrack_sync "== 1"
-lead new
+route_via new
 resume large "$large"
-[[ $expected == unprotected ]] || lead old
+[[ $expected == unprotected ]] || route_via old
 resume split "$split"
-await "the nodes are still in one cluster" together
+await "the nodes are still in one cluster" is_clustered
 
 # Upgrade the earlier node while its peer is dead. Only the earlier node's replicas then know the peer's connections.
-lead new
+route_via new
 before=$(in_host old curl -s http://127.0.0.1:9090/metrics | awk '$1 == "lb_cluster_conntrack_sync" { print $2 }')
 connect orphaned hold 80
 orphaned=$!
@@ -258,6 +258,6 @@ sed -i 's/:port 8080/:port 8079/' "$work/old.edn"
 nsenter --net=/run/netns/weirmix-old "$new/weir" run -c "$work/old.edn" >"$work/upgraded.log" 2>&1 &
 processes+=($!)
 await "the upgraded node is ready" grep -q "ready:" "$work/upgraded.log"
-lead old
+route_via old
 resume orphaned "$orphaned"
 exit "$status"

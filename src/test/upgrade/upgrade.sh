@@ -97,11 +97,11 @@ ip -n weirup-client address add fd77:1::2/64 dev eth0 nodad
 "${server[@]}" python3 "$here/echo.py" 10.77.2.2 8080 &
 processes+=($!)
 "${lb[@]}" "$old/weir" run -c "$work/web.edn" >"$work/old.log" 2>&1 &
-former=$!
+old_pid=$!
 await "ready:" "$work/old.log"
 "${client[@]}" python3 "$here/talk.py" 192.0.2.80 80 30 >"$work/talk.log" 2>&1 &
-talk=$!
-processes+=("$talk")
+traffic_pid=$!
+processes+=("$traffic_pid")
 await connected "$work/talk.log"
 "${client[@]}" python3 "$here/clients.py" idle 192.0.2.80 80 >"$work/idle.log" 2>&1 &
 processes+=($!)
@@ -111,8 +111,8 @@ large=$!
 processes+=("$large")
 await connected "$work/large.log"
 sleep 3 # let traffic run before the kill
-kill -9 "$former"
-wait "$former" 2>/dev/null || true
+kill -9 "$old_pid"
+wait "$old_pid" 2>/dev/null || true
 "${lb[@]}" "$new/weir" run -c "$work/web.edn" >"$work/new.log" 2>&1 &
 processes+=($!)
 await "ready:" "$work/new.log"
@@ -175,9 +175,9 @@ kill -USR1 "$routed"
 await "still work" "$work/routed.log"
 echo "from the source network: $(tail -n 1 "$work/routed.log")"
 
-kill -USR1 "$talk" || true # if the client has already failed, its log has the reason
+kill -USR1 "$traffic_pid" || true # if the client has already failed, its log has the reason
 status=0
-wait "$talk" || status=$?
+wait "$traffic_pid" || status=$?
 cat "$work/talk.log"
 await_open 0
 exit "$status"

@@ -33,11 +33,11 @@ CARDS=(
     e1000=e1000 rtl8139=rtl8139)
 
 ARRANGEMENTS=()
-declare -A SENTENCES OPTIONS
+declare -A DESCRIPTIONS OPTIONS
 arrangement() { # NAME SENTENCE OPTION...
     ARRANGEMENTS+=("$1")
     # shellcheck disable=SC2034 # used by the other scripts
-    SENTENCES[$1]=$2 OPTIONS[$1]="${*:3}"
+    DESCRIPTIONS[$1]=$2 OPTIONS[$1]="${*:3}"
 }
 
 arrangement virtio 'two virtio cards with one queue' clients=virtio1 backends=virtio2

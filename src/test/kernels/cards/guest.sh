@@ -10,7 +10,7 @@ PROXIES=/run/proxies.edn
 LOG=/run/weir.log
 API=http://127.0.0.1:8081
 
-name_cards() {
+name_nics() {
     local path number card driver
     for driver in virtio_net e1000e vmxnet3 e1000 8139cp; do
         modprobe "$driver"
@@ -93,13 +93,13 @@ arrange() {
         ip link set "${O[beside]}" up
         LISTENERS+=("${O[beside]}")
     fi
-    [[ -z ${O[return]} ]] || return_by "${O[return]}"
+    [[ -z ${O[return]} ]] || route_replies_via "${O[return]}"
     [[ ${O[expect]} != silence ]] || ip link set "$DEVICE" promisc on
     SERVER_NAME=${O[name]} MODE=${O[mode]} list_proxies "${O[address]}" "${O[expect]}" >"$PROXIES"
 }
 
 # Replies to clients leave by a different NIC than requests arrive on.
-return_by() { # CARD
+route_replies_via() { # CARD
     ip link set "$1" up
     ip address add 192.0.3.1/24 dev "$1"
     ip address add 2001:db8:3::1/64 dev "$1" nodad
@@ -229,7 +229,7 @@ forward_with() { # native, tc, nftables, ipvs-nat, routing, or for direct server
 
 # Prints the packets per second that a NIC sent, and the CPU nanoseconds per packet. The Weir process is suspended, so that only the kernel
 # is measured.
-carried() { # SECONDS CARD
+measure_traffic() { # SECONDS CARD
     local from to
     kill -STOP "$(</run/weir.pid)"
     from=$(sample "$2")
@@ -255,7 +255,7 @@ reasons() {
         sed -E 's/"verdict":"([^"]*)","reason":"([^"]*)","packets":/\2 \1 /' | sort
 }
 
-name_cards
+name_nics
 modprobe virtio_console
 for ((tries = 0; tries < 100; tries++)); do
     compgen -G '/dev/vport*p1' >/dev/null && break

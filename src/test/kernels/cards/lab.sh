@@ -86,7 +86,7 @@ in_guest() { # WORD...
     await_guest
 }
 
-# Reads the options of one NIC setup (see arrangements.sh) into the array $O. $CARDS_OF then lists the NICs on each side of the guest.
+# Reads the options of one NIC setup (see arrangements.sh) into the array $O. $NICS_OF then lists the NICs on each side of the guest.
 read_options() {
     local option side
     O=([listen]='' [beside]='' [return]='' [wire]=finished [clients-mtu]=1500 [backends-mtu]=1500 [address]=vip [target]=global
@@ -95,8 +95,8 @@ read_options() {
         O[${option%%=*}]=${option#*=}
     done
     for side in "${SIDES[@]}"; do
-        CARDS_OF[$side]=${O[$side]##*:}
-        CARDS_OF[$side]=${CARDS_OF[$side]//+/ }
+        NICS_OF[$side]=${O[$side]##*:}
+        NICS_OF[$side]=${NICS_OF[$side]//+/ }
     done
 }
 
@@ -115,7 +115,7 @@ start_servers() {
 
 # Sends test traffic in one address family, and prints five tab-separated results. The first four come from the directly connected client: a
 # small request, a download, an upload and a large datagram. The fifth comes from a client behind a link with a small MTU.
-ask() { # FAMILY backend|vip (the destination)
+probe_traffic() { # FAMILY backend|vip (the destination)
     local near=10.0.0.2 far=10.9.9.2 near_port=8080 far_port=8080 vip=192.0.2.80
     [[ $1 == 4 ]] || near=fd00::2 far=fd00:ffff::2 vip=2001:db8::80
     [[ $2 == backend ]] || near=$vip far=$vip near_port=80 far_port=81
@@ -137,13 +137,13 @@ row() { (IFS=$'\t' && echo "$*"); }
 routing() { # ARRANGEMENT. The control run without Weir; a failure here is a fault of the lab
     local family
     for family in 4 6; do
-        row "$1" routing "$family" "" "$(ask "$family" backend)" "" >&"$ROWS"
+        row "$1" routing "$family" "" "$(probe_traffic "$family" backend)" "" >&"$ROWS"
     done
 }
 
 balancing() { # ARRANGEMENT MODE
-    local attached late family cells wrong whom=vip status=0
-    [[ ${O[expect]} != routing ]] || whom=backend
+    local attached late family cells wrong destination=vip status=0
+    [[ ${O[expect]} != routing ]] || destination=backend
     attached=$(in_guest balance "$2") || status=$?
     ((status != LOST)) || exit "$LOST"
     if ((status)); then
@@ -155,15 +155,15 @@ balancing() { # ARRANGEMENT MODE
     for family in 4 6; do
         in_guest reasons >"$LAB/before"
         wrong=$(wrong_checksums)
-        cells=$(ask "$family" "$whom")
+        cells=$(probe_traffic "$family" "$destination")
         in_guest reasons >"$LAB/after"
         wrong=$(($(wrong_checksums) - wrong))
-        row "$1" "$2" "$family" "$attached" "$cells" "${late:+$late; }$(counted "$wrong")" >&"$ROWS"
+        row "$1" "$2" "$family" "$attached" "$cells" "${late:+$late; }$(report_counters "$wrong")" >&"$ROWS"
     done
 }
 
 # Prints the data path counters that increased during a test. Omits the counters for unrelated traffic, which always increase.
-counted() { # WRONG-CHECKSUMS
+report_counters() { # WRONG-CHECKSUMS
     (($1 == 0)) || printf '%s packets with a wrong checksum; ' "$1"
     awk 'NR == FNR { before[$1 $2] = $3; next }
         $3 > before[$1 $2] && $1 !~ /^(not_ip|protocol|not_service)$/ { printf "%s%s %d", separator, $1, $3 - before[$1 $2]; separator = ", " }' \
@@ -213,7 +213,7 @@ replace_guest() { # ARRANGEMENT MODE STATUS
     boot
 }
 
-# A prompt for debugging. Evaluates each input line in this script, so that in_guest, on, ask and balancing can be called.
+# A prompt for debugging. Evaluates each input line in this script, so that in_guest, on, probe_traffic and balancing can be called.
 command_line() {
     local line
     while read -e -r -p 'cards> ' line; do
@@ -230,7 +230,7 @@ compile_vlan() { "$(find_clang)" -O2 -g -Wall -Wextra -target bpf -I "/usr/inclu
 compile_vlan
 build_initramfs
 boot
-declare -A O CARDS_OF
+declare -A O NICS_OF
 for arrangement in "$@"; do
     read_options "$arrangement"
     read -ra modes <<<"$MODES"

@@ -37,7 +37,7 @@ measure_rate() { # CONTENDER FIRST-PORT
         kill -0 "$flood" 2>/dev/null || die "the flood did not begin: $(grep -m 1 Exception "$LAB/flood")"
         sleep 0.1
     done
-    row "$1" "$(in_guest carried 3 "${CARDS_OF[backends]}")"
+    row "$1" "$(in_guest measure_traffic 3 "${NICS_OF[backends]}")"
     kill "$flood" || die "the flood ended: $(grep -m 1 Exception "$LAB/flood")"
     wait "$flood" || true
 }

@@ -36,7 +36,7 @@ print_table() {
 }
 
 print_heading() {
-    printf '\n%s: %s\n  %-8s %-3s %-15s' "$1" "${SENTENCES[$1]}" mode IP attached
+    printf '\n%s: %s\n  %-8s %-3s %-15s' "$1" "${DESCRIPTIONS[$1]}" mode IP attached
     printf ' %-6s' "${CHECKS[@]}"
     echo ' counted'
 }

@@ -20,7 +20,7 @@ SMALL_MTU=1400
 on() { ip netns exec "$@"; } # HOST COMMAND...
 
 # Creates the hosts, and the two bridges that connect the load balancer to the clients and to the backends. The array O must hold the
-# options from arrangements.sh. CARDS_OF[clients] and CARDS_OF[backends] must list the load balancer's NICs for each bridge.
+# options from arrangements.sh. NICS_OF[clients] and NICS_OF[backends] must list the load balancer's NICs for each bridge.
 create_wires() {
     local host side card
     for host in "${HOSTS[@]}"; do
@@ -31,7 +31,7 @@ create_wires() {
     done
     for side in "${SIDES[@]}"; do
         ip link add name "w-$side" type bridge forward_delay 0 mcast_snooping 0
-        for card in ${CARDS_OF[$side]}; do
+        for card in ${NICS_OF[$side]}; do
             ip link set "t-$card" mtu "${O[$side-mtu]}" master "$(wire_of "$side")" up
         done
         ip link set "w-$side" mtu "${O[$side-mtu]}" up
@@ -41,7 +41,7 @@ create_wires() {
     configure_host backends 10.0.0 fd00: 10.9.9 fd00:ffff:
     ip -n backends address add fe80::2/64 dev card nodad
     [[ -z ${O[return]} ]] || create_return_wire
-    [[ ${O[expect]} != silence ]] || mislead_clients
+    [[ ${O[expect]} != silence ]] || set_unknown_vip_mac
 }
 
 # A second wire to the clients, for the load balancer's replies.
@@ -58,7 +58,7 @@ create_return_wire() {
 }
 
 # Clients resolve the VIPs to the MAC of a nonexistent host, so the bridge floods their frames.
-mislead_clients() {
+set_unknown_vip_mac() {
     local vip
     for vip in 192.0.2.80 2001:db8::80; do
         ip -n clients neighbour replace "$vip" lladdr 02:ca:00:00:00:ff dev card nud permanent
@@ -90,7 +90,7 @@ flush_path_mtus() {
 
 # Prints the wire of a side. If clients and backends use the same NIC, they share one wire.
 wire_of() {
-    if [[ ${CARDS_OF[$1]} == "${CARDS_OF[clients]}" ]]; then
+    if [[ ${NICS_OF[$1]} == "${NICS_OF[clients]}" ]]; then
         echo w-clients
     else
         echo "w-$1"

@@ -12,7 +12,7 @@ export const rememberKey = (key) => sessionStorage.setItem(KEY, key);
 export const forgetKey = () => sessionStorage.removeItem(KEY);
 
 /** The node responded with an error. */
-export class Refused extends Error {
+export class ApiError extends Error {
   constructor(status, message) {
     super(message);
     this.status = status;
@@ -20,21 +20,21 @@ export class Refused extends Error {
 }
 
 /** The node did not answer. */
-export class Unreachable extends Error {}
+export class UnreachableError extends Error {}
 
-function headers(more) {
-  return hasKey() ? { ...more, 'X-API-Key': sessionStorage.getItem(KEY) } : more;
+function headers(extra) {
+  return hasKey() ? { ...extra, 'X-API-Key': sessionStorage.getItem(KEY) } : extra;
 }
 
 async function send(path, options) {
   try {
     return await fetch(ROOT + path, { cache: 'no-store', credentials: 'omit', redirect: 'error', ...options });
-  } catch (failed) {
-    throw new Unreachable(failed.name === 'TimeoutError' ? 'did not respond in time' : 'cannot be reached');
+  } catch (cause) {
+    throw new UnreachableError(cause.name === 'TimeoutError' ? 'did not respond in time' : 'cannot be reached');
   }
 }
 
-async function refusal(response) {
+async function toApiError(response) {
   let message = `HTTP ${response.status}`;
   try {
     const view = await response.json();
@@ -42,7 +42,7 @@ async function refusal(response) {
   } catch {
     // the body is not JSON, so report only the status
   }
-  return new Refused(response.status, message);
+  return new ApiError(response.status, message);
 }
 
 /** Sends a request and returns the parsed JSON response. */
@@ -53,11 +53,11 @@ export async function call(method, path, body) {
     body: body === undefined ? undefined : JSON.stringify(body),
     signal: AbortSignal.timeout(method === 'GET' ? READ_TIMEOUT_MS : CHANGE_TIMEOUT_MS),
   });
-  if (!response.ok) throw await refusal(response);
+  if (!response.ok) throw await toApiError(response);
   try {
     return await response.json();
   } catch {
-    throw new Unreachable('sent an incomplete response');
+    throw new UnreachableError('sent an incomplete response');
   }
 }
 
@@ -66,6 +66,6 @@ export const get = (path) => call('GET', path);
 /** Opens a stream of server-sent events. EventSource is not used because it cannot send the key. */
 export async function stream(path, signal) {
   const response = await send(path, { headers: headers({ Accept: 'text/event-stream' }), signal });
-  if (!response.ok) throw await refusal(response);
+  if (!response.ok) throw await toApiError(response);
   return response.body.pipeThrough(new TextDecoderStream()).getReader();
 }

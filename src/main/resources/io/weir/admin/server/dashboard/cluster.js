@@ -1,20 +1,20 @@
 // The panel for cluster nodes and this node's VIPs. It is hidden if there is no cluster and no VIP.
 
-import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
-import { NOTHING, count, plural, span } from './words.js';
+import { byId, createElement, setAttribute, setText, show, updateList } from './dom.js';
+import { NO_VALUE, count, plural, duration } from './words.js';
 
 const TONES = { alive: 'good', suspected: 'warn', dead: 'bad', left: 'none' };
 const ROLES = { master: 'good', backup: 'note', fault: 'bad', stopped: 'warn' };
 
-export function render(seen, isLive) {
-  const ageMs = performance.now() - seen.clusterAt;
-  const nodes = Object.entries(seen.nodes).map(([id, node]) => ({ id, ...node }));
-  const vips = [...seen.status.vips.map(role), ...seen.status.announcements.map(announcement), ...seen.status['bgp-sessions'].map(session)];
-  const isOn = seen.cluster !== null && seen.cluster.status !== 'disabled';
-  show(byId('cluster'), isOn || vips.length > 0);
-  setText(byId('cluster-text'), isOn ? summary(seen.cluster.sync) : '');
-  badge(byId('role'), isLive, roleOf(seen.status));
-  badge(byId('failover'), isLive, failoverOf(isOn ? seen.cluster : null));
+export function render(snapshot, isLive) {
+  const ageMs = performance.now() - snapshot.clusterAt;
+  const nodes = Object.entries(snapshot.nodes).map(([id, node]) => ({ id, ...node }));
+  const vips = [...snapshot.status.vips.map(role), ...snapshot.status.announcements.map(announcement), ...snapshot.status['bgp-sessions'].map(session)];
+  const isEnabled = snapshot.cluster !== null && snapshot.cluster.status !== 'disabled';
+  show(byId('cluster'), isEnabled || vips.length > 0);
+  setText(byId('cluster-text'), isEnabled ? summary(snapshot.cluster.sync) : '');
+  badge(byId('role'), isLive, roleOf(snapshot.status));
+  badge(byId('failover'), isLive, failoverOf(isEnabled ? snapshot.cluster : null));
   updateList(byId('node-list'), nodes, (node) => node.id, nodeItem, (element, node) => fillNode(element, node, ageMs));
   updateList(byId('vip-list'), vips, (vip) => vip.title, vipItem, fillVip);
 }
@@ -49,25 +49,25 @@ function summary(sync) {
 }
 
 function nodeItem() {
-  return make('li', {}, make('div', { class: 'line' }, make('span', { class: 'strong' }), make('span', {})), make('span', {}), make('span', { class: 'muted' }));
+  return createElement('li', {}, createElement('div', { class: 'line' }, createElement('span', { class: 'strong' }), createElement('span', {})), createElement('span', {}), createElement('span', { class: 'muted' }));
 }
 
 function fillNode(element, node, ageMs) {
-  const [head, held, where] = element.children;
+  const [head, replicas, detailLine] = element.children;
   const isPresent = node.state === 'alive' || node.state === 'suspected';
   setAttribute(element, 'data-tone', node.state === 'alive' && !node['in-sync'] ? 'warn' : TONES[node.state]);
   setText(head.firstChild, node.name);
   setText(head.lastChild, node.self ? 'this node' : `${node.state}${isPresent && !node['in-sync'] ? ', not synchronized' : ''}`);
-  setText(held, node.self ? NOTHING : `${count(node.shadows)} of its connections replicated here`);
-  setText(where, `${node.address}, for ${span(node['since-ms'] + ageMs)}`);
+  setText(replicas, node.self ? NO_VALUE : `${count(node.shadows)} of its connections replicated here`);
+  setText(detailLine, `${node.address}, for ${duration(node['since-ms'] + ageMs)}`);
 }
 
 function vipItem() {
-  return make('li', {}, make('div', { class: 'line' }, make('span', { class: 'strong' }), make('span', {})), make('span', { class: 'muted' }));
+  return createElement('li', {}, createElement('div', { class: 'line' }, createElement('span', { class: 'strong' }), createElement('span', {})), createElement('span', { class: 'muted' }));
 }
 
 function role(vip) {
-  return { title: `VIPs of ${vip.instance}`, state: vip.role, tone: ROLES[vip.role] ?? 'none', detail: `for ${span(vip['since-ms'])}` };
+  return { title: `VIPs of ${vip.instance}`, state: vip.role, tone: ROLES[vip.role] ?? 'none', detail: `for ${duration(vip['since-ms'])}` };
 }
 
 function announcement(vip) {

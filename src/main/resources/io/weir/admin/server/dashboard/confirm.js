@@ -1,11 +1,11 @@
 // The confirmation dialog. Every change is confirmed first, with a description of its effect.
 
 import { byId, setText, show } from './dom.js';
-import { call, Unreachable } from './api.js';
+import { call, UnreachableError } from './api.js';
 import { isLast } from './model.js';
 import { count, plural } from './words.js';
 
-let asked = null;
+let pending = null;
 
 /** @param done called after a successful change */
 export function start(done) {
@@ -16,20 +16,20 @@ export function start(done) {
   });
 }
 
-export function ask(row, action, rows) {
-  asked = { row, action };
-  const isWeigh = action === 'weigh';
-  show(byId('confirm-weigh'), isWeigh);
-  byId('confirm-weight').disabled = !isWeigh;
+export function openDialog(row, action, rows) {
+  pending = { row, action };
+  const isWeightChange = action === 'weigh';
+  show(byId('confirm-weigh'), isWeightChange);
+  byId('confirm-weight').disabled = !isWeightChange;
   byId('confirm-everywhere').checked = false;
   setText(byId('confirm-error'), '');
-  if (isWeigh) askWeight(row, rows);
-  else askDrain(row, action, rows);
+  if (isWeightChange) fillWeightDialog(row, rows);
+  else fillDrainDialog(row, action, rows);
   byId('confirm').showModal();
-  byId(isWeigh ? 'confirm-weight' : 'confirm-no').focus();
+  byId(isWeightChange ? 'confirm-weight' : 'confirm-no').focus();
 }
 
-function askWeight(row, rows) {
+function fillWeightDialog(row, rows) {
   const others = new Map(rows.filter((other) => other.group === row.group && other.destination !== row.destination).map((other) => [other.destination, other.configured]));
   const sum = [...others.values()].reduce((all, weight) => all + weight, 0);
   setText(byId('confirm-title'), `Weight of ${row.destination} in ${row.where}`);
@@ -40,16 +40,16 @@ function askWeight(row, rows) {
   setText(byId('confirm-yes'), 'Set weight');
 }
 
-async function weigh(row, weight) {
+async function setWeight(row, weight) {
   const query = new URLSearchParams({ weight });
   if (row.hostname) query.set('sni-hostname', row.hostname);
   else if (row.source) query.set('source', row.source);
   await call('PUT', `proxies/${encodeURIComponent(row.proxy)}/weights/${encodeURIComponent(row.destination)}?${query}`);
 }
 
-function askDrain(row, action, rows) {
+function fillDrainDialog(row, action, rows) {
   const isDrain = action === 'drain';
-  const elsewhere = new Set(rows.filter((other) => other.target === row.target && other.proxy !== row.proxy).map((other) => other.proxy));
+  const otherProxies = new Set(rows.filter((other) => other.target === row.target && other.proxy !== row.proxy).map((other) => other.proxy));
   setText(byId('confirm-title'), `${isDrain ? 'Drain' : 'Undrain'} ${row.target} in ${row.proxy}?`);
   setText(
     byId('confirm-text'),
@@ -60,29 +60,29 @@ function askDrain(row, action, rows) {
   const caution = byId('confirm-caution');
   show(caution, isDrain && isLast(row, rows));
   setText(caution, `No other target of ${row.route ? `${row.proxy} for ${row.route}` : row.proxy} takes new connections: they will be dropped.`);
-  show(byId('confirm-wide'), elsewhere.size > 0);
-  setText(byId('confirm-wide').lastElementChild, `also in ${[...elsewhere].join(', ')}`);
+  show(byId('confirm-wide'), otherProxies.size > 0);
+  setText(byId('confirm-wide').lastElementChild, `also in ${[...otherProxies].join(', ')}`);
   setText(byId('confirm-yes'), isDrain ? 'Drain' : 'Undrain');
 }
 
 async function submitChange(done) {
-  const { row, action } = asked;
+  const { row, action } = pending;
   const everywhere = byId('confirm-everywhere').checked;
   const button = byId('confirm-yes');
   button.disabled = true;
   try {
     if (action === 'weigh') {
-      await weigh(row, byId('confirm-weight').valueAsNumber);
+      await setWeight(row, byId('confirm-weight').valueAsNumber);
     } else if (action === 'drain') {
       await call('POST', 'drains', everywhere ? { target: row.target } : { target: row.target, proxy: row.proxy });
     } else {
-      const only = everywhere ? '' : `?proxy=${encodeURIComponent(row.proxy)}`;
-      await call('DELETE', `drains/${encodeURIComponent(row.target)}${only}`);
+      const proxyQuery = everywhere ? '' : `?proxy=${encodeURIComponent(row.proxy)}`;
+      await call('DELETE', `drains/${encodeURIComponent(row.target)}${proxyQuery}`);
     }
     byId('confirm').close();
     done();
-  } catch (failed) {
-    setText(byId('confirm-error'), failed instanceof Unreachable ? `The node ${failed.message}. Check whether the change was applied.` : `The change failed: ${failed.message}`);
+  } catch (error) {
+    setText(byId('confirm-error'), error instanceof UnreachableError ? `The node ${error.message}. Check whether the change was applied.` : `The change failed: ${error.message}`);
   } finally {
     button.disabled = false;
   }

@@ -3,7 +3,7 @@
 export const byId = (id) => document.getElementById(id);
 
 /** Creates an element. Attributes that are null or false are omitted. Children are elements or text. */
-export function make(tag, attributes = {}, ...children) {
+export function createElement(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
   for (const [name, value] of Object.entries(attributes)) {
     if (value !== null && value !== false) element.setAttribute(name, value === true ? '' : value);
@@ -34,18 +34,18 @@ export function show(element, shown) {
  * the same. If the focused element is removed, the focus moves to the targets panel.
  */
 export function updateList(parent, items, keyOf, create, update) {
-  const before = new Map();
-  for (const child of parent.children) before.set(child.keepKey, child);
+  const existing = new Map();
+  for (const child of parent.children) existing.set(child.listKey, child);
   const focused = parent.contains(document.activeElement) ? document.activeElement : null;
   let next = parent.firstElementChild;
   for (const item of items) {
     const key = keyOf(item);
-    let element = before.get(key);
+    let element = existing.get(key);
     if (element) {
-      before.delete(key);
+      existing.delete(key);
     } else {
       element = create(item);
-      element.keepKey = key;
+      element.listKey = key;
     }
     if (element === next) {
       next = next.nextElementSibling;
@@ -54,7 +54,7 @@ export function updateList(parent, items, keyOf, create, update) {
     }
     update(element, item);
   }
-  for (const gone of before.values()) gone.remove();
+  for (const stale of existing.values()) stale.remove();
   if (focused && document.activeElement !== focused) {
     (focused.isConnected ? focused : byId('targets')).focus({ preventScroll: true });
   }

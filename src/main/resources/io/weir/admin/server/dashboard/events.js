@@ -1,15 +1,15 @@
 // The list of events about targets, nodes and VIPs. The stream reconnects whenever it ends.
 
-import { byId, make, show } from './dom.js';
-import { get, Refused, stream } from './api.js';
-import { clock } from './words.js';
+import { byId, createElement, show } from './dom.js';
+import { get, ApiError, stream } from './api.js';
+import { timeOfDay } from './words.js';
 
-const KEPT = 100;
+const MAX_EVENTS = 100;
 // Route events have their own limit. Otherwise a reload that changes thousands of routes would evict all other events.
-const KEPT_ROUTES = 20;
+const MAX_ROUTE_EVENTS = 20;
 const FIRST_PAUSE_MS = 1000;
 const MAX_PAUSE_MS = 15000;
-const SAME_MS = 1000;
+const DUPLICATE_WINDOW_MS = 1000;
 
 const TONES = {
   unhealthy: 'bad',
@@ -44,14 +44,14 @@ export async function listen(onEvent) {
     try {
       const reader = await stream('events?kinds=health,circuit,drain,vip,cluster,routes');
       wait = FIRST_PAUSE_MS;
-      const before = await get('events/recent');
+      const recent = await get('events/recent');
       byId('event-list').replaceChildren();
-      [...before].reverse().forEach(add);
+      [...recent].reverse().forEach(add);
       await read(reader, (event) => {
-        if (!before.some((one) => isSame(one, event))) onEvent(event);
+        if (!recent.some((candidate) => isSame(candidate, event))) onEvent(event);
       });
-    } catch (failed) {
-      if (failed instanceof Refused && failed.status === 401) return;
+    } catch (error) {
+      if (error instanceof ApiError && error.status === 401) return;
     }
     await pause(wait);
     wait = Math.min(2 * wait, MAX_PAUSE_MS);
@@ -59,9 +59,9 @@ export async function listen(onEvent) {
 }
 
 /** Detects an event that arrives both in the list of recent events and on the newly opened stream. */
-function isSame(one, other) {
-  const isOf = ['type', 'proxy', 'target-id', 'detail'].every((name) => one[name] === other[name]);
-  return isOf && Math.abs(Date.parse(one.time) - Date.parse(other.time)) < SAME_MS;
+function isSame(candidate, other) {
+  const fieldsMatch = ['type', 'proxy', 'target-id', 'detail'].every((name) => candidate[name] === other[name]);
+  return fieldsMatch && Math.abs(Date.parse(candidate.time) - Date.parse(other.time)) < DUPLICATE_WINDOW_MS;
 }
 
 /** Parses the subset of text/event-stream that the node sends. */
@@ -89,17 +89,17 @@ function titleOf(event) {
 export function add(event) {
   const list = byId('event-list');
   show(byId('no-event'), false);
-  const about = [event['target-id'], event.proxy && `in ${event.proxy}`].filter(Boolean).join(' ');
-  const [of, kept] = event.route ? ['route', KEPT_ROUTES] : ['other', KEPT];
+  const subject = [event['target-id'], event.proxy && `in ${event.proxy}`].filter(Boolean).join(' ');
+  const [of, limit] = event.route ? ['route', MAX_ROUTE_EVENTS] : ['other', MAX_EVENTS];
   const detail = event['node-name'] ? [event['node-name'], event['node-detail']].filter(Boolean).join(', ') : event.detail;
   list.prepend(
-    make(
+    createElement(
       'li',
       { 'data-tone': TONES[event.state] ?? 'none', 'data-of': of },
-      make('time', { datetime: event.time }, clock(event.time)),
-      make('span', {}, make('span', { class: 'what' }, titleOf(event)), ` ${about}`),
-      make('span', { class: 'detail' }, detail ?? ''),
+      createElement('time', { datetime: event.time }, timeOfDay(event.time)),
+      createElement('span', {}, createElement('span', { class: 'what' }, titleOf(event)), ` ${subject}`),
+      createElement('span', { class: 'detail' }, detail ?? ''),
     ),
   );
-  list.querySelectorAll(`[data-of="${of}"]`)[kept]?.remove();
+  list.querySelectorAll(`[data-of="${of}"]`)[limit]?.remove();
 }

@@ -1,31 +1,31 @@
 // The latest failed connections. They are fetched only on request, because the node must scan its flow table.
 
-import { get, Unreachable } from './api.js';
+import { get, UnreachableError } from './api.js';
 import { byId, setText } from './dom.js';
-import { Table, lines } from './table.js';
-import { NOTHING, clock } from './words.js';
+import { Table, textColumn } from './table.js';
+import { NO_VALUE, timeOfDay } from './words.js';
 
 export function start() {
   const table = new Table(byId('failed-table'), {
     caption: 'Failed connections',
     columns: [
-      lines('Time', '', (one) => clock(one.time)),
-      lines('Client', 'wide', (one) => one.client),
-      lines('Proxy', 'wide', (one) => one.proxy ?? NOTHING, (one) => `${one.vip} ${one.protocol}`),
-      lines('Target', 'wide', (one) => one.target ?? NOTHING),
-      lines('Reason', 'wide', (one) => one.failure + (one.pending ? ' so far' : ''), (one) => one.meaning),
+      textColumn('Time', '', (row) => timeOfDay(row.time)),
+      textColumn('Client', 'wide', (row) => row.client),
+      textColumn('Proxy', 'wide', (row) => row.proxy ?? NO_VALUE, (row) => `${row.vip} ${row.protocol}`),
+      textColumn('Target', 'wide', (row) => row.target ?? NO_VALUE),
+      textColumn('Reason', 'wide', (row) => row.failure + (row.pending ? ' so far' : ''), (row) => row.meaning),
     ],
     perPage: 10,
     empty: 'No connection has failed.',
-    keyOf: (one) => one.order,
+    keyOf: (row) => row.order,
   });
   const load = async () => {
     try {
       const { connections } = await get('connections/failed?limit=100');
-      table.show(connections.map((one, order) => ({ ...one, order })));
+      table.show(connections.map((row, order) => ({ ...row, order })));
       setText(byId('failed-error'), '');
-    } catch (failed) {
-      setText(byId('failed-error'), `The list is not available: ${failed instanceof Unreachable ? 'the node ' : ''}${failed.message}`);
+    } catch (error) {
+      setText(byId('failed-error'), `The list is not available: ${error instanceof UnreachableError ? 'the node ' : ''}${error.message}`);
     }
   };
   byId('failed').addEventListener('toggle', () => byId('failed').open && load());

@@ -1,7 +1,7 @@
 // The outcomes of TLS hellos on proxies with SNI routes.
 
 import { byId, show } from './dom.js';
-import { Table, lines } from './table.js';
+import { Table, textColumn } from './table.js';
 import { count } from './words.js';
 
 const FALLBACK = 'source routes or default target';
@@ -21,20 +21,20 @@ const OUTCOMES = {
 
 let table = null;
 
-export function render(seen) {
+export function render(snapshot) {
   table ??= build();
-  show(byId('hellos'), seen.status.hellos.length > 0);
-  table.show(seen.status.hellos);
+  show(byId('hellos'), snapshot.status.hellos.length > 0);
+  table.show(snapshot.status.hellos);
 }
 
 function build() {
   return new Table(byId('hello-table'), {
     caption: 'TLS hellos by outcome',
     columns: [
-      lines('Outcome', 'wide', (row) => row.outcome, (row) => OUTCOMES[row.outcome]?.[0] ?? ''),
-      lines('Proxy', '', (row) => row['proxy-name']),
-      lines('Connections', 'number', (row) => count(row.connections)),
-      lines('Routed to', '', (row) => OUTCOMES[row.outcome]?.[1] ?? ''),
+      textColumn('Outcome', 'wide', (row) => row.outcome, (row) => OUTCOMES[row.outcome]?.[0] ?? ''),
+      textColumn('Proxy', '', (row) => row['proxy-name']),
+      textColumn('Connections', 'number', (row) => count(row.connections)),
+      textColumn('Routed to', '', (row) => OUTCOMES[row.outcome]?.[1] ?? ''),
     ],
     perPage: 12,
     empty: 'None yet.',

@@ -24,12 +24,12 @@ let times = [];
  * Maps a key to its series. A series has `values` (null where unknown), the last `counter` reading, and `shownAt`, the
  * time when it was last drawn. The last value belongs to the last entry of `times`.
  */
-let all = new Map();
+let seriesByKey = new Map();
 
 export const sampleTimes = () => times;
 
 /** @return the series; null if it has no samples */
-export const seriesOf = (key) => all.get(key) ?? null;
+export const seriesOf = (key) => seriesByKey.get(key) ?? null;
 
 /** @return the latest value; null if it is unknown */
 export const lastOf = (series) => series?.values.at(-1) ?? null;
@@ -44,33 +44,33 @@ export const peakOf = (series) => (series?.values ?? []).reduce((peak, value) =>
  */
 export function record(run, uptimeMs, counters, gauges) {
   if (run !== runId) clear(run);
-  const passed = uptimeMs - (times.at(-1) ?? -Infinity);
-  if (passed < MIN_STEP_MS) return;
+  const elapsedMs = uptimeMs - (times.at(-1) ?? -Infinity);
+  if (elapsedMs < MIN_STEP_MS) return;
   times = [...times.filter((time) => uptimeMs - time <= WINDOW_MS), uptimeMs];
-  const before = all;
-  all = new Map();
+  const before = seriesByKey;
+  seriesByKey = new Map();
   const add = (key, counter, toValue) => {
     const series = before.get(key) ?? { values: [], counter: null, shownAt: 0 };
     series.values.push(toValue(series.counter));
     series.values.splice(0, series.values.length - times.length);
     series.counter = counter;
-    all.set(key, series);
+    seriesByKey.set(key, series);
   };
   for (const [key, value] of gauges) add(key, null, () => value);
   for (const [key, counter] of counters) {
     // A counter that decreases has been reset.
-    add(key, counter, (last) => (last === null || counter < last || passed > GAP_MS ? null : Math.round(((counter - last) * 1e5) / passed) / 100));
+    add(key, counter, (last) => (last === null || counter < last || elapsedMs > GAP_MS ? null : Math.round(((counter - last) * 1e5) / elapsedMs) / 100));
   }
 }
 
 export function clear(run = null) {
   runId = run;
   times = [];
-  all = new Map();
+  seriesByKey = new Map();
 }
 
 export function save() {
-  const series = [...all].sort(([, one], [, other]) => other.shownAt - one.shownAt).slice(0, STORED_SERIES);
+  const series = [...seriesByKey].sort(([, a], [, b]) => b.shownAt - a.shownAt).slice(0, STORED_SERIES);
   try {
     sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ runId, times, series }));
   } catch {
@@ -82,7 +82,7 @@ export function restore() {
   try {
     const stored = JSON.parse(sessionStorage.getItem(STORAGE_KEY));
     times = [...stored.times];
-    all = new Map(stored.series.map(([key, series]) => [key, { ...series, values: [...series.values] }]));
+    seriesByKey = new Map(stored.series.map(([key, series]) => [key, { ...series, values: [...series.values] }]));
     runId = stored.runId;
   } catch {
     clear(); // nothing is stored, or the data is damaged

@@ -1,7 +1,7 @@
 // The entry point, which wires the parts of the page together.
 
 import { byId, setAttribute, setText, show } from './dom.js';
-import { forgetKey, get, hasKey, rememberKey, Unreachable } from './api.js';
+import { forgetKey, get, hasKey, rememberKey, UnreachableError } from './api.js';
 import * as aside from './aside.js';
 import * as cluster from './cluster.js';
 import * as confirm from './confirm.js';
@@ -16,17 +16,17 @@ import * as problems from './problems.js';
 import * as summary from './summary.js';
 import * as targets from './targets.js';
 import * as tiles from './tiles.js';
-import { plural, span } from './words.js';
+import { plural, duration } from './words.js';
 
 const TICK_MS = 1000;
 const RETRY_MS = 2000;
 const EVENT_PAUSE_MS = 250;
-const WHY = 'weir-why';
+const SIGN_OUT_REASON_KEY = 'weir-why';
 
-let act = null;
-let again = () => {};
+let onAction = null;
+let refresh = () => {};
 
-function pulse(tone, text) {
+function showStatus(tone, text) {
   setAttribute(byId('pulse'), 'data-tone', tone);
   setText(byId('pulse-text'), text);
 }
@@ -36,12 +36,12 @@ async function open() {
   let access;
   try {
     access = await get('access');
-  } catch (failed) {
-    if (failed instanceof Unreachable) {
-      pulse('bad', `The node ${failed.message}`);
+  } catch (error) {
+    if (error instanceof UnreachableError) {
+      showStatus('bad', `The node ${error.message}`);
       setTimeout(open, RETRY_MS);
     } else {
-      askForKey(hasKey() ? failed.message : takeSignOutReason());
+      askForKey(hasKey() ? error.message : takeSignOutReason());
     }
     return;
   }
@@ -49,77 +49,77 @@ async function open() {
   show(byId('board'), true);
   show(byId('forget'), hasKey());
   setText(byId('rights'), access.change ? '' : 'Read-only');
-  act = access.change ? (row, action) => confirm.ask(row, action, poll.seen.rows) : null;
-  targets.start(act);
+  onAction = access.change ? (row, action) => confirm.openDialog(row, action, poll.snapshot.rows) : null;
+  targets.start(onAction);
   failures.start();
-  confirm.start(() => again());
-  again = poll.start(render, (refusal) => leave(refusal.message));
+  confirm.start(() => refresh());
+  refresh = poll.start(render, (denial) => signOut(denial.message));
   events.listen(onEvent);
   setInterval(render, TICK_MS);
 }
 
-function askForKey(why) {
-  pulse('none', 'Signed out');
+function askForKey(reason) {
+  showStatus('none', 'Signed out');
   show(byId('sign-in'), true);
-  setText(byId('key-error'), why);
+  setText(byId('key-error'), reason);
   byId('key').focus();
 }
 
-/** Signs out: forgets the API key and reloads the page. The new page shows `why` as the reason. */
-function leave(why) {
+/** Signs out: forgets the API key and reloads the page. The new page shows `reason` as the reason. */
+function signOut(reason) {
   forgetKey();
   history.clear();
-  sessionStorage.setItem(WHY, why);
+  sessionStorage.setItem(SIGN_OUT_REASON_KEY, reason);
   location.reload();
 }
 
 function takeSignOutReason() {
-  const why = sessionStorage.getItem(WHY) ?? '';
-  sessionStorage.removeItem(WHY);
-  return why;
+  const reason = sessionStorage.getItem(SIGN_OUT_REASON_KEY) ?? '';
+  sessionStorage.removeItem(SIGN_OUT_REASON_KEY);
+  return reason;
 }
 
-let soon = null;
+let refreshTimer = null;
 
 function onEvent(event) {
   events.add(event);
-  if (soon !== null) return;
-  soon = setTimeout(() => {
-    soon = null;
-    again();
+  if (refreshTimer !== null) return;
+  refreshTimer = setTimeout(() => {
+    refreshTimer = null;
+    refresh();
   }, EVENT_PAUSE_MS);
 }
 
 function render() {
-  const lost = poll.lostFor();
-  const isLive = poll.isKnown() && lost === null;
-  if (!poll.isKnown()) {
-    if (poll.lastError()) pulse('bad', `The node ${poll.lastError().message}`);
+  const unreachableForMs = poll.unreachableMs();
+  const isLive = poll.hasData() && unreachableForMs === null;
+  if (!poll.hasData()) {
+    if (poll.lastError()) showStatus('bad', `The node ${poll.lastError().message}`);
     return;
   }
   const start = performance.now();
-  const seen = poll.seen;
+  const snapshot = poll.snapshot;
   setAttribute(byId('board'), 'data-lost', isLive ? null : '');
   show(byId('lost'), !isLive);
   if (isLive) {
-    pulse('good', 'Live');
+    showStatus('good', 'Live');
     setText(byId('lost'), '');
   } else {
-    pulse('bad', `Unreachable, last seen ${span(lost)} ago`);
+    showStatus('bad', `Unreachable, last seen ${duration(unreachableForMs)} ago`);
     setText(byId('lost'), 'The node is not responding. This is its last known state; it may still be forwarding connections.');
   }
-  seen.rows = rowsOf(seen);
-  const bad = problems.render(seen, isLive, targets.find);
-  summary.render(seen);
-  tiles.render(seen, isLive);
-  aside.render(seen, isLive, act);
-  cluster.render(seen, isLive);
-  targets.render(seen, isLive);
-  hellos.render(seen);
-  path.render(seen, isLive);
-  setText(byId('about'), `${seen.status.version}, up ${span(seen.status['uptime-ms'])}, ${plural(seen.status.proxies, 'proxy', 'proxies')}, ${plural(seen.status.targets, 'target')}`);
-  setText(byId('host'), seen.status.host);
-  document.title = `${isLive ? (bad ? `(${bad}) ` : '') : 'Unreachable: '}${seen.status.host} · Weir`;
+  snapshot.rows = rowsOf(snapshot);
+  const problemCount = problems.render(snapshot, isLive, targets.find);
+  summary.render(snapshot);
+  tiles.render(snapshot, isLive);
+  aside.render(snapshot, isLive, onAction);
+  cluster.render(snapshot, isLive);
+  targets.render(snapshot, isLive);
+  hellos.render(snapshot);
+  path.render(snapshot, isLive);
+  setText(byId('about'), `${snapshot.status.version}, up ${duration(snapshot.status['uptime-ms'])}, ${plural(snapshot.status.proxies, 'proxy', 'proxies')}, ${plural(snapshot.status.targets, 'target')}`);
+  setText(byId('host'), snapshot.status.host);
+  document.title = `${isLive ? (problemCount ? `(${problemCount}) ` : '') : 'Unreachable: '}${snapshot.status.host} · Weir`;
   performance.clearMeasures('render');
   performance.measure('render', { start, end: performance.now() });
 }
@@ -130,7 +130,7 @@ byId('key-form').addEventListener('submit', (event) => {
   byId('key').value = '';
   open();
 });
-byId('forget').addEventListener('click', () => leave(''));
+byId('forget').addEventListener('click', () => signOut(''));
 addEventListener('pagehide', history.save);
 history.restore();
 open();

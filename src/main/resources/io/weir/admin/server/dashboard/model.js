@@ -24,8 +24,8 @@ const STATES = {
 const RANKS = Object.fromEntries(Object.keys(STATES).map((name, index) => [name, index]));
 
 function state(name) {
-  const [tone, mark, word] = STATES[name];
-  return { name, tone, mark, word, rank: RANKS[name] };
+  const [tone, mark, label] = STATES[name];
+  return { name, tone, mark, label, rank: RANKS[name] };
 }
 
 function stateOf(target, drain, circuit) {
@@ -54,7 +54,7 @@ function isReasonObvious(target) {
 const pair = (proxy, target) => `${proxy}|${target}`;
 
 function byPair(list) {
-  return new Map(list.map((one) => [pair(one['proxy-name'], one['target-id']), one]));
+  return new Map(list.map((entry) => [pair(entry['proxy-name'], entry['target-id']), entry]));
 }
 
 /** Describes the route of a target's group; empty for a default target. */
@@ -72,13 +72,13 @@ export function countersOf(traffic) {
 }
 
 /** One row for each target of each group, in the order of the configuration. */
-export function rowsOf(seen) {
-  const drains = byPair(seen.drains);
-  const circuits = byPair(seen.circuits);
-  const traffic = byPair(seen.traffic.targets);
-  const failures = Map.groupBy(seen.traffic.failures, (one) => pair(one['proxy-name'], one['target-id'] ?? ''));
+export function rowsOf(snapshot) {
+  const drains = byPair(snapshot.drains);
+  const circuits = byPair(snapshot.circuits);
+  const traffic = byPair(snapshot.traffic.targets);
+  const failures = Map.groupBy(snapshot.traffic.failures, (entry) => pair(entry['proxy-name'], entry['target-id'] ?? ''));
   const rows = [];
-  for (const proxy of seen.health) {
+  for (const proxy of snapshot.health) {
     const name = proxy['proxy-name'];
     proxy.targets.forEach((target, index) => {
       const key = pair(name, target['target-id']);
@@ -127,7 +127,7 @@ export function rowsOf(seen) {
 
 /** The text that the search matches a row against. */
 export function textOf(row) {
-  return [row.target, row.name, row.where, row.reason, row.error, row.state.word].join('\n').toLowerCase();
+  return [row.target, row.name, row.where, row.reason, row.error, row.state.label].join('\n').toLowerCase();
 }
 
 export function groupsOf(rows) {

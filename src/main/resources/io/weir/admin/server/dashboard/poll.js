@@ -13,13 +13,13 @@ const HIDDEN_LOST_MS = 90000;
 /**
  * The longest time between two fetches of the targets. They are fetched sooner if the node's status signals a change.
  */
-const SLOW_MS = 10000;
+const TARGETS_PERIOD_MS = 10000;
 
 /** The poll period for the configuration, which is large and rarely changes. */
-const CONFIG_MS = 30000;
+const CONFIG_PERIOD_MS = 30000;
 
 /** The latest data from the node. */
-export const seen = {
+export const snapshot = {
   status: null,
   traffic: null,
   health: [],
@@ -45,95 +45,95 @@ export const seen = {
 let lastSeen = null;
 let error = null;
 let generation = null;
-let listenersAt = -CONFIG_MS;
-let clusterAskedAt = -CONFIG_MS;
+let listenersAt = -CONFIG_PERIOD_MS;
+let clusterRequestedAt = -CONFIG_PERIOD_MS;
 let timer = null;
-let round = null;
+let pendingPoll = null;
 
 /** Milliseconds since the last answer if the node is unreachable; otherwise null. */
-export function lostFor() {
-  const silence = lastSeen === null ? null : performance.now() - lastSeen;
-  return silence !== null && (error !== null || silence > (document.hidden ? HIDDEN_LOST_MS : LOST_MS)) ? silence : null;
+export function unreachableMs() {
+  const elapsedMs = lastSeen === null ? null : performance.now() - lastSeen;
+  return elapsedMs !== null && (error !== null || elapsedMs > (document.hidden ? HIDDEN_LOST_MS : LOST_MS)) ? elapsedMs : null;
 }
 
 export const lastError = () => error;
 
-export const isKnown = () => lastSeen !== null;
+export const hasData = () => lastSeen !== null;
 
-/** Starts polling. Calls `onPoll` after each round, and `refused` if the node denies access. */
-export function start(onPoll, refused) {
-  const again = async () => {
+/** Starts polling. Calls `onPoll` after each round, and `onDenied` if the node denies access. */
+export function start(onPoll, onDenied) {
+  const refresh = async () => {
     clearTimeout(timer);
-    round ??= fetchState().finally(() => (round = null));
+    pendingPoll ??= fetchState().finally(() => (pendingPoll = null));
     try {
-      await round;
+      await pendingPoll;
       error = null;
       lastSeen = performance.now();
-    } catch (failed) {
-      error = failed;
-      if (failed.status === 401 || failed.status === 403) {
-        refused(failed);
+    } catch (cause) {
+      error = cause;
+      if (cause.status === 401 || cause.status === 403) {
+        onDenied(cause);
         return;
       }
     }
     onPoll();
     clearTimeout(timer);
-    timer = setTimeout(again, document.hidden ? HIDDEN_PERIOD_MS : PERIOD_MS);
+    timer = setTimeout(refresh, document.hidden ? HIDDEN_PERIOD_MS : PERIOD_MS);
   };
-  document.addEventListener('visibilitychange', again);
-  again();
-  return again;
+  document.addEventListener('visibilitychange', refresh);
+  refresh();
+  return refresh;
 }
 
 async function fetchState() {
   const [status, traffic] = await Promise.all([get('status'), get('traffic')]);
   const now = performance.now();
-  const isOld = now - seen.targetsAt > SLOW_MS;
-  const isNewRun = traffic['run-id'] !== seen.traffic?.['run-id'];
-  if (isNewRun || generation !== status.generation || isOld || seen.drains.some((drain) => drain.status === 'draining')) {
+  const isOld = now - snapshot.targetsAt > TARGETS_PERIOD_MS;
+  const isNewRun = traffic['run-id'] !== snapshot.traffic?.['run-id'];
+  if (isNewRun || generation !== status.generation || isOld || snapshot.drains.some((drain) => drain.status === 'draining')) {
     const [health, drains, circuits, dns] = await Promise.all(['health', 'drains', 'circuits', 'dns'].map(get));
-    Object.assign(seen, { health, drains, circuits, dns, targetsAt: performance.now() });
-    if (isNewRun || hasNewProxies(health) || now - listenersAt > CONFIG_MS) await fetchListeners(now);
+    Object.assign(snapshot, { health, drains, circuits, dns, targetsAt: performance.now() });
+    if (isNewRun || hasNewProxies(health) || now - listenersAt > CONFIG_PERIOD_MS) await fetchListeners(now);
   }
-  if (isNewRun || isClustered() || now - clusterAskedAt > CONFIG_MS) await fetchCluster(now);
+  if (isNewRun || isClustered() || now - clusterRequestedAt > CONFIG_PERIOD_MS) await fetchCluster(now);
   generation = status.generation;
-  Object.assign(seen, { status, traffic });
+  Object.assign(snapshot, { status, traffic });
   recordFailures(traffic, isNewRun);
   recordHistory(status, traffic);
 }
 
-export const isClustered = () => seen.cluster !== null && seen.cluster.status !== 'disabled';
+export const isClustered = () => snapshot.cluster !== null && snapshot.cluster.status !== 'disabled';
 
 async function fetchCluster(now) {
-  clusterAskedAt = now;
+  clusterRequestedAt = now;
   const [cluster, nodes] = await Promise.all([get('cluster/status'), get('cluster/nodes')]);
-  Object.assign(seen, { cluster, nodes, clusterAt: performance.now() });
+  Object.assign(snapshot, { cluster, nodes, clusterAt: performance.now() });
 }
 
-const hasNewProxies = (health) => health.some((proxy) => !seen.listeners.has(proxy['proxy-name']));
+const hasNewProxies = (health) => health.some((proxy) => !snapshot.listeners.has(proxy['proxy-name']));
 
 async function fetchListeners(now) {
   listenersAt = now;
   const config = await get('config');
-  seen.listeners = new Map((config.proxies ?? []).map((proxy) => [proxy.name, listenerOf(proxy.listen ?? {})]));
+  snapshot.listeners = new Map((config.proxies ?? []).map((proxy) => [proxy.name, listenerOf(proxy.listen ?? {})]));
 }
 
 function listenerOf(listen) {
   const ports = listen.port ?? (listen.ports ?? []).join(','); // a single port, or a list of ports and ranges
-  const places = (listen.addresses ?? [listen.address ?? '*']).map((address) => (address.includes(':') ? `[${address}]:${ports}` : `${address}:${ports}`));
-  return `${places.join(' ')} ${(listen.protocols ?? ['tcp', 'udp']).join('+')}`;
+  const endpoints = (listen.addresses ?? [listen.address ?? '*']).map((address) => (address.includes(':') ? `[${address}]:${ports}` : `${address}:${ports}`));
+  return `${endpoints.join(' ')} ${(listen.protocols ?? ['tcp', 'udp']).join('+')}`;
 }
 
-export const failureKey = (one) => `${one['proxy-name']}|${one['target-id']}|${one.failure}`;
+export const failureKey = (entry) => `${entry['proxy-name']}|${entry['target-id']}|${entry.failure}`;
 
 /** Records when each failure count last rose. The first counts from a node have an unknown age, and count as old. */
 function recordFailures(traffic, isNewRun) {
-  const entries = traffic.failures.map((one) => {
-    const before = seen.failureCounts.get(failureKey(one));
-    const increasedAt = one.connections > (before?.connections ?? 0) ? traffic['uptime-ms'] : before?.increasedAt;
-    return [failureKey(one), { connections: one.connections, increasedAt: isNewRun ? -Infinity : increasedAt }];
+  const entries = traffic.failures.map((entry) => {
+    const before = snapshot.failureCounts.get(failureKey(entry));
+    const increasedAt = entry.connections > (before?.connections ?? 0) ? traffic['uptime-ms'] : before?.increasedAt;
+    return [failureKey(entry), { connections: entry.connections, increasedAt: isNewRun ? -Infinity : increasedAt }];
   });
-  seen.failureCounts = new Map(entries);
+  snapshot.failureCounts = new Map(entries);
 }
 
 function recordHistory(status, traffic) {

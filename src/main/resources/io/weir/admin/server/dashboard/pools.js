@@ -8,18 +8,18 @@ import { count, plural } from './words.js';
  * Maps each pool (a group of targets) to the rows of totals that are shown above it. The first row has the proxy's
  * totals. If the proxy has several pools, a second row has the pool's own totals.
  */
-export function totalsOf(seen) {
-  const traffic = new Map(seen.traffic.proxies.map((proxy) => [proxy['proxy-name'], proxy]));
-  const failures = Map.groupBy(seen.traffic.failures, (one) => one['proxy-name']);
+export function totalsOf(snapshot) {
+  const traffic = new Map(snapshot.traffic.proxies.map((proxy) => [proxy['proxy-name'], proxy]));
+  const failures = Map.groupBy(snapshot.traffic.failures, (entry) => entry['proxy-name']);
   const totals = new Map();
-  for (const [name, rows] of Map.groupBy(seen.rows, (row) => row.proxy)) {
+  for (const [name, rows] of Map.groupBy(snapshot.rows, (row) => row.proxy)) {
     const pools = groupsOf(rows);
     const series = seriesOf(`proxy|${name}`);
     const proxy = {
       key: `proxy|${name}`,
       level: 'proxy',
       title: name,
-      detail: seen.listeners.get(name) ?? '',
+      detail: snapshot.listeners.get(name) ?? '',
       state: stateOf(rows),
       weight: pools.length === 1 ? sum(rows, (row) => row.weight) : null,
       counters: countersOf(traffic.get(name)),
@@ -27,8 +27,8 @@ export function totalsOf(seen) {
       rate: lastOf(series),
       failures: byKind(failures.get(name) ?? []),
     };
-    const uses = Map.groupBy(rows, (row) => row.target);
-    for (const pool of pools) totals.set(pool[0].group, pools.length === 1 ? [proxy] : [proxy, poolOf(pool, uses)]);
+    const rowsByTarget = Map.groupBy(rows, (row) => row.target);
+    for (const pool of pools) totals.set(pool[0].group, pools.length === 1 ? [proxy] : [proxy, poolOf(pool, rowsByTarget)]);
   }
   return totals;
 }
@@ -37,11 +37,11 @@ export function totalsOf(seen) {
  * Builds a pool's row of totals. The data path counts by proxy and target, not by route. So the totals are only upper
  * bounds if the pool shares a target with another pool of the same proxy.
  *
- * @param uses maps each of the proxy's targets to its rows, one for each pool that contains it
+ * @param rowsByTarget maps each of the proxy's targets to its rows, one for each pool that contains it
  */
-function poolOf(pool, uses) {
+function poolOf(pool, rowsByTarget) {
   const rows = [...new Map(pool.map((row) => [row.target, row])).values()];
-  const shared = rows.filter((row) => uses.get(row.target).some((other) => other.group !== row.group)).length;
+  const shared = rows.filter((row) => rowsByTarget.get(row.target).some((other) => other.group !== row.group)).length;
   const rates = rows.map((row) => row.rate).filter((rate) => rate !== null);
   return {
     key: `pool|${pool[0].group}`,
@@ -65,9 +65,9 @@ const distinctTargets = (rows) => new Set(rows.map((row) => row.target)).size;
 function stateOf(rows) {
   const up = distinctTargets(rows.filter((row) => row.state.tone === 'good' || row.state.tone === 'warn'));
   const [tone, mark] = up === 0 ? ['bad', '✕'] : rows.some((row) => row.state.tone === 'bad') ? ['warn', '▲'] : ['good', '●'];
-  return { tone, mark, word: `${count(up)} of ${count(distinctTargets(rows))} up` };
+  return { tone, mark, label: `${count(up)} of ${count(distinctTargets(rows))} up` };
 }
 
 function byKind(failures) {
-  return [...Map.groupBy(failures, (one) => one.failure)].map(([failure, alike]) => ({ failure, connections: sum(alike, (one) => one.connections) }));
+  return [...Map.groupBy(failures, (entry) => entry.failure)].map(([failure, grouped]) => ({ failure, connections: sum(grouped, (entry) => entry.connections) }));
 }

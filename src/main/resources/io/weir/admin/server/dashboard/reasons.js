@@ -4,14 +4,14 @@
 import { REASONS } from './reason-table.js';
 
 /** Returns [severity, explanation] for a verdict's reason. An unknown reason has severity 'bad' if it drops packets. */
-function of(verdict) {
+function lookup(verdict) {
   return REASONS[verdict.reason] ?? [verdict.verdict === 'dropped' ? 'bad' : null, ''];
 }
 
 /** The severity to show while a reason's packet counter is rising; null if the reason is harmless. */
-export const toneOf = (verdict) => of(verdict)[0];
+export const toneOf = (verdict) => lookup(verdict)[0];
 
-export const meaningOf = (verdict) => of(verdict)[1];
+export const meaningOf = (verdict) => lookup(verdict)[1];
 
 /** The display text of each verdict. */
 export const OUTCOMES = {

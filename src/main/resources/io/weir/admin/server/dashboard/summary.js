@@ -1,23 +1,23 @@
 // The summary beside the list of problems. It shows the peers and the running configuration revision.
 
-import { byId, make, setAttribute, setText, show, updateList } from './dom.js';
+import { byId, createElement, setAttribute, setText, show, updateList } from './dom.js';
 import { isClustered } from './poll.js';
-import { plural, span } from './words.js';
+import { plural, duration } from './words.js';
 
 /** The summary shows only this many peers, because the cluster panel lists them all. */
 const SHOWN_PEERS = 3;
 const RANKS = { bad: 0, warn: 1, good: 2, none: 3 };
 
-export function render(seen) {
-  renderPeers(seen);
-  renderRevision(seen.status.revision);
+export function render(snapshot) {
+  renderPeers(snapshot);
+  renderRevision(snapshot.status.revision);
 }
 
-function renderPeers(seen) {
-  const peers = Object.entries(seen.nodes)
+function renderPeers(snapshot) {
+  const peers = Object.entries(snapshot.nodes)
     .filter(([, node]) => !node.self)
     .map(([id, node]) => ({ id, name: node.name, roles: node['peer-roles'].join(' and '), ...stateOf(node) }))
-    .sort((one, other) => RANKS[one.tone] - RANKS[other.tone]);
+    .sort((a, b) => RANKS[a.tone] - RANKS[b.tone]);
   show(byId('peers'), isClustered());
   setText(byId('peers-title'), peers.length > 1 ? 'Peers' : 'Peer');
   setText(byId('peers-note'), peers.length > SHOWN_PEERS ? `and ${plural(peers.length - SHOWN_PEERS, 'other')}` : peers.length ? '' : 'None has joined.');
@@ -30,7 +30,7 @@ function stateOf(node) {
   return node.state === 'dead' ? { tone: 'bad', state: 'dead' } : { tone: 'none', state: 'shut down' };
 }
 
-const peerItem = () => make('li', {}, make('span', { class: 'strong' }), make('span', {}), make('span', { class: 'badge' }));
+const peerItem = () => createElement('li', {}, createElement('span', { class: 'strong' }), createElement('span', {}), createElement('span', { class: 'badge' }));
 
 function fillPeer(element, peer) {
   const [name, roles, state] = element.children;
@@ -43,6 +43,6 @@ function fillPeer(element, peer) {
 /** @param revision the running revision; null if revisions are off */
 function renderRevision(revision) {
   setText(byId('revision-number'), revision ? String(revision.number) : 'Off');
-  setText(byId('revision-origin'), revision ? `${span(Date.now() - revision['time-ms'])} ago, by ${revision.author} on ${revision.node}` : 'This node uses its own file.');
+  setText(byId('revision-origin'), revision ? `${duration(Date.now() - revision['time-ms'])} ago, by ${revision.author} on ${revision.node}` : 'This node uses its own file.');
   setAttribute(byId('revision'), 'title', revision ? `${revision.id}: ${revision.note}` : null);
 }

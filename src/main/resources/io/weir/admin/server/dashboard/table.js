@@ -1,6 +1,6 @@
 // A paged table. Only the current page is in the DOM, so a thousand rows cost no more than one page.
 
-import { make, setAttribute, setText, show, updateList } from './dom.js';
+import { createElement, setAttribute, setText, show, updateList } from './dom.js';
 import { draw, graph } from './series.js';
 import { count } from './words.js';
 
@@ -23,28 +23,28 @@ export class Table {
     this.toneOf = toneOf;
     this.page = 0;
     this.rows = [];
-    this.body = make('tbody', { role: 'rowgroup' });
-    this.table = make(
+    this.body = createElement('tbody', { role: 'rowgroup' });
+    this.table = createElement(
       'table',
       { class: `rows cards ${className}`, role: 'table', 'aria-label': caption },
-      make(
+      createElement(
         'thead',
         { role: 'rowgroup' },
-        make('tr', { role: 'row', 'aria-rowindex': '1' }, ...columns.map((column) => make('th', { role: 'columnheader', scope: 'col', class: column.className ?? '' }, column.title))),
+        createElement('tr', { role: 'row', 'aria-rowindex': '1' }, ...columns.map((column) => createElement('th', { role: 'columnheader', scope: 'col', class: column.className ?? '' }, column.title))),
       ),
       this.body,
     );
-    this.previous = make('button', { type: 'button' }, 'Previous');
-    this.next = make('button', { type: 'button' }, 'Next');
-    this.where = make('span', { role: 'status' });
-    this.pager = make('nav', { class: 'pager', 'aria-label': `Pages: ${caption}` }, this.previous, this.next, this.where);
-    this.previous.addEventListener('click', () => this.turn(-1));
-    this.next.addEventListener('click', () => this.turn(1));
+    this.previous = createElement('button', { type: 'button' }, 'Previous');
+    this.next = createElement('button', { type: 'button' }, 'Next');
+    this.rangeLabel = createElement('span', { role: 'status' });
+    this.pager = createElement('nav', { class: 'pager', 'aria-label': `Pages: ${caption}` }, this.previous, this.next, this.rangeLabel);
+    this.previous.addEventListener('click', () => this.changePage(-1));
+    this.next.addEventListener('click', () => this.changePage(1));
     parent.append(this.table, this.pager);
   }
 
-  turn(by) {
-    this.page += by;
+  changePage(delta) {
+    this.page += delta;
     this.render();
   }
 
@@ -69,12 +69,12 @@ export class Table {
     if (shown.length) {
       updateList(this.body, this.withHeadings(shown), this.keyOf, (row) => this.create(row), (element, row) => this.update(element, row, indexes.get(row)));
     } else {
-      this.body.replaceChildren(make('tr', { class: 'empty', role: 'row' }, make('td', { role: 'cell', colspan: String(this.columns.length) }, this.empty)));
+      this.body.replaceChildren(createElement('tr', { class: 'empty', role: 'row' }, createElement('td', { role: 'cell', colspan: String(this.columns.length) }, this.empty)));
     }
     show(this.pager, pages > 1);
-    this.allow(this.previous, this.page > 0, this.next);
-    this.allow(this.next, this.page < pages - 1, this.previous);
-    setText(this.where, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
+    this.setEnabled(this.previous, this.page > 0, this.next);
+    this.setEnabled(this.next, this.page < pages - 1, this.previous);
+    setText(this.rangeLabel, shown.length ? `${count(from + 1)} to ${count(from + shown.length)} of ${count(this.rows.length)}` : '');
   }
 
   /** Returns the rows in order, with each heading once, before its first row. */
@@ -87,10 +87,10 @@ export class Table {
   }
 
   /** Enables or disables a pager button. If the focused button is disabled, the focus moves to the `other` button. */
-  allow(button, allowed, other) {
+  setEnabled(button, enabled, other) {
     const isFocused = document.activeElement === button;
-    button.disabled = !allowed;
-    if (isFocused && !allowed) {
+    button.disabled = !enabled;
+    if (isFocused && !enabled) {
       other.disabled = false;
       other.focus({ preventScroll: true });
     }
@@ -98,11 +98,11 @@ export class Table {
 
   create(row) {
     const cells = this.columnsOf(row).map((column) => {
-      const cell = make('td', { role: 'cell', class: column.className ?? '', 'data-label': column.title, colspan: column.span ?? null });
+      const cell = createElement('td', { role: 'cell', class: column.className ?? '', 'data-label': column.title, colspan: column.span ?? null });
       column.create(cell);
       return cell;
     });
-    return make('tr', { role: 'row', 'data-level': row.level ?? null }, ...cells);
+    return createElement('tr', { role: 'row', 'data-level': row.level ?? null }, ...cells);
   }
 
   update(element, row, rowIndex) {
@@ -113,11 +113,11 @@ export class Table {
 }
 
 /** A column whose cells have one main line of text and optional smaller lines. */
-export function lines(title, className, first, ...others) {
+export function textColumn(title, className, first, ...others) {
   return {
     title,
     className,
-    create: (cell) => cell.append(make('span', {}), ...others.map(() => make('span', { class: 'sub' }))),
+    create: (cell) => cell.append(createElement('span', {}), ...others.map(() => createElement('span', { class: 'sub' }))),
     update: (cell, row) => {
       for (const [index, text] of [first, ...others].entries()) setText(cell.children[index], text(row));
     },
@@ -125,12 +125,12 @@ export function lines(title, className, first, ...others) {
 }
 
 /** Creates a cell with a rate and its graph. */
-export function pace(cell) {
-  cell.append(make('div', { class: 'pace' }, make('span', {}), graph()));
+export function createRateCell(cell) {
+  cell.append(createElement('div', { class: 'pace' }, createElement('span', {}), graph()));
 }
 
 /** @param series the samples; null if there are none */
-export function showPace(cell, text, series) {
+export function updateRateCell(cell, text, series) {
   const [number, line] = cell.firstChild.children;
   setText(number, text);
   draw(line, series);
