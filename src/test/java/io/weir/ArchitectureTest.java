@@ -82,7 +82,8 @@ class ArchitectureTest {
     void each_top_level_package_depends_only_on_its_allowed_packages(String name) {
         assertUsesOnly(
                 inPackages(name + ".."),
-                used -> topLevel(used).equals(name) || ALLOWED_DEPENDENCIES.get(name).contains(topLevel(used)));
+                used -> topLevel(used).equals(name)
+                        || ALLOWED_DEPENDENCIES.get(name).contains(topLevel(used)));
     }
 
     /**
@@ -119,7 +120,10 @@ class ArchitectureTest {
 
     @Test
     void every_package_has_a_dependency_rule_and_a_package_info_file() {
-        assertThat(PRODUCT_CLASSES.stream().map(type -> topLevel(type.name())).distinct().filter(name -> !name.isEmpty()))
+        assertThat(PRODUCT_CLASSES.stream()
+                        .map(type -> topLevel(type.name()))
+                        .distinct()
+                        .filter(name -> !name.isEmpty()))
                 .hasSameElementsAs(ALLOWED_DEPENDENCIES.keySet());
         assertThat(PRODUCT_CLASSES.stream().map(type -> packageOf(type.name())).distinct())
                 .allSatisfy(name -> assertThat(Path.of("src/main/java", name.replace('.', '/'), "package-info.java"))
@@ -148,8 +152,9 @@ class ArchitectureTest {
 
     /** Asserts that the classes selected by {@code dependents} depend only on those selected by {@code allowed}. */
     private static void assertUsesOnly(Predicate<String> dependents, Predicate<String> allowed) {
-        List<CompiledClass> checked =
-                PRODUCT_CLASSES.stream().filter(type -> dependents.test(type.name())).toList();
+        List<CompiledClass> checked = PRODUCT_CLASSES.stream()
+                .filter(type -> dependents.test(type.name()))
+                .toList();
         assertThat(checked).isNotEmpty();
         assertThat(checked.stream()
                         .flatMap(type -> type.dependencies().stream()

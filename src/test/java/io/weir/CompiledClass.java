@@ -59,7 +59,8 @@ public record CompiledClass(String name, Set<String> dependencies, ClassModel mo
                             .forEach(match -> dependencies.add(match.group().replace('/', '.')));
                 }
             }
-            return new CompiledClass(model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(dependencies), model);
+            return new CompiledClass(
+                    model.thisClass().asInternalName().replace('/', '.'), Set.copyOf(dependencies), model);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

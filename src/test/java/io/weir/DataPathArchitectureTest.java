@@ -75,8 +75,16 @@ final class DataPathArchitectureTest {
         List<String> leadingIncludes = headers.stream()
                 .flatMap(header -> findAll(LEADING_INCLUDE, SOURCES.get(header)))
                 .toList();
-        compile(headers.stream().filter(header -> !leadingIncludes.contains(header)).toList(), "-UHOOK_XDP");
-        compile(SOURCES.keySet().stream().filter(XDP_ONLY_HEADERS.asMatchPredicate()).toList(), "-DHOOK_XDP");
+        compile(
+                headers.stream()
+                        .filter(header -> !leadingIncludes.contains(header))
+                        .toList(),
+                "-UHOOK_XDP");
+        compile(
+                SOURCES.keySet().stream()
+                        .filter(XDP_ONLY_HEADERS.asMatchPredicate())
+                        .toList(),
+                "-DHOOK_XDP");
     }
 
     @Test

@@ -55,7 +55,8 @@ class ImportCommandsTest {
                 .isOne();
         assertThat(ConfigFile.parse(out.toString(), "").proxies()).hasSize(1);
 
-        assertThat(weir("import", "--from", "nginx", writeFile("wrong", KEEPALIVED))).isEqualTo(2);
+        assertThat(weir("import", "--from", "nginx", writeFile("wrong", KEEPALIVED)))
+                .isEqualTo(2);
         assertThat(out.toString()).isEmpty();
     }
 
@@ -66,7 +67,10 @@ class ImportCommandsTest {
                 .contains("vrrp_instance one", "weir_ready")
                 .doesNotContain("virtual_server", ":proxies");
 
-        assertThat(weir("import", "--vrrp", writeFile("alone", KEEPALIVED.substring(KEEPALIVED.indexOf("virtual_server")))))
+        assertThat(weir(
+                        "import",
+                        "--vrrp",
+                        writeFile("alone", KEEPALIVED.substring(KEEPALIVED.indexOf("virtual_server")))))
                 .isEqualTo(2);
         assertThat(err.toString()).contains("has no vrrp_instance");
     }
@@ -76,7 +80,16 @@ class ImportCommandsTest {
         String oldConfig = writeFile("keepalived/keepalived.conf", KEEPALIVED);
         writeFile("keepalived/keepalived.conf.old", "older");
 
-        assertThat(weir("setup", "--from", oldConfig, "--peer", "203.0.113.252", "--etc", etc.toString(), "--yes", "--diff"))
+        assertThat(weir(
+                        "setup",
+                        "--from",
+                        oldConfig,
+                        "--peer",
+                        "203.0.113.252",
+                        "--etc",
+                        etc.toString(),
+                        "--yes",
+                        "--diff"))
                 .as(err.toString())
                 .isZero();
 

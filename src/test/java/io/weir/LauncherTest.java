@@ -63,7 +63,8 @@ class LauncherTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"LC_ALL=C", "LANG=C LC_CTYPE=POSIX", "-u LANG -u LC_ALL"})
-    void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path javaHome) throws Exception {
+    void java_runs_with_a_utf8_locale_if_the_locale_is_C_or_unset(String locale, @TempDir Path javaHome)
+            throws Exception {
         String script = """
                 mkdir -p $1/bin; printf '#!/bin/sh\\necho $LC_ALL\\n' >$1/bin/java; chmod +x $1/bin/java
                 JAVA_HOME=$1 TARGET=$1 JVM_OPTIONS=()
@@ -281,8 +282,8 @@ class LauncherTest {
      */
     @ParameterizedTest
     @CsvSource({"CI=true, No such file", "CI=, root does not run files that other users can modify"})
-    void the_launcher_skips_its_file_ownership_check_in_a_ci_container(String variable, String expectedMessage, @TempDir Path tree)
-            throws Exception {
+    void the_launcher_skips_its_file_ownership_check_in_a_ci_container(
+            String variable, String expectedMessage, @TempDir Path tree) throws Exception {
         assumeTrue(isRoot(), "chown requires root");
         String script = "chmod 755 $1; mkdir $1/bpf $1/src; touch $1/pom.xml; cp weir $1/weir; chown -R 1000:1000 $1/*;"
                 + " env -u SUDO_UID " + variable + " $1/weir build 2>&1";

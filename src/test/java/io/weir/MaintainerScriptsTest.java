@@ -120,13 +120,14 @@ class MaintainerScriptsTest {
      */
     @ParameterizedTest
     @CsvSource({"false, false", "true, true"})
-    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(String hasProxies, boolean expectsStart)
-            throws Exception {
+    void an_installation_does_not_start_the_service_if_that_would_interrupt_traffic(
+            String hasProxies, boolean expectsStart) throws Exception {
         Files.createFile(root.resolve("sys/fs/bpf/weir/links/tc-ingress@eth0"));
         stubCommand("weir", "[ $2 != --has-proxies ] || echo $HAS_PROXIES\n");
         assertThat(run("postinst", Map.of("STATE", "inactive", "HAS_PROXIES", hasProxies), "configure"))
                 .isZero();
-        assertThat(startAndStopCalls()).isEqualTo(expectsStart ? List.of("deb-systemd-invoke start weir.service") : List.of());
+        assertThat(startAndStopCalls())
+                .isEqualTo(expectsStart ? List.of("deb-systemd-invoke start weir.service") : List.of());
         assertThat(Files.readString(root.resolve("output")).contains("would interrupt this host's traffic"))
                 .isNotEqualTo(expectsStart);
     }
@@ -164,10 +165,12 @@ class MaintainerScriptsTest {
         Path routesDropIn = writeDropIn("networkd.conf.d/weir-setup.conf", "[Network]\nManageForeignRoutes=no\n");
         stubCommand("userdel", RECORD_CALL);
         assertThat(run("postrm", Map.of(), "remove")).isZero();
-        assertThat(Stream.of(vipDropIn, operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists))
+        assertThat(Stream.of(vipDropIn, operatorDropIn, pairDropIn, routesDropIn)
+                        .filter(Files::exists))
                 .containsExactly(operatorDropIn, pairDropIn, routesDropIn);
         assertThat(run("postrm", Map.of(), "purge")).isZero();
-        assertThat(Stream.of(operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists)).containsExactly(operatorDropIn);
+        assertThat(Stream.of(operatorDropIn, pairDropIn, routesDropIn).filter(Files::exists))
+                .containsExactly(operatorDropIn);
     }
 
     private Path writeDropIn(String name, String text) throws IOException {

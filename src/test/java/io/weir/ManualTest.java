@@ -135,7 +135,8 @@ final class ManualTest {
 
     private static boolean linkTargetExists(Path page, String file, String heading) {
         Path linkTarget = file.isEmpty() ? page : page.resolveSibling(file).normalize();
-        return Files.exists(linkTarget) && (heading == null || anchors(linkTarget).contains(heading));
+        return Files.exists(linkTarget)
+                && (heading == null || anchors(linkTarget).contains(heading));
     }
 
     /** The anchors that GitHub generates for a page's headings. */

@@ -68,8 +68,8 @@ class ProgramLabTest {
     @Test
     @Order(1)
     void command_line_flags_can_be_used_instead_of_a_configuration_file() throws Exception {
-        try (Program program =
-                startWeir("-i", "front", "-p", "8000", "-t", "10.0.0.1:8080", "-s").awaitOutput(" ready: ")) {
+        try (Program program = startWeir("-i", "front", "-p", "8000", "-t", "10.0.0.1:8080", "-s")
+                .awaitOutput(" ready: ")) {
             try (Program status = Program.start(
                     List.of("nsenter", "--target", String.valueOf(program.pid()), "--net", "--mount"),
                     "status",

@@ -61,7 +61,9 @@ class ReloadReportTest extends ReloadFixture {
 
         List<Change> changes = reload();
 
-        assertThat(ReloadRecord.read(recordFile).orElseThrow().changes()).hasSize(2).isEqualTo(changes);
+        assertThat(ReloadRecord.read(recordFile).orElseThrow().changes())
+                .hasSize(2)
+                .isEqualTo(changes);
         assertThat(ConfigFile.load(ReloadRecord.configuration(recordFile))).isEqualTo(ConfigFile.load(file));
     }
 

@@ -94,7 +94,8 @@ class ReloadTest extends ReloadFixture {
         assertThat(httpGet("http://127.0.0.1:" + port + "/m")).contains("lb_up 1\n");
 
         try (var occupiedSocket = new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
-            writeConfig(WEB, ":udp-timeout-sec 20 :metrics {:enabled true :port " + occupiedSocket.getLocalPort() + "}");
+            writeConfig(
+                    WEB, ":udp-timeout-sec 20 :metrics {:enabled true :port " + occupiedSocket.getLocalPort() + "}");
             assertThatThrownBy(this::reload).hasMessageContaining("the metrics server cannot listen");
         }
         assertThat(httpGet("http://127.0.0.1:" + port + "/m")).contains("lb_up 1\n");
@@ -156,11 +157,13 @@ class ReloadTest extends ReloadFixture {
         Path log = directory.resolve("other.log");
 
         assertThat(admin().fromJson(webConfig(Map.of()), false).changes()).isEmpty();
-        assertThatThrownBy(() -> admin().fromJson(webConfig(Map.of("access-log", Map.of("path", log.toString()))), false))
+        assertThatThrownBy(() ->
+                        admin().fromJson(webConfig(Map.of("access-log", Map.of("path", log.toString()))), false))
                 .isInstanceOf(HttpError.class) // the admin API maps this error to 422
                 .hasMessageStartingWith("settings.access-log.path: names " + log)
                 .hasMessageContaining("weir reload");
-        assertThat(admin().fromJson(webConfig(Map.of("udp-timeout-sec", 20)), false).changes())
+        assertThat(admin().fromJson(webConfig(Map.of("udp-timeout-sec", 20)), false)
+                        .changes())
                 .extracting(Change::path)
                 .containsExactly("settings.udp-timeout-sec");
         writeConfig(WEB, ":access-log {:path \"" + log + "\"}");

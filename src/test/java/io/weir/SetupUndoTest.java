@@ -88,7 +88,8 @@ class SetupUndoTest extends SwitchoverFixture {
             {:proxies [] :settings {:revisions true}}                                 | revisions running standby state
             {:proxies                                                                 | revisions running standby state
             """)
-    void setup_undo_renames_state_files_that_are_no_longer_needed(String originalConfig, String keptFiles) throws IOException {
+    void setup_undo_renames_state_files_that_are_no_longer_needed(String originalConfig, String keptFiles)
+            throws IOException {
         write("weir/weir.edn", originalConfig);
         switchOver("--peer", "192.0.2.252", "--shared");
         Path state = etc.resolve("state");

@@ -180,7 +180,8 @@ class SharedChecksTest {
         Map<ProxyTarget, Long> checkerCounts = nodes.stream()
                 .flatMap(node -> node.checkedTargets().stream())
                 .collect(Collectors.groupingBy(target -> target, Collectors.counting()));
-        return checkerCounts.size() == TARGETS && checkerCounts.values().stream().allMatch(count -> count == 2);
+        return checkerCounts.size() == TARGETS
+                && checkerCounts.values().stream().allMatch(count -> count == 2);
     }
 
     private boolean allNodesReport(HealthTrack.Status status) {

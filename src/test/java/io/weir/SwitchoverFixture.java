@@ -91,7 +91,9 @@ abstract class SwitchoverFixture {
         CommandServices delegate = services;
         InvocationHandler handler = (_, method, arguments) -> {
             try {
-                return method.getName().equals(methodName) ? replacement.apply(arguments) : method.invoke(delegate, arguments);
+                return method.getName().equals(methodName)
+                        ? replacement.apply(arguments)
+                        : method.invoke(delegate, arguments);
             } catch (InvocationTargetException e) {
                 throw e.getCause();
             }
@@ -111,7 +113,8 @@ abstract class SwitchoverFixture {
             public List<IfAddress> addresses() {
                 return Stream.of(addresses)
                         .map(IpAddress::parse)
-                        .map(address -> new IfAddress(interfaceTo(address).orElseThrow(), address, new Cidr(address, 24)))
+                        .map(address ->
+                                new IfAddress(interfaceTo(address).orElseThrow(), address, new Cidr(address, 24)))
                         .toList();
             }
 
@@ -124,7 +127,8 @@ abstract class SwitchoverFixture {
 
     void switchOver(String... options) {
         String[] fromOption = {"--from", etc.resolve("haproxy/haproxy.cfg").toString()};
-        assertThat(setup(Stream.concat(Stream.of(fromOption), Stream.of(options)).toArray(String[]::new)))
+        assertThat(setup(
+                        Stream.concat(Stream.of(fromOption), Stream.of(options)).toArray(String[]::new)))
                 .as(err.toString())
                 .isZero();
     }

@@ -37,7 +37,8 @@ final class AdminApiConnection implements AutoCloseable {
 
     static String requireSuccess(Call call, HttpResponse<String> response) throws IOException {
         if (response.statusCode() / 100 != 2) {
-            throw new IOException(call.method() + " " + call.path() + ": " + response.statusCode() + " " + response.body());
+            throw new IOException(
+                    call.method() + " " + call.path() + ": " + response.statusCode() + " " + response.body());
         }
         return response.body();
     }

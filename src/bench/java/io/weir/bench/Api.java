@@ -59,7 +59,8 @@ final class Api implements Part {
                 double initialMegabytes = weir.residentMegabytes();
                 runWrk(site, lane, STATUS, 2 * effort.loadSeconds()); // a warm-up for the JIT compiler
                 Row status = measure(site, lane, STATUS, effort);
-                rows.accept(status.withGoal(MemoryLatency.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
+                rows.accept(
+                        status.withGoal(MemoryLatency.measure().atMost("a request", 1e9 / status.median(WEIR), 3_100)));
                 rows.accept(measure(site, lane, HEALTH, effort));
                 Row memory = Row.of("resident after that", "MB", WEIR, weir.residentMegabytes());
                 rows.accept(memory.withGoal(Goal.atMost("resident MB", memory.median(WEIR), 200))
@@ -70,8 +71,8 @@ final class Api implements Part {
     }
 
     /** Measures whether packet processing slows down while admin API clients read the packet counters. */
-    private static boolean measurePacketCost(Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows)
-            throws IOException {
+    private static boolean measurePacketCost(
+            Site site, Site.Lane lane, WeirProcess weir, Effort effort, Consumer<Row> rows) throws IOException {
         weir.pinToCore(Core.of(1));
         Core.of(0).pin();
         int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
@@ -84,14 +85,16 @@ final class Api implements Part {
             Driver.Plan plan = Driver.Plan.of(Addresses.V4, clientIfindex, 1 << 10, frame);
             Map<String, InterleavedRunner.Variant> variants = new LinkedHashMap<>();
             Map.of("quiet", Optional.<String>empty(), "lb", Optional.of("lb"), STATUS, Optional.of(STATUS))
-                    .forEach((name, path) ->
-                            variants.put(name, new InterleavedRunner.Variant(plan, PROGRAM, () -> load.requestRepeatedly(path), 0)));
+                    .forEach((name, path) -> variants.put(
+                            name, new InterleavedRunner.Variant(plan, PROGRAM, () -> load.requestRepeatedly(path), 0)));
             long start = System.nanoTime();
-            Row row = new InterleavedRunner(driver, effort).measure("a packet, " + REQUESTS_PER_SECOND + " requests a second", variants, XDP_PASS);
+            Row row = new InterleavedRunner(driver, effort)
+                    .measure("a packet, " + REQUESTS_PER_SECOND + " requests a second", variants, XDP_PASS);
             double seconds = (System.nanoTime() - start) / 1e9;
             rows.accept(row.withGoal(Goal.atMost("status / lb, which reads nothing", row.ratio(STATUS, "lb"), 1.05))
                     .withNote("status / quiet " + Numbers.format(row.ratio(STATUS, "quiet")) + "; "
-                            + Numbers.format(load.responseCount() / seconds) + " responses a second over all variants"));
+                            + Numbers.format(load.responseCount() / seconds)
+                            + " responses a second over all variants"));
         }
         return true;
     }

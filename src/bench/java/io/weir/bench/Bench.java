@@ -76,8 +76,9 @@ public final class Bench {
         Effort effort = options.flag("--long") ? Effort.LONG : Effort.SHORT;
         boolean verbose = options.flag("-v");
         if (!options.remaining().isEmpty()) {
-            throw new Options.UsageException("with --against, " + parts.getFirst().name() + " cannot be combined with "
-                    + options.remaining().getFirst());
+            throw new Options.UsageException(
+                    "with --against, " + parts.getFirst().name() + " cannot be combined with "
+                            + options.remaining().getFirst());
         }
         return run(parts, effort, verbose);
     }
@@ -125,7 +126,8 @@ public final class Bench {
                 .filter(part -> all ? !part.isOptIn() : partNames.contains(part.name()))
                 .forEach(selected::add);
         if (all) {
-            CONTROL.forEach(benchmark -> selected.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
+            CONTROL.forEach(
+                    benchmark -> selected.add(new ControlPart(benchmark, Optional.empty(), OptionalInt.empty())));
         }
         return run(selected, effort, verbose);
     }

@@ -58,7 +58,8 @@ final class Bgp implements Part {
             cluster.awaitSync(places);
             String load = ", %,d connections".formatted(CONNECTIONS);
             rows.accept(measurePause("full NAT: nothing happens" + load, client, () -> {}));
-            rows.accept(measurePause("full NAT: weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby")));
+            rows.accept(
+                    measurePause("full NAT: weir standby" + load, client, () -> cluster.weir(Place.ONE, "standby")));
             cluster.weir(Place.ONE, "standby", "--off");
             cluster.awaitRoutes(places);
             cluster.awaitSync(places);

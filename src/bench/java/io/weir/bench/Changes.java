@@ -55,7 +55,12 @@ final class Changes implements Part {
             router.callIn(Router.BALANCER, () -> {
                 try (InProcessWeir weir = new InProcessWeir(LargeConfig.large(), CONNECTIONS);
                         MapObserver maps = new MapObserver(weir.pins())) {
-                    measure("Java API", kinds.viaJavaApi(weir.loadBalancer(), maps), Changes::timeJavaCall, effort, rows);
+                    measure(
+                            "Java API",
+                            kinds.viaJavaApi(weir.loadBalancer(), maps),
+                            Changes::timeJavaCall,
+                            effort,
+                            rows);
                 }
                 measureAdminApi(router, kinds, effort, rows);
                 rows.accept(SharedChanges.measure(router, effort));
@@ -101,8 +106,8 @@ final class Changes implements Part {
         }
         millis.forEach((kind, durations) -> {
             Samples samples = samples(durations);
-            rows.accept(
-                    Row.of(kind + ", by " + apiName, "ms", Map.of("weir", samples)).withNote(formatTail(samples)));
+            rows.accept(Row.of(kind + ", by " + apiName, "ms", Map.of("weir", samples))
+                    .withNote(formatTail(samples)));
         });
         Samples all = samples(millis.values().stream().flatMap(List::stream).toList());
         rows.accept(Row.of(all.values().length + " changes by " + apiName, "ms", Map.of("weir", all))
@@ -129,14 +134,16 @@ final class Changes implements Part {
         return millis;
     }
 
-    private static double timeRequest(AdminApiConnection calls, Call call, Supplier<Object> mapState, List<Double> responseMillis)
+    private static double timeRequest(
+            AdminApiConnection calls, Call call, Supplier<Object> mapState, List<Double> responseMillis)
             throws IOException {
         Object before = mapState.get();
         long start = System.nanoTime();
         CompletableFuture<HttpResponse<String>> response = calls.send(call);
         while (mapState.get().equals(before)) {
             if (System.nanoTime() - start > TIMEOUT_NANOS) {
-                throw new IOException("the change did not reach the data path: " + AdminApiConnection.requireSuccess(call, response.join()));
+                throw new IOException("the change did not reach the data path: "
+                        + AdminApiConnection.requireSuccess(call, response.join()));
             }
             LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }

@@ -39,7 +39,8 @@ final class Comparison {
      * Benchmarks both source trees, and prints the ratios of their results. Returns 0, or the exit code of the first
      * benchmark run that fails.
      */
-    static int run(Path current, Path baseline, int rounds, List<String> arguments) throws IOException, InterruptedException {
+    static int run(Path current, Path baseline, int rounds, List<String> arguments)
+            throws IOException, InterruptedException {
         List<Path> trees = List.of(current, baseline);
         List<List<Map<Metric, Double>>> results = List.of(new ArrayList<>(), new ArrayList<>());
         Path log = Files.createDirectories(Report.directory()).resolve("against.log");
@@ -108,7 +109,11 @@ final class Comparison {
         return current.getFirst().keySet().stream()
                 .map(metric -> "  %-18s  %s: %s, %s (%s)"
                         .formatted(
-                                ratio(metric, current, baseline), metric.part(), metric.row(), metric.column(), metric.unit()))
+                                ratio(metric, current, baseline),
+                                metric.part(),
+                                metric.row(),
+                                metric.column(),
+                                metric.unit()))
                 .toList();
     }
 
@@ -118,10 +123,11 @@ final class Comparison {
         }
         // Define the ratio of equal values as 1. This avoids computing 0 / 0 when both results are 0.
         Samples ratios = new Samples(IntStream.range(0, current.size())
-                .mapToDouble(round ->
-                        current.get(round).get(metric).equals(baseline.get(round).get(metric))
-                                ? 1
-                                : current.get(round).get(metric) / baseline.get(round).get(metric))
+                .mapToDouble(round -> current.get(round)
+                                .get(metric)
+                                .equals(baseline.get(round).get(metric))
+                        ? 1
+                        : current.get(round).get(metric) / baseline.get(round).get(metric))
                 .toArray());
         return String.format(Locale.ROOT, "%.2f  %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
     }

@@ -65,7 +65,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
             for (int i = 0; i < measured.size(); i++) {
                 Row row = measured.get(i);
                 if (tenthSizeRows.containsKey(size) && row.unit().equals("s")) {
-                    double growth = row.median(WEIR) / tenthSizeRows.get(size).get(i).median(WEIR);
+                    double growth =
+                            row.median(WEIR) / tenthSizeRows.get(size).get(i).median(WEIR);
                     row = row.withGoal(Goal.atMost("weir / a tenth of the size", growth, MAX_GROWTH));
                 }
                 rows.accept(row.withName(row.name() + ", " + benchmark.describe(size)));
@@ -101,7 +102,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
      * @throws IllegalStateException if the failed build is the baseline release. The performance goals cannot be
      *     checked without its results
      */
-    private String measureBaseline(Checkout checkout, int size, Effort effort, List<List<Row>> rounds) throws Exception {
+    private String measureBaseline(Checkout checkout, int size, Effort effort, List<List<Row>> rounds)
+            throws Exception {
         try {
             rounds.add(benchmark.measure(checkout, size, effort));
             return "";
@@ -140,7 +142,8 @@ record ControlPart(ControlBenchmark benchmark, Optional<Baseline> baseline, Opti
             comparison =
                     String.format(Locale.ROOT, "ratio %.2f, %.2f to %.2f", ratios.median(), ratios.min(), ratios.max());
             if (limit.isPresent() && benchmark.baselineRelease().matches(checkout)) {
-                goals.add(Goal.atMost("weir / " + benchmark.baselineRelease().commit(), ratios.median(), limit.getAsDouble()));
+                goals.add(Goal.atMost(
+                        "weir / " + benchmark.baselineRelease().commit(), ratios.median(), limit.getAsDouble()));
             }
         }
         return new Row(last.name(), last.unit(), values, goals, comparison).withNote(last.note());

@@ -29,7 +29,8 @@ record Core(int number, Path softirqSchedstat, boolean usesWallClock) {
 
     /** Pins the calling platform thread to this CPU. The kernel then processes the thread's packets there too. */
     void pin() throws IOException {
-        String threadId = Path.of("/proc/thread-self").toRealPath().getFileName().toString();
+        String threadId =
+                Path.of("/proc/thread-self").toRealPath().getFileName().toString();
         Run.command("taskset", "-cp", Integer.toString(number), threadId);
     }
 
@@ -39,7 +40,8 @@ record Core(int number, Path softirqSchedstat, boolean usesWallClock) {
             return System.nanoTime();
         }
         try {
-            long softirqNanos = Long.parseLong(Files.readString(softirqSchedstat).split(" ")[0]);
+            long softirqNanos =
+                    Long.parseLong(Files.readString(softirqSchedstat).split(" ")[0]);
             return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() + softirqNanos;
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);

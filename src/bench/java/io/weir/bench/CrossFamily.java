@@ -62,11 +62,18 @@ final class CrossFamily implements Part {
                 Addresses crossPackets = isReply ? servers.translated() : clients;
                 for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
                     Map<String, InterleavedRunner.Variant> variants = Map.of(
-                            SAME, Packets.establishedVariant(samePackets, SAME_PROGRAM, direction, flows, () -> sameFlows.age(clients)),
+                            SAME,
+                                    Packets.establishedVariant(
+                                            samePackets, SAME_PROGRAM, direction, flows, () -> sameFlows.age(clients)),
                             CROSS,
                                     Packets.establishedVariant(
-                                            crossPackets, CROSS_PROGRAM, direction, flows, () -> crossFlows.age(clients)));
-                    String name = "v%d client, %s, %s".formatted(clients.family(), direction.label, Plural.of(flows, "flow"));
+                                            crossPackets,
+                                            CROSS_PROGRAM,
+                                            direction,
+                                            flows,
+                                            () -> crossFlows.age(clients)));
+                    String name =
+                            "v%d client, %s, %s".formatted(clients.family(), direction.label, Plural.of(flows, "flow"));
                     Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                     rows.accept(row.withGoal(Goal.atMost(CROSS + " / " + SAME, row.ratio(CROSS, SAME), 1.5)));
                 }

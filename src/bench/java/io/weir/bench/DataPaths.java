@@ -87,8 +87,12 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
 
     private static Row row(String name, List<Sample> results) {
         Map<String, Samples> values = new LinkedHashMap<>();
-        values.put(CURRENT, new Samples(results.stream().mapToDouble(Sample::current).toArray()));
-        values.put(BASELINE, new Samples(results.stream().mapToDouble(Sample::baseline).toArray()));
+        values.put(
+                CURRENT,
+                new Samples(results.stream().mapToDouble(Sample::current).toArray()));
+        values.put(
+                BASELINE,
+                new Samples(results.stream().mapToDouble(Sample::baseline).toArray()));
         Samples ratios = new Samples(results.stream().mapToDouble(Sample::ratio).toArray());
         Samples interval = ratios.confidenceIntervalOfMedian();
         return Row.of(name, "ns a packet", values)
@@ -98,18 +102,27 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
 
     private static void measure(NodePair pair, Driver driver, Mode mode, Addresses addresses) throws Exception {
         String name = mode.name().toLowerCase(Locale.ROOT).replace('_', '-') + ", v" + addresses.family() + ", ";
-        Map<DrivenNode, Driver.Step> replies =
-                Map.of(pair.currentNode, pair.currentNode.establish(addresses, FLOWS), pair.baselineNode, pair.baselineNode.establish(addresses, FLOWS));
+        Map<DrivenNode, Driver.Step> replies = Map.of(
+                pair.currentNode,
+                pair.currentNode.establish(addresses, FLOWS),
+                pair.baselineNode,
+                pair.baselineNode.establish(addresses, FLOWS));
         Frame unmatched = Frame.tcp(addresses, true, addresses.vip(), Packets.OTHER_PORT, Frame.ACK, 1, 1);
         pair.compare(
                 name + "not for a listener",
                 node -> node.measure(
-                        addresses, List.of(node.fromClient(unmatched)), Driver.FlowOrder.SAME, 1, PACKETS, Packets.XDP_PASS));
+                        addresses,
+                        List.of(node.fromClient(unmatched)),
+                        Driver.FlowOrder.SAME,
+                        1,
+                        PACKETS,
+                        Packets.XDP_PASS));
         Frame request = Frame.toVip(addresses, Frame.ACK, 2, 1001);
         for (int flows : List.of(1, 1 << 10, FLOWS)) {
             pair.compare(
                     name + "to the target, " + Plural.of(flows, "flow"),
-                    node -> measureForwarding(node, addresses, List.of(node.fromClient(request)), Driver.FlowOrder.RANDOM, flows));
+                    node -> measureForwarding(
+                            node, addresses, List.of(node.fromClient(request)), Driver.FlowOrder.RANDOM, flows));
         }
         pair.compare(
                 name + "to the target, 1 flow, in TC", node -> node.measureTc(node.fromClient(request), TC_PACKETS));
@@ -124,22 +137,28 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
         pair.baselineNode.establishUdp(addresses, datagram, UDP_FLOWS);
         pair.compare(
                 name + "UDP to the target, " + Plural.of(UDP_FLOWS, "flow"),
-                node -> measureForwarding(node, addresses, List.of(node.fromClient(datagram)), Driver.FlowOrder.RANDOM, UDP_FLOWS));
+                node -> measureForwarding(
+                        node, addresses, List.of(node.fromClient(datagram)), Driver.FlowOrder.RANDOM, UDP_FLOWS));
         driver.resumeAfter(FLOWS);
         Frame syn = Frame.toVip(addresses, Frame.SYN, 1, 0);
         if (mode != Mode.DSR) {
-            pair.compare(name + "a packet of a handshake", node -> measureNewFlows(node, addresses, node.handshake(addresses)));
+            pair.compare(
+                    name + "a packet of a handshake",
+                    node -> measureNewFlows(node, addresses, node.handshake(addresses)));
         }
         pair.compare(name + "SYN", node -> measureNewFlows(node, addresses, List.of(node.fromClient(syn))));
     }
 
-    private static double measureForwarding(DrivenNode node, Addresses addresses, List<Driver.Step> steps, Driver.FlowOrder flowOrder, int flows)
+    private static double measureForwarding(
+            DrivenNode node, Addresses addresses, List<Driver.Step> steps, Driver.FlowOrder flowOrder, int flows)
             throws Exception {
         return node.measure(addresses, steps, flowOrder, flows, PACKETS, Packets.XDP_REDIRECT);
     }
 
-    private static double measureNewFlows(DrivenNode node, Addresses addresses, List<Driver.Step> steps) throws Exception {
-        return node.measure(addresses, steps, Driver.FlowOrder.SEQUENCE, 1L << 32, NEW_FLOW_PACKETS, Packets.XDP_REDIRECT);
+    private static double measureNewFlows(DrivenNode node, Addresses addresses, List<Driver.Step> steps)
+            throws Exception {
+        return node.measure(
+                addresses, steps, Driver.FlowOrder.SEQUENCE, 1L << 32, NEW_FLOW_PACKETS, Packets.XDP_REDIRECT);
     }
 
     private record NodePair(DrivenNode currentNode, DrivenNode baselineNode, Map<String, List<Sample>> results) {
@@ -148,7 +167,8 @@ record DataPaths(Checkout current, Checkout baseline) implements Part {
             Map<DrivenNode, double[]> nanos = Map.of(currentNode, new double[BURSTS], baselineNode, new double[BURSTS]);
             for (int burstIndex = 0; burstIndex < BURSTS; burstIndex++) {
                 // Alternate the order, because running first or second affects what the CPU caches hold.
-                for (DrivenNode node : burstIndex % 2 == 0 ? List.of(currentNode, baselineNode) : List.of(baselineNode, currentNode)) {
+                for (DrivenNode node :
+                        burstIndex % 2 == 0 ? List.of(currentNode, baselineNode) : List.of(baselineNode, currentNode)) {
                     nanos.get(node)[burstIndex] = burst.measure(node);
                 }
             }

@@ -38,7 +38,8 @@ final class DirectReturn implements Part {
         }
     }
 
-    private static void measure(Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows) {
+    private static void measure(
+            Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows) {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables direct = new WeirTables(CONNECTIONS, wire);
                 FlowTable natFlows = new FlowTable(nat::map, Optional.empty());
@@ -49,12 +50,25 @@ final class DirectReturn implements Part {
             direct.installDirectFlows(addresses, CONNECTIONS, driver.jiffies());
             for (int flows : List.of(1, 1 << 10, 1 << 17, 1 << 20)) {
                 Map<String, InterleavedRunner.Variant> variants = Map.of(
-                        "nat", Packets.establishedVariant(addresses, NAT_PROGRAM, Packets.Direction.TO_TARGET, flows, () -> natFlows.age(addresses)),
+                        "nat",
+                                Packets.establishedVariant(
+                                        addresses,
+                                        NAT_PROGRAM,
+                                        Packets.Direction.TO_TARGET,
+                                        flows,
+                                        () -> natFlows.age(addresses)),
                         "by MAC",
                                 Packets.establishedVariant(
-                                        addresses, DIRECT_PROGRAM, Packets.Direction.TO_TARGET, flows, () -> directFlows.age(addresses)));
+                                        addresses,
+                                        DIRECT_PROGRAM,
+                                        Packets.Direction.TO_TARGET,
+                                        flows,
+                                        () -> directFlows.age(addresses)));
                 Row row = new InterleavedRunner(driver, effort)
-                        .measure((addresses.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"), variants, Packets.XDP_REDIRECT);
+                        .measure(
+                                (addresses.v4() ? "v4, " : "v6, ") + Plural.of(flows, "flow"),
+                                variants,
+                                Packets.XDP_REDIRECT);
                 rows.accept(row.withGoal(Goal.atMost("by MAC / nat", row.ratio("by MAC", "nat"), 0.9)));
             }
             nat.requireOnly(Reason.NONE);

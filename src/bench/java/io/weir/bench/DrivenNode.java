@@ -135,14 +135,17 @@ final class DrivenNode implements AutoCloseable {
             for (int flow = 0; flow < flows; flow++) {
                 forwarded = send(frameForFlow(Frame.toVip(addresses, Frame.SYN, 1, 0), addresses, flow), clientIfindex);
                 if (mode != Mode.DSR) {
-                    send(replyTo(forwarded, Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2), addresses), serverIfindex);
+                    send(
+                            replyTo(forwarded, Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2), addresses),
+                            serverIfindex);
                 }
                 send(frameForFlow(Frame.toVip(addresses, Frame.ACK, 2, 1001), addresses, flow), clientIfindex);
             }
             // The packet generator always overwrites an address and a port, at the two offsets given to Frame. This
             // reply must keep its addresses and ports. So pass offsets inside the source MAC (6 and 10), where
             // overwriting does no harm.
-            return fromTarget(new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
+            return fromTarget(
+                    new Frame(replyTo(forwarded, Frame.fromTarget(addresses, Frame.ACK, 1001, 2), addresses), 6, 10));
         });
     }
 
@@ -153,8 +156,9 @@ final class DrivenNode implements AutoCloseable {
         // In full NAT, the target sends its SYN-ACK to the flow's NAT source address, which Weir has not chosen yet.
         // Use the first one as a placeholder. The packet generator later replaces the placeholder's last 32 bits with
         // those of the chosen address.
-        byte[] source =
-                mode == Mode.FULL_NAT ? Addresses.bytes(sources(addresses).findFirst().orElseThrow()) : addresses.client();
+        byte[] source = mode == Mode.FULL_NAT
+                ? Addresses.bytes(sources(addresses).findFirst().orElseThrow())
+                : addresses.client();
         Addresses translated = new Addresses(addresses.family(), source, addresses.vip(), addresses.target());
         Driver.Step synAck = fromTarget(Frame.fromTarget(translated, Frame.SYN | Frame.ACK, 1000, 2));
         return List.of(syn.with(Driver.NatSourceAction.RECORD), synAck.with(Driver.NatSourceAction.REPLY), ack);
@@ -182,7 +186,8 @@ final class DrivenNode implements AutoCloseable {
                 nanos[i] = forwardedSyn.nanos()
                         + forward(replyTo(forwardedSyn.packet(), synAck, addresses), serverIfindex)
                                 .nanos()
-                        + forward(frameForFlow(ack, addresses, firstFlow + i), clientIfindex).nanos();
+                        + forward(frameForFlow(ack, addresses, firstFlow + i), clientIfindex)
+                                .nanos();
                 if (sendsProxyHeader) {
                     nanos[i] += forward(replyTo(forwardedSyn.packet(), headerAck, addresses), serverIfindex)
                             .nanos();
@@ -269,12 +274,19 @@ final class DrivenNode implements AutoCloseable {
     }
 
     /** Returns the nanoseconds per packet, excluding the time to generate the packet. */
-    double measure(Addresses addresses, List<Driver.Step> steps, Driver.FlowOrder flowOrder, long flows, int packets, int expectedAction)
+    double measure(
+            Addresses addresses,
+            List<Driver.Step> steps,
+            Driver.FlowOrder flowOrder,
+            long flows,
+            int packets,
+            int expectedAction)
             throws Exception {
         Driver.Plan plan = new Driver.Plan(addresses, steps, flowOrder, flows);
         return router.callIn(
                 Router.BALANCER,
-                () -> driver.run(plan, slot, packets, expectedAction) - driver.run(plan, Driver.EMPTY_PROGRAM, packets, expectedAction));
+                () -> driver.run(plan, slot, packets, expectedAction)
+                        - driver.run(plan, Driver.EMPTY_PROGRAM, packets, expectedAction));
     }
 
     /**

@@ -136,7 +136,8 @@ final class Driver implements AutoCloseable {
                 plan.set("sequence", first);
                 // driver.bpf.c records a packet's NAT source address only when it sends the next packet. So recording
                 // needs one extra packet at the end.
-                nanos += runStep(step, step.natSourceAction() == NatSourceAction.RECORD ? BATCH_FLOWS + 1 : BATCH_FLOWS, action);
+                nanos += runStep(
+                        step, step.natSourceAction() == NatSourceAction.RECORD ? BATCH_FLOWS + 1 : BATCH_FLOWS, action);
             }
         }
         return nanos / (rounds * traffic.steps().size());

@@ -5,9 +5,9 @@ import static io.weir.bench.FailoverOptions.WEIR;
 
 import io.weir.bench.FailoverOptions.Scenario;
 import io.weir.bench.FailoverRows.FailoverCase;
-import io.weir.failover.Fault;
 import io.weir.failover.Drill;
 import io.weir.failover.Drill.Observation;
+import io.weir.failover.Fault;
 import io.weir.failover.NatBalancer;
 import io.weir.failover.Node;
 import io.weir.failover.WeirBalancer;
@@ -122,10 +122,13 @@ final class Failover implements Part {
 
     private void injectFault(Drill drill, String name, Fault fault, FailoverRows results) {
         openConnections(drill);
-        FailoverCase failoverCase = fault == Fault.PLANNED ? FailoverCase.planned(fault.description()) : FailoverCase.nodeFailure(fault.description());
+        FailoverCase failoverCase = fault == Fault.PLANNED
+                ? FailoverCase.planned(fault.description())
+                : FailoverCase.nodeFailure(fault.description());
         results.add(name, failoverCase, drill.failMaster(fault, OBSERVATION_TIME));
         if (fault == Fault.POWER_OFF) {
-            results.add(name, FailoverCase.planned("return of the first node"), drill.measureRecovery(OBSERVATION_TIME));
+            results.add(
+                    name, FailoverCase.planned("return of the first node"), drill.measureRecovery(OBSERVATION_TIME));
         } else {
             drill.recover();
         }
@@ -165,20 +168,29 @@ final class Failover implements Part {
         try (Drill drill = new Drill(Bench.NAME, 3, WeirBalancer::new)) {
             if (options.includes(Scenario.RESHUFFLE)) {
                 openConnections(drill);
-                results.add(WEIR, FailoverCase.ecmp("three nodes, all paths at once (ECMP)"), drill.switchToEcmp(OBSERVATION_TIME));
+                results.add(
+                        WEIR,
+                        FailoverCase.ecmp("three nodes, all paths at once (ECMP)"),
+                        drill.switchToEcmp(OBSERVATION_TIME));
                 drill.startTraffic(options.connections(), NEW_PER_SECOND, NEW_PER_SECOND);
                 results.add(WEIR, FailoverCase.ecmp("three nodes, back to one"), drill.switchToVrrp(OBSERVATION_TIME));
             }
             if (options.includes(Scenario.TWO_DEATHS)) {
                 openConnections(drill);
-                results.add(WEIR, FailoverCase.nodeFailure("three nodes, first death (cables cut)"), drill.failMaster(Fault.CUT, OBSERVATION_TIME));
+                results.add(
+                        WEIR,
+                        FailoverCase.nodeFailure("three nodes, first death (cables cut)"),
+                        drill.failMaster(Fault.CUT, OBSERVATION_TIME));
                 openConnections(drill);
                 results.add(
                         WEIR,
                         FailoverCase.nodeFailure("three nodes, second death (power off)"),
                         drill.failMaster(Fault.POWER_OFF, OBSERVATION_TIME));
                 openConnections(drill);
-                results.add(WEIR, FailoverCase.planned("three nodes, the first one returns"), drill.measureRecovery(OBSERVATION_TIME));
+                results.add(
+                        WEIR,
+                        FailoverCase.planned("three nodes, the first one returns"),
+                        drill.measureRecovery(OBSERVATION_TIME));
             }
         }
     }

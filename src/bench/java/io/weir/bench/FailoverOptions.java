@@ -49,7 +49,9 @@ record FailoverOptions(
                 options.number("--rate", 3_000),
                 options.choice(
                         "--blows",
-                        Arrays.stream(Scenario.values()).map(Scenario::optionName).toList()),
+                        Arrays.stream(Scenario.values())
+                                .map(Scenario::optionName)
+                                .toList()),
                 options.choice("--balancers", List.of(CONNTRACKD, WEIR, FULL_NAT, FULL_NAT_SNI, CROSS_FAMILY)),
                 options.number("--soak", 0),
                 options.number("--nice", 0));

@@ -81,7 +81,8 @@ final class FailoverRows {
                                 name + "survivors older than 0.1 s",
                                 "%",
                                 results,
-                                result -> survivalPercent(result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
+                                result -> survivalPercent(
+                                        result.outcome(), Group.BUSY, Group.IDLE, Group.PUSH, Group.YOUNG)))
                 .withNote(failures(results)));
         rows.add(atLeast(
                 99.9,
@@ -104,7 +105,9 @@ final class FailoverRows {
         for (Group group : List.of(Group.BUSY, Group.PUSH)) {
             String prefix = name + "stall of " + group.name().toLowerCase(Locale.ROOT) + " ";
             rows.add(row(prefix + "p50", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.5))));
-            rows.add(atMost(failoverCase.maxStallMillis(), row(prefix + "p99", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.99)))));
+            rows.add(atMost(
+                    failoverCase.maxStallMillis(),
+                    row(prefix + "p99", "ms", results, groupMetric(group, stats -> stats.stallQuantile(0.99)))));
             rows.add(row(prefix + "max", "ms", results, groupMetric(group, stats -> stats.stallQuantile(1))));
         }
         rows.add(row(

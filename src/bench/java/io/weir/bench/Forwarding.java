@@ -179,8 +179,9 @@ final class Forwarding implements Part {
         }
 
         private Row toBackend(FrameSource source, int flows) throws Exception {
-            int conntrackMax = Integer.parseInt(router.shell(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max")
-                    .strip());
+            int conntrackMax =
+                    Integer.parseInt(router.shell(Router.BALANCER, "cat /proc/sys/net/netfilter/nf_conntrack_max")
+                            .strip());
             List<String> contenders = new ArrayList<>(List.of(DROP, REDIRECT, PROTOTYPE, WEIR));
             if (flows <= conntrackMax) {
                 contenders.add(NFTABLES);
@@ -198,7 +199,8 @@ final class Forwarding implements Part {
             if (flows != 1 << 10 && flows != 1 << 17) {
                 return row;
             }
-            return row.withGoal(Goal.atLeast("weir / redirect", row.ratio(WEIR, REDIRECT), flows == 1 << 10 ? 0.8 : 0.5));
+            return row.withGoal(
+                    Goal.atLeast("weir / redirect", row.ratio(WEIR, REDIRECT), flows == 1 << 10 ? 0.8 : 0.5));
         }
 
         private Row toClient(FrameSource source, int flows, Row forward) throws Exception {
@@ -255,7 +257,11 @@ final class Forwarding implements Part {
                         generator.send(source, core, 10, flows);
                     }
                     generator.prepare(
-                            Addresses.V4, frame, flows == 1 ? Driver.FlowOrder.SAME : Driver.FlowOrder.RANDOM, flows, egressIfindex);
+                            Addresses.V4,
+                            frame,
+                            flows == 1 ? Driver.FlowOrder.SAME : Driver.FlowOrder.RANDOM,
+                            flows,
+                            egressIfindex);
                     generator.send(source, core, WARM_UP_SECONDS);
                     return generator
                                     .send(source, core, effort.trafficMillis() / 1e3)

@@ -73,7 +73,8 @@ record Frame(byte[] bytes, int addressOffset, int portOffset) {
         int transportOffset = ETHERNET_BYTES + (addresses.v4() ? 20 : 40);
         ByteBuffer frame = ByteBuffer.wrap(Arrays.copyOf(bytes, transportOffset + TCP_BYTES));
         if (addresses.v4()) {
-            frame.putShort(ETHERNET_BYTES + 2, (short) (frame.capacity() - ETHERNET_BYTES)).putShort(ETHERNET_BYTES + 10, (short) 0);
+            frame.putShort(ETHERNET_BYTES + 2, (short) (frame.capacity() - ETHERNET_BYTES))
+                    .putShort(ETHERNET_BYTES + 10, (short) 0);
             frame.putShort(ETHERNET_BYTES + 10, fold(sum(frame, ETHERNET_BYTES, transportOffset)));
         } else {
             frame.putShort(ETHERNET_BYTES + 4, (short) TCP_BYTES);
@@ -96,10 +97,12 @@ record Frame(byte[] bytes, int addressOffset, int portOffset) {
     }
 
     /** Writes the Ethernet and IP headers, and returns the offset after them. */
-    private static int writeHeaders(ByteBuffer frame, Addresses addresses, boolean fromClient, byte[] peer, int protocol) {
+    private static int writeHeaders(
+            ByteBuffer frame, Addresses addresses, boolean fromClient, byte[] peer, int protocol) {
         byte[] source = fromClient ? addresses.client() : peer;
         byte[] destination = fromClient ? peer : addresses.client();
-        frame.put(Router.parseMac(Router.BALANCER_MAC)).position(12).putShort((short) (addresses.v4() ? 0x0800 : 0x86dd));
+        frame.put(Router.parseMac(Router.BALANCER_MAC)).position(12).putShort((short)
+                (addresses.v4() ? 0x0800 : 0x86dd));
         if (addresses.v4()) {
             frame.put((byte) 0x45).put((byte) 0).putShort((short) (frame.capacity() - ETHERNET_BYTES));
             frame.putInt(0)

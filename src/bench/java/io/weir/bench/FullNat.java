@@ -61,7 +61,8 @@ final class FullNat implements Part {
         measureRequests(effort, rows);
     }
 
-    private static void measurePackets(Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows)
+    private static void measurePackets(
+            Driver driver, WeirTables.Topology wire, Addresses addresses, Effort effort, Consumer<Row> rows)
             throws IOException {
         try (WeirTables nat = new WeirTables(CONNECTIONS, wire);
                 WeirTables full = new WeirTables(CONNECTIONS, wire);
@@ -75,7 +76,9 @@ final class FullNat implements Part {
                 boolean isReply = direction == Packets.Direction.TO_CLIENT;
                 for (int flows : List.of(1 << 10, 1 << 17, 1 << 20)) {
                     Map<String, InterleavedRunner.Variant> variants = Map.of(
-                            NAT, Packets.establishedVariant(addresses, NAT_PROGRAM, direction, flows, () -> natFlows.age(addresses)),
+                            NAT,
+                                    Packets.establishedVariant(
+                                            addresses, NAT_PROGRAM, direction, flows, () -> natFlows.age(addresses)),
                             FULL,
                                     Packets.establishedVariant(
                                             isReply ? addresses.translated() : addresses,
@@ -83,7 +86,8 @@ final class FullNat implements Part {
                                             direction,
                                             flows,
                                             () -> fullFlows.age(addresses)));
-                    String name = "established, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", " + flows + " flows";
+                    String name = "established, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", " + flows
+                            + " flows";
                     Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                     double maxRatio = isReply ? 1.2 : 1.15;
                     rows.accept(row.withGoal(Goal.atMost("full NAT / nat", row.ratio(FULL, NAT), maxRatio)));
@@ -96,8 +100,8 @@ final class FullNat implements Part {
                         "index of source ports",
                         "bytes a connection",
                         new TreeMap<>(Map.of(NAT, portIndexBytesPerFlow(nat), FULL, portIndexBytesPerFlow(full))));
-                rows.accept(
-                        row.withGoal(Goal.atMost(FULL, row.median(FULL), 48)).withGoal(Goal.atMost(NAT, row.median(NAT), 0)));
+                rows.accept(row.withGoal(Goal.atMost(FULL, row.median(FULL), 48))
+                        .withGoal(Goal.atMost(NAT, row.median(NAT), 0)));
             }
         }
     }
@@ -115,7 +119,8 @@ final class FullNat implements Part {
             Site.Lane proxied = site.addLane("haproxy");
             try (WeirProcess _ = startWeir(site, xdp);
                     WeirProcess _ = startWeir(site, tc);
-                    BackgroundProcess nginx = BackgroundProcess.start(site.path(Site.BACKEND), Http.nginxCommand(directory));
+                    BackgroundProcess nginx =
+                            BackgroundProcess.start(site.path(Site.BACKEND), Http.nginxCommand(directory));
                     BackgroundProcess haproxy =
                             BackgroundProcess.start(site.path(proxied.role()), haproxyCommand(directory, proxied))) {
                 Map<String, String> hosts = new TreeMap<>(Map.of(
@@ -128,7 +133,8 @@ final class FullNat implements Part {
                         hosts,
                         effort,
                         address -> load.run(address, Http.HTTP_PORT, effort.loadSeconds(), ""));
-                rows.accept(keepAlive.withGoal(Goal.atLeast("weir XDP / direct", keepAlive.ratio(WEIR, DIRECT), 0.95))
+                rows.accept(keepAlive
+                        .withGoal(Goal.atLeast("weir XDP / direct", keepAlive.ratio(WEIR, DIRECT), 0.95))
                         .withGoal(Goal.atLeast("weir XDP / HAProxy", keepAlive.ratio(WEIR, HAPROXY), 1.5)));
                 // The load balancers add a PROXY header, so they use the server port that expects one. The "direct"
                 // baseline has no load balancer and thus no header, so it uses the plain HTTP port.
@@ -141,7 +147,8 @@ final class FullNat implements Part {
                                 address.equals(direct.backend()) ? Http.HTTP_PORT : Http.PROXY_PROTOCOL_PORT,
                                 effort.loadSeconds(),
                                 "-H 'Connection: close'"));
-                rows.accept(newConnections.withGoal(Goal.atLeast("weir XDP / HAProxy", newConnections.ratio(WEIR, HAPROXY), 1.5))
+                rows.accept(newConnections
+                        .withGoal(Goal.atLeast("weir XDP / HAProxy", newConnections.ratio(WEIR, HAPROXY), 1.5))
                         .withNote("direct / HAProxy " + Numbers.format(newConnections.ratio(DIRECT, HAPROXY))));
             }
         } finally {
@@ -173,7 +180,8 @@ final class FullNat implements Part {
     }
 
     private static List<String> haproxyCommand(Path directory, Site.Lane lane) throws IOException {
-        return Http.haproxy(directory, """
+        return Http.haproxy(
+                directory, """
                 listen web
                     bind %1$s:%3$d
                     server one %2$s:%3$d

@@ -92,7 +92,8 @@ final class Handshakes implements Part {
                 Packets.XDP_REDIRECT);
     }
 
-    private static Row measureInterleaved(String name, Map<String, DrivenNode> nodes, int rounds, Measurement measurement) throws Exception {
+    private static Row measureInterleaved(
+            String name, Map<String, DrivenNode> nodes, int rounds, Measurement measurement) throws Exception {
         Map<String, Samples> values = new TreeMap<>();
         nodes.keySet().forEach(column -> values.put(column, new Samples(new double[rounds])));
         List<String> columns = List.copyOf(values.keySet());

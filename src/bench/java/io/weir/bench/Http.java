@@ -131,7 +131,8 @@ final class Http implements Part {
                 + " :default-target {:ip \"%s\" :port %d}}";
         String proxies = "[" + proxy.formatted("web", lane.vip(), 80, lane.backend(), HTTP_PORT) + "\n"
                 + proxy.formatted("bulk", lane.vip(), 81, lane.backend(), IPERF_PORT) + "]";
-        resources.add(new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode " + mode + extraSettings));
+        resources.add(
+                new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode " + mode + extraSettings));
         contenders.put(name, new Contender(lane, lane.vip(), 80, lane.vip(), 81));
     }
 
@@ -153,18 +154,22 @@ final class Http implements Part {
     }
 
     private static BackgroundProcess haproxy(
-            Site site, Map<String, Contender> contenders, Path workDir, List<AutoCloseable> resources) throws IOException {
+            Site site, Map<String, Contender> contenders, Path workDir, List<AutoCloseable> resources)
+            throws IOException {
         Lane lane = site.addLane("haproxy");
         contenders.put(HAPROXY, new Contender(lane, lane.gateway(), 80, lane.gateway(), 81));
         return startDaemon(
-                site, lane.role(), haproxy(workDir, """
+                site,
+                lane.role(),
+                haproxy(workDir, """
                 listen web
                     bind %1$s:80
                     server one %2$s:%3$d
                 listen bulk
                     bind %1$s:81
                     server one %2$s:%4$d
-                """.formatted(lane.gateway(), lane.backend(), HTTP_PORT, IPERF_PORT)), resources);
+                """.formatted(lane.gateway(), lane.backend(), HTTP_PORT, IPERF_PORT)),
+                resources);
     }
 
     static List<String> haproxy(Path workDir, String listeners) throws IOException {
@@ -182,7 +187,8 @@ final class Http implements Part {
         return List.of("haproxy", "-db", "-f", configuration.toString());
     }
 
-    private static BackgroundProcess startDaemon(Site site, String role, List<String> command, List<AutoCloseable> resources) {
+    private static BackgroundProcess startDaemon(
+            Site site, String role, List<String> command, List<AutoCloseable> resources) {
         BackgroundProcess daemon = BackgroundProcess.start(site.path(role), command);
         resources.add(daemon);
         return daemon;
@@ -203,19 +209,25 @@ final class Http implements Part {
         rows.accept(row("keep-alive, p99", "ms", results, WrkLoad.Result::p99Millis));
         Row cpu = row("CPU of a keep-alive request", "µs", results, WrkLoad.Result::cpuMicros);
 
-        rows.accept(cpu.withGoal(Goal.atMost("weir XDP adds / HAProxy adds", addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, HAPROXY), 0.2)));
+        rows.accept(cpu.withGoal(Goal.atMost(
+                "weir XDP adds / HAProxy adds", addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, HAPROXY), 0.2)));
     }
 
     private static void newConnections(
             WrkLoad load, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
-        Map<String, List<WrkLoad.Result>> results = measureInterleaved(load, contenders, effort, "-H 'Connection: close'");
+        Map<String, List<WrkLoad.Result>> results =
+                measureInterleaved(load, contenders, effort, "-H 'Connection: close'");
         Row rate = row("new connection for each request", "requests a second", results, WrkLoad.Result::perSecond);
         rows.accept(rate.withGoal(Goal.atLeast("weir XDP / XDP passing", rate.ratio(WEIR, PASS), 0.95)));
         rows.accept(row("new connections, p50", "ms", results, WrkLoad.Result::medianMillis));
         rows.accept(row("new connections, p99", "ms", results, WrkLoad.Result::p99Millis));
         Row cpu = row("CPU of a connection", "µs", results, WrkLoad.Result::cpuMicros);
-        rows.accept(cpu.withGoal(Goal.atMost("weir XDP adds / nftables adds", addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, NFTABLES), 0.5))
-                .withNote(String.format(Locale.ROOT, "an XDP program that only passes adds %.1f µs", addedCpuMicros(cpu, PASS))));
+        rows.accept(cpu.withGoal(Goal.atMost(
+                        "weir XDP adds / nftables adds",
+                        addedCpuMicros(cpu, WEIR) / addedCpuMicros(cpu, NFTABLES),
+                        0.5))
+                .withNote(String.format(
+                        Locale.ROOT, "an XDP program that only passes adds %.1f µs", addedCpuMicros(cpu, PASS))));
     }
 
     /**
@@ -255,7 +267,8 @@ final class Http implements Part {
      * Measures the throughput of one TCP stream, first without NIC offloads and then with them. The second run leaves
      * out XDP: with offloads, a veth delivers packets with unfinished checksums, which XDP cannot handle.
      */
-    private static void measureThroughput(Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void measureThroughput(
+            Site site, Map<String, Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(measureThroughput(site, contenders, effort, "one stream, offloads off"));
         Map<String, Contender> offloadCapable = new LinkedHashMap<>(contenders);
         offloadCapable.keySet().removeAll(List.of(PASS, WEIR));
@@ -269,8 +282,8 @@ final class Http implements Part {
         for (int round = 0; round < effort.bulkRounds(); round++) {
             for (Map.Entry<String, Contender> entry : contenders.entrySet()) {
                 Contender contender = entry.getValue();
-                rates.get(entry.getKey())[round] =
-                        IperfStream.gigabitsPerSecond(site, contender.bulkAddress(), contender.bulkPort(), effort.loadSeconds());
+                rates.get(entry.getKey())[round] = IperfStream.gigabitsPerSecond(
+                        site, contender.bulkAddress(), contender.bulkPort(), effort.loadSeconds());
             }
         }
         Map<String, Samples> values = new LinkedHashMap<>();

@@ -19,7 +19,8 @@ final class InProcessWeir implements AutoCloseable {
 
     private final Path pins;
     private final LoadBalancer loadBalancer;
-    private final Thread shutdownHook = Thread.ofPlatform().unstarted(() -> Leftovers.remove(Leftovers.ownName(Bench.NAME)));
+    private final Thread shutdownHook =
+            Thread.ofPlatform().unstarted(() -> Leftovers.remove(Leftovers.ownName(Bench.NAME)));
 
     /**
      * Starts the load balancer.

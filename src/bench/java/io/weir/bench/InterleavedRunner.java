@@ -61,7 +61,8 @@ final class InterleavedRunner {
         variant.setup().run();
         double overheadNanos = driver.run(variant.plan(), Driver.EMPTY_PROGRAM, packets, expectedAction);
         if (variant.packets() == 0) {
-            int warmUpPackets = (int) Math.min(WARM_UP_PACKETS, Math.max(variant.plan().flows(), CALIBRATION_PACKETS));
+            int warmUpPackets =
+                    (int) Math.min(WARM_UP_PACKETS, Math.max(variant.plan().flows(), CALIBRATION_PACKETS));
             driver.run(variant.plan(), variant.program(), warmUpPackets, expectedAction);
         }
         return driver.run(variant.plan(), variant.program(), packets, expectedAction) - overheadNanos;

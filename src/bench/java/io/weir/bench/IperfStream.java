@@ -15,7 +15,8 @@ final class IperfStream {
     private IperfStream() {}
 
     static double gigabitsPerSecond(Site site, String address, int port, int seconds) {
-        String command = "iperf3 -c " + address + " -p " + port + " -t " + seconds + " -J --connect-timeout 3000 || true";
+        String command =
+                "iperf3 -c " + address + " -p " + port + " -t " + seconds + " -J --connect-timeout 3000 || true";
         String output = "";
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             output = site.shell(Site.CLIENT, command);

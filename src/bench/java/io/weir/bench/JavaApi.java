@@ -55,8 +55,8 @@ final class JavaApi implements ControlBenchmark {
                 String output = Run.command(command(checkout, namespace, pins, proxies, effort));
                 return rows(output.lines()
                         .filter(line -> line.startsWith(JavaChanges.RESULT_PREFIX))
-                        .flatMap(line -> Arrays.stream(
-                                line.substring(JavaChanges.RESULT_PREFIX.length()).split(" ")))
+                        .flatMap(line -> Arrays.stream(line.substring(JavaChanges.RESULT_PREFIX.length())
+                                .split(" ")))
                         .mapToDouble(Double::parseDouble)
                         .toArray());
             } finally {
@@ -75,7 +75,8 @@ final class JavaApi implements ControlBenchmark {
             "-XX:+UseSerialGC",
             "-Xmx2g",
             "-cp",
-            weir.get(weir.indexOf("-cp") + 1) + ":" + Checkout.WORKING_TREE.root().resolve("target/test-classes"),
+            weir.get(weir.indexOf("-cp") + 1) + ":"
+                    + Checkout.WORKING_TREE.root().resolve("target/test-classes"),
             JavaChanges.class.getName(),
             pins.toString(),
             Integer.toString(proxies),

@@ -15,8 +15,9 @@ final class KernelMemory {
     static double megabytes(BpfMap map) throws IOException {
         return Files.readAllLines(Path.of("/proc/self/fdinfo", Integer.toString(map.descriptor()))).stream()
                 .filter(line -> line.startsWith(MEMLOCK_PREFIX))
-                .mapToDouble(line ->
-                        Double.parseDouble(line.substring(MEMLOCK_PREFIX.length()).strip()) / (1 << 20))
+                .mapToDouble(line -> Double.parseDouble(
+                                line.substring(MEMLOCK_PREFIX.length()).strip())
+                        / (1 << 20))
                 .sum();
     }
 }

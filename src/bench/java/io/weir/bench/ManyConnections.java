@@ -125,10 +125,12 @@ final class ManyConnections implements ControlBenchmark {
         }
     }
 
-    private static Row timeListing(Checkout checkout, Site site, Site.Lane lane, String name, String source, int expectedCount) {
+    private static Row timeListing(
+            Checkout checkout, Site site, Site.Lane lane, String name, String source, int expectedCount) {
         long start = System.nanoTime();
         String listed = site.shell(
-                lane.role(), checkout.command("connections --limit " + expectedCount + " " + source + " | grep -c ^tcp"));
+                lane.role(),
+                checkout.command("connections --limit " + expectedCount + " " + source + " | grep -c ^tcp"));
         double seconds = (System.nanoTime() - start) / 1e9;
         if (!listed.strip().equals(Integer.toString(expectedCount))) {
             throw new IllegalStateException(name + " gave " + listed.strip() + " of " + expectedCount + " connections");

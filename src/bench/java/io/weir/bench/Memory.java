@@ -92,7 +92,8 @@ final class Memory implements Part {
     }
 
     private static void measure(
-            Site site, Site.Lane lane, WeirProcess weir, int samples, double initialMegabytes, Consumer<Row> rows) throws Exception {
+            Site site, Site.Lane lane, WeirProcess weir, int samples, double initialMegabytes, Consumer<Row> rows)
+            throws Exception {
         TimeUnit.SECONDS.sleep(WARM_UP_SECONDS);
         double[] resident = new double[samples];
         double[] anonymous = new double[samples];

@@ -50,7 +50,9 @@ final class Options {
     }
 
     Optional<Path> directory(String option) {
-        return takeValue(option, "a revision or a directory").stream().map(Path::of).findFirst();
+        return takeValue(option, "a revision or a directory").stream()
+                .map(Path::of)
+                .findFirst();
     }
 
     /**

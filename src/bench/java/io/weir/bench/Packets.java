@@ -92,23 +92,32 @@ final class Packets implements Part {
 
     private void measureUnmatched(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders) {
         Map<String, InterleavedRunner.Variant> otherPort = Map.of(
-                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), Addresses.V4.vip(), OTHER_PORT),
-                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weirIndex(Addresses.V4), Addresses.V4.vip(), OTHER_PORT),
+                "prototype v4",
+                        unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), Addresses.V4.vip(), OTHER_PORT),
+                "weir v4",
+                        unmatchedPacket(
+                                Addresses.V4, Contenders.weirIndex(Addresses.V4), Addresses.V4.vip(), OTHER_PORT),
                 "weir v6",
-                        unmatchedPacket(Addresses.V6, Contenders.weirIndex(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
+                        unmatchedPacket(
+                                Addresses.V6, Contenders.weirIndex(Addresses.V6), Addresses.V6.vip(), OTHER_PORT));
         Row row = runner.measure("not for a listener: another port", otherPort, XDP_PASS);
         MemoryLatency latency = MemoryLatency.measure();
         rows.accept(row.withGoal(latency.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
         Map<String, InterleavedRunner.Variant> otherAddress = Map.of(
-                "prototype v4", unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), OTHER_V4, Addresses.VIP_PORT),
-                "weir v4", unmatchedPacket(Addresses.V4, Contenders.weirIndex(Addresses.V4), OTHER_V4, Addresses.VIP_PORT),
-                "weir v6", unmatchedPacket(Addresses.V6, Contenders.weirIndex(Addresses.V6), OTHER_V6, Addresses.VIP_PORT));
+                "prototype v4",
+                        unmatchedPacket(Addresses.V4, Contenders.prototypeIndex(), OTHER_V4, Addresses.VIP_PORT),
+                "weir v4",
+                        unmatchedPacket(Addresses.V4, Contenders.weirIndex(Addresses.V4), OTHER_V4, Addresses.VIP_PORT),
+                "weir v6",
+                        unmatchedPacket(
+                                Addresses.V6, Contenders.weirIndex(Addresses.V6), OTHER_V6, Addresses.VIP_PORT));
         row = runner.measure("not for a listener: its port, another address", otherAddress, XDP_PASS);
         rows.accept(row.withGoal(latency.atMost("weir v4", row.median("weir v4"), UNMATCHED_ACCESSES)));
         contenders.requireOnly(Reason.NOT_SERVICE);
     }
 
-    private static InterleavedRunner.Variant unmatchedPacket(Addresses addresses, int program, byte[] address, int port) {
+    private static InterleavedRunner.Variant unmatchedPacket(
+            Addresses addresses, int program, byte[] address, int port) {
         Frame frame = Frame.tcp(addresses, true, address, port, Frame.ACK, 1, 1);
         return new InterleavedRunner.Variant(
                 Driver.Plan.of(addresses, Router.ifindex(Router.CLIENT_SIDE), 1 << 10, frame), program, () -> {}, 0);
@@ -119,8 +128,10 @@ final class Packets implements Part {
         rows.accept(row.withGoal(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), 1)));
         Row perPacket = runner.measure("handshake", newConnections(Packets::handshake), XDP_REDIRECT);
         Map<String, Samples> perHandshake = new LinkedHashMap<>();
-        perPacket.values()
-                .forEach((contender, samples) -> perHandshake.put(contender, samples.combine(samples, (nanos, unused) -> 3 * nanos)));
+        perPacket
+                .values()
+                .forEach((contender, samples) ->
+                        perHandshake.put(contender, samples.combine(samples, (nanos, unused) -> 3 * nanos)));
         Row handshake = Row.of("SYN, SYN-ACK and ACK together", perPacket.unit(), perHandshake)
                 .withNote("the prototype makes both its entries with the SYN");
         rows.accept(handshake
@@ -138,9 +149,11 @@ final class Packets implements Part {
                 "weir v6", newConnections(Addresses.V6, Contenders.weirIndex(Addresses.V6), steps));
     }
 
-    private static InterleavedRunner.Variant newConnections(Addresses addresses, int program, Function<Addresses, List<Driver.Step>> steps) {
+    private static InterleavedRunner.Variant newConnections(
+            Addresses addresses, int program, Function<Addresses, List<Driver.Step>> steps) {
         Driver.Plan plan = new Driver.Plan(addresses, steps.apply(addresses), Driver.FlowOrder.SEQUENCE, 1L << 32);
-        return new InterleavedRunner.Variant(plan, program, () -> {}, NEW_CONNECTIONS * plan.steps().size());
+        return new InterleavedRunner.Variant(
+                plan, program, () -> {}, NEW_CONNECTIONS * plan.steps().size());
     }
 
     static List<Driver.Step> synOnly(Addresses addresses) {
@@ -151,7 +164,8 @@ final class Packets implements Part {
         return List.of(
                 fromClient(Frame.toVip(addresses, Frame.SYN, 1, 0)),
                 new Driver.Step(
-                        Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2), Router.ifindex(Router.SERVER_SIDE)),
+                        Frame.fromTarget(addresses, Frame.SYN | Frame.ACK, 1000, 2),
+                        Router.ifindex(Router.SERVER_SIDE)),
                 fromClient(Frame.toVip(addresses, Frame.ACK, 2, 1001)));
     }
 
@@ -184,12 +198,18 @@ final class Packets implements Part {
         }
     }
 
-    private void measureEstablished(Consumer<Row> rows, InterleavedRunner runner, Contenders contenders, FlowTable v4, FlowTable v6) {
+    private void measureEstablished(
+            Consumer<Row> rows, InterleavedRunner runner, Contenders contenders, FlowTable v4, FlowTable v6) {
         for (Direction direction : Direction.values()) {
             for (int flows : FLOWS) {
                 Map<String, InterleavedRunner.Variant> variants = Map.of(
                         "prototype v4",
-                                establishedVariant(Addresses.V4, Contenders.prototypeIndex(), direction, flows, contenders::agePrototype),
+                                establishedVariant(
+                                        Addresses.V4,
+                                        Contenders.prototypeIndex(),
+                                        direction,
+                                        flows,
+                                        contenders::agePrototype),
                         "weir v4",
                                 establishedVariant(
                                         Addresses.V4,
@@ -208,7 +228,8 @@ final class Packets implements Part {
                 Row row = runner.measure(name, variants, XDP_REDIRECT);
                 if (direction == Direction.TO_TARGET || (direction == Direction.BOTH && flows > 1 << 10)) {
                     double maxRatio = direction == Direction.BOTH ? 0.4 : flows > 1 << 10 ? 0.5 : 0.6;
-                    row = row.withGoal(Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), maxRatio));
+                    row = row.withGoal(
+                            Goal.atMost("weir v4 / prototype", row.ratio("weir v4", "prototype v4"), maxRatio));
                 }
                 rows.accept(row.withGoal(Goal.atMost("v6 / v4", row.ratio("weir v6", "weir v4"), 1.3)));
             }
@@ -217,7 +238,12 @@ final class Packets implements Part {
     }
 
     /** Measures the extra time per packet that SNI routing and statistics each add to a plain connection. */
-    private void measureSniAndStats(Consumer<Row> rows, InterleavedRunner runner, Driver driver, WeirTables.Topology wire, Addresses addresses) {
+    private void measureSniAndStats(
+            Consumer<Row> rows,
+            InterleavedRunner runner,
+            Driver driver,
+            WeirTables.Topology wire,
+            Addresses addresses) {
         int capacity = 1 << 17;
         int plainProgram = 1;
         int splicedProgram = 2;
@@ -238,13 +264,16 @@ final class Packets implements Part {
                 for (int flows : List.of(1 << 10, capacity)) {
                     Map<String, InterleavedRunner.Variant> variants = Map.of(
                             "plain",
-                            establishedVariant(addresses, plainProgram, direction, flows, () -> plainFlows.age(addresses)),
+                            establishedVariant(
+                                    addresses, plainProgram, direction, flows, () -> plainFlows.age(addresses)),
                             "spliced",
-                            establishedVariant(addresses, splicedProgram, direction, flows, () -> splicedFlows.age(addresses)),
+                            establishedVariant(
+                                    addresses, splicedProgram, direction, flows, () -> splicedFlows.age(addresses)),
                             "statistics",
-                            establishedVariant(addresses, statsProgram, direction, flows, () -> statsFlows.age(addresses)));
-                    String name = "by server name or with statistics, " + (addresses.v4() ? "v4, " : "v6, ") + direction.label + ", "
-                            + flows + " flows";
+                            establishedVariant(
+                                    addresses, statsProgram, direction, flows, () -> statsFlows.age(addresses)));
+                    String name = "by server name or with statistics, " + (addresses.v4() ? "v4, " : "v6, ")
+                            + direction.label + ", " + flows + " flows";
                     Row row = runner.measure(name, variants, XDP_REDIRECT);
                     rows.accept(row.withGoal(Goal.atMost("spliced / plain", row.ratio("spliced", "plain"), 1.15))
                             .withGoal(Goal.atMost("statistics / plain", row.ratio("statistics", "plain"), 1.25)));
@@ -256,11 +285,16 @@ final class Packets implements Part {
         }
     }
 
-    static InterleavedRunner.Variant establishedVariant(Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
+    static InterleavedRunner.Variant establishedVariant(
+            Addresses addresses, int program, Direction direction, int flows, Runnable refreshTimestamps) {
         // A packet updates its flow's timestamp if the timestamp is over a second old. After a pause between runs,
         // every flow would need that extra write, which distorts the result if there are many flows. So the
         // callback refreshes all timestamps before each run.
-        return new InterleavedRunner.Variant(Driver.Plan.of(addresses, direction.step(addresses), flows), program, flows > 1 << 10 ? refreshTimestamps : () -> {}, 0);
+        return new InterleavedRunner.Variant(
+                Driver.Plan.of(addresses, direction.step(addresses), flows),
+                program,
+                flows > 1 << 10 ? refreshTimestamps : () -> {},
+                0);
     }
 
     /** Measures the memory latency of a random read from a BPF array that is as large as the flow table. */
@@ -282,11 +316,13 @@ final class Packets implements Part {
         }
     }
 
-    private static Samples lookupNanos(Effort effort, FlowTable table, FlowTable.Kind kind, Addresses addresses, int flows) {
+    private static Samples lookupNanos(
+            Effort effort, FlowTable table, FlowTable.Kind kind, Addresses addresses, int flows) {
         double[] nanos = new double[effort.rounds()];
         for (int round = 0; round < nanos.length; round++) {
             table.measureLookup(kind, addresses, flows, Math.min(flows, 100_000), true);
-            nanos[round] = table.measureLookup(kind, addresses, flows, 100_000, true) - table.measureLookup(kind, addresses, flows, 100_000, false);
+            nanos[round] = table.measureLookup(kind, addresses, flows, 100_000, true)
+                    - table.measureLookup(kind, addresses, flows, 100_000, false);
         }
         return new Samples(nanos);
     }
@@ -297,7 +333,8 @@ final class Packets implements Part {
         contenders.put("prototype v4", synFloodVariant(Addresses.V4, Contenders.prototypeIndex()));
         contenders.put("weir v4", synFloodVariant(Addresses.V4, Contenders.weirIndex(Addresses.V4)));
         contenders.put("weir v6", synFloodVariant(Addresses.V6, Contenders.weirIndex(Addresses.V6)));
-        Row row = runner.measure("SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
+        Row row = runner.measure(
+                "SYN flood, random sources, table of " + connections + " full", contenders, XDP_REDIRECT);
         rows.accept(row.withGoal(
                 MemoryLatency.measure().atMost("weir v4", row.median("weir v4"), connections > 100_000 ? 3.1 : 2.5)));
     }

@@ -68,7 +68,8 @@ final class PerDatagram implements Part {
                     ONE_SOCKET, variant(datagram, Driver.FlowOrder.SAME),
                     NEW_SOCKETS, variant(datagram, Driver.FlowOrder.SEQUENCE));
             String name = ":mode :" + mode.name().toLowerCase(Locale.ROOT).replace('_', '-');
-            Row row = new InterleavedRunner(driver, effort.withMoreRounds(ROUNDS_FACTOR)).measure(name, variants, Packets.XDP_REDIRECT);
+            Row row = new InterleavedRunner(driver, effort.withMoreRounds(ROUNDS_FACTOR))
+                    .measure(name, variants, Packets.XDP_REDIRECT);
             tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED);
             return row.withGoal(Goal.atMost(ONE_SOCKET + " / " + SYN, row.ratio(ONE_SOCKET, SYN), 1))
                     .withGoal(Goal.atMost(NEW_SOCKETS + " / " + SYN, row.ratio(NEW_SOCKETS, SYN), 1));
@@ -76,6 +77,7 @@ final class PerDatagram implements Part {
     }
 
     private static InterleavedRunner.Variant variant(List<Driver.Step> steps, Driver.FlowOrder flowOrder) {
-        return new InterleavedRunner.Variant(new Driver.Plan(ADDRESSES, steps, flowOrder, 1L << 30), PROGRAM, () -> {}, PACKETS);
+        return new InterleavedRunner.Variant(
+                new Driver.Plan(ADDRESSES, steps, flowOrder, 1L << 30), PROGRAM, () -> {}, PACKETS);
     }
 }

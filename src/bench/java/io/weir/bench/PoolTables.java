@@ -138,7 +138,8 @@ record PoolTables(WeirTables tables, Driver driver, int hz) {
                 .merge(IntStream.range(0, 50_000)
                         .mapToObj(client -> new PersistenceEntry(
                                 new PersistenceEntry.Key(
-                                        0, Cidr.of(IpAddress.ofBytes(ADDRESSES.clientOf(client << Addresses.PORT_BITS)))),
+                                        0,
+                                        Cidr.of(IpAddress.ofBytes(ADDRESSES.clientOf(client << Addresses.PORT_BITS)))),
                                 Optional.of(new Endpoint(
                                         IpAddress.ofBytes(ADDRESSES.target()),
                                         Optional.empty(),

@@ -66,7 +66,12 @@ final class Pools implements Part {
     }
 
     private static void measureSyns(
-            Driver driver, WeirTables.Topology wire, Mode mode, Set<Option> options, Effort effort, Consumer<Row> rows) {
+            Driver driver,
+            WeirTables.Topology wire,
+            Mode mode,
+            Set<Option> options,
+            Effort effort,
+            Consumer<Row> rows) {
         Map<Option, WeirTables> tablesByOption = new EnumMap<>(Option.class);
         try {
             for (Option option : options) {
@@ -77,21 +82,26 @@ final class Pools implements Part {
             for (Driver.FlowOrder flowOrder : List.of(Driver.FlowOrder.SEQUENCE, Driver.FlowOrder.RANDOM)) {
                 Driver.Plan plan = new Driver.Plan(Addresses.V4, Packets.synOnly(Addresses.V4), flowOrder, 1L << 30);
                 Map<String, InterleavedRunner.Variant> variants = new HashMap<>();
-                tablesByOption.keySet()
-                        .forEach(option ->
-                                variants.put(option.label, new InterleavedRunner.Variant(plan, 1 + option.ordinal(), () -> {}, NEW_CONNECTIONS)));
+                tablesByOption
+                        .keySet()
+                        .forEach(option -> variants.put(
+                                option.label,
+                                new InterleavedRunner.Variant(plan, 1 + option.ordinal(), () -> {}, NEW_CONNECTIONS)));
                 String name = (mode == Mode.NAT ? "SYN, " : "full-NAT SYN, ")
                         + (flowOrder == Driver.FlowOrder.RANDOM ? "random clients" : "client after client");
                 Row row = new InterleavedRunner(driver, effort).measure(name, variants, Packets.XDP_REDIRECT);
                 for (Option option : options) {
                     if (option != Option.NONE) {
                         double maxRatio = option == Option.LEAST_CONNECTIONS || option == Option.STORED ? 1.25 : 1.1;
-                        row = row.withGoal(Goal.atMost(option.label + " / none", row.ratio(option.label, Option.NONE.label), maxRatio));
+                        row = row.withGoal(Goal.atMost(
+                                option.label + " / none", row.ratio(option.label, Option.NONE.label), maxRatio));
                     }
                 }
                 rows.accept(row);
             }
-            tablesByOption.values().forEach(tables -> tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED, Reason.RETRIED));
+            tablesByOption
+                    .values()
+                    .forEach(tables -> tables.requireOnly(Reason.NONE, Reason.HALF_OPEN_EVICTED, Reason.RETRIED));
         } finally {
             tablesByOption.values().forEach(WeirTables::close);
         }
@@ -110,8 +120,8 @@ final class Pools implements Part {
                       :default-target [{:ip "%2$s" :port %4$d :weight 9} {:ip "%2$s" :port %3$d :weight 1}]}]
                     """.formatted(lane.vip(), lane.backend(), OPEN_PORT, CLOSED_PORT);
             try (WeirProcess _ = new WeirProcess(site.path(lane.role()), lane.role(), proxies, ":xdp-mode :native");
-                    ServerSocket _ =
-                            NetworkNamespace.run(site.path(Site.BACKEND), () -> new ServerSocket(OPEN_PORT, 4 * CONNECTS))) {
+                    ServerSocket _ = NetworkNamespace.run(
+                            site.path(Site.BACKEND), () -> new ServerSocket(OPEN_PORT, 4 * CONNECTS))) {
                 Row row = Row.of(
                         "connect",
                         "µs",

@@ -60,7 +60,8 @@ final class Probes implements Part {
         Files.writeString(file, NGINX_CONFIG.formatted(directory));
         try (Namespaces namespaces = new Namespaces(Bench.NAME)) {
             Path namespace = namespaces.create("node");
-            List<String> server = List.of("taskset", "-c", "1", "nginx", "-p", directory.toString(), "-c", file.toString());
+            List<String> server =
+                    List.of("taskset", "-c", "1", "nginx", "-p", directory.toString(), "-c", file.toString());
             try (BackgroundProcess _ = BackgroundProcess.start(namespace, server)) {
                 for (String type : List.of("TCP", "HTTP")) {
                     measure(namespace, type, 5 * effort.loadSeconds() + 5, rows);
@@ -73,8 +74,8 @@ final class Probes implements Part {
 
     private static void measure(Path namespace, String type, int seconds, Consumer<Row> rows) {
         try (BackgroundProcess prober = BackgroundProcess.start(namespace, proberCommand(type, seconds))) {
-            List<String> fields =
-                    List.of(prober.awaitLine(line -> line.startsWith("measured ")).split(" "));
+            List<String> fields = List.of(
+                    prober.awaitLine(line -> line.startsWith("measured ")).split(" "));
             String checks = type + " checks";
             double failures = Double.parseDouble(fields.get(2));
             rows.accept(Row.of(checks, "in " + seconds + " s", WEIR, Double.parseDouble(fields.get(1)))

@@ -80,7 +80,9 @@ final class Prototype implements AutoCloseable {
         entry.put("port", ChecksumDelta.portBytes(toPort));
         entry.set("reply", forward ? 0 : 1);
         entry.set("address_delta", ChecksumDelta.of(from, to));
-        entry.set("both_delta", ChecksumDelta.fold((long) ChecksumDelta.of(from, to) + ChecksumDelta.ofPort(fromPort, toPort)));
+        entry.set(
+                "both_delta",
+                ChecksumDelta.fold((long) ChecksumDelta.of(from, to) + ChecksumDelta.ofPort(fromPort, toPort)));
         writeNextHop(entry.inner("way", 0), forward);
         return entry.memory();
     }

@@ -67,15 +67,18 @@ final class Reloads implements Part {
             apiSeconds[index] = seconds(() -> requireChanges(reloadViaApi(calls), CHANGES));
             cpuSeconds[index] = (weir.cpuNanos() - startCpuNanos) / 1e9;
             weir.writeConfig(LargeConfig.twoTargetProxies(++seed));
-            cliSeconds[index] = seconds(() -> requireChanges(parseCount(router.shell(Router.BALANCER, command)), CHANGES));
+            cliSeconds[index] =
+                    seconds(() -> requireChanges(parseCount(router.shell(Router.BALANCER, command)), CHANGES));
             unchangedSeconds[index] = seconds(() -> parseCount(router.shell(Router.BALANCER, command)));
         }
         MemoryLatency latency = MemoryLatency.measure();
         Row reload = Row.of("POST reload, " + CHANGES + " weights changed", "s", WEIR, apiSeconds);
-        rows.accept(reload.withGoal(latency.atMost("a weight", 1e9 * reload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
+        rows.accept(
+                reload.withGoal(latency.atMost("a weight", 1e9 * reload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
         rows.accept(Row.of("the same, CPU of the node", "s", WEIR, cpuSeconds));
         Row cliReload = Row.of("weir reload, " + CHANGES + " weights changed", "s", WEIR, cliSeconds);
-        rows.accept(cliReload.withGoal(latency.atMost("a weight", 1e9 * cliReload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
+        rows.accept(cliReload.withGoal(
+                latency.atMost("a weight", 1e9 * cliReload.median(WEIR) / CHANGES, ACCESSES_PER_WEIGHT)));
         rows.accept(Row.of("weir reload, nothing changed", "s", WEIR, unchangedSeconds));
         rows.accept(Row.of("resident after that", "MB", WEIR, weir.residentMegabytes()));
     }

@@ -66,7 +66,8 @@ final class Report {
     }
 
     private void collectGoals(Part part, List<Row> rows) {
-        rows.forEach(row -> row.goals().forEach(goal -> goalResults.add(new GoalResult(part.name(), row.name(), goal))));
+        rows.forEach(row ->
+                row.goals().forEach(goal -> goalResults.add(new GoalResult(part.name(), row.name(), goal))));
     }
 
     /** Returns one line per benchmark goal with its result, followed by the number of goals that were reached. */

@@ -38,8 +38,7 @@ record Row(String name, String unit, Map<String, Samples> values, List<Goal> goa
     }
 
     Row withNote(String text) {
-        return new Row(
-                name, unit, values, goals, note.isEmpty() || text.isEmpty() ? note + text : note + "; " + text);
+        return new Row(name, unit, values, goals, note.isEmpty() || text.isEmpty() ? note + text : note + "; " + text);
     }
 
     Samples of(String contender) {

@@ -67,7 +67,8 @@ record Samples(double... values) {
 
     /** Returns the median ratio of this series to {@code other}. Each ratio compares two samples of the same round. */
     double ratioTo(Samples other) {
-        return combine(other, (numerator, denominator) -> numerator / denominator).median();
+        return combine(other, (numerator, denominator) -> numerator / denominator)
+                .median();
     }
 
     private double[] sorted() {

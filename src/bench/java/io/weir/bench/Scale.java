@@ -118,9 +118,13 @@ final class Scale implements Part {
         return desired.proxies().getFirst().defaultGroup();
     }
 
-    private static void measureChange(Consumer<Row> rows, Effort effort, String name, boolean hasGoal, IntConsumer change) {
+    private static void measureChange(
+            Consumer<Row> rows, Effort effort, String name, boolean hasGoal, IntConsumer change) {
         Row row = Row.of(name, "ms", LARGE_COLUMN, timeRuns(2 * effort.rounds(), change));
-        rows.accept(hasGoal ? row.withGoal(MemoryLatency.measure().millisAtMost("weir", row.median(LARGE_COLUMN), 31_000)) : row);
+        rows.accept(
+                hasGoal
+                        ? row.withGoal(MemoryLatency.measure().millisAtMost("weir", row.median(LARGE_COLUMN), 31_000))
+                        : row);
     }
 
     /** Runs the work a number of times after a warm-up, and returns the milliseconds of each run. */
@@ -136,8 +140,8 @@ final class Scale implements Part {
         return millis;
     }
 
-    private static void measurePackets(Driver driver, WeirTables small, InProcessWeir large, Effort effort, Consumer<Row> rows)
-            throws Exception {
+    private static void measurePackets(
+            Driver driver, WeirTables small, InProcessWeir large, Effort effort, Consumer<Row> rows) throws Exception {
         int clientIfindex = Router.ifindex(Router.CLIENT_SIDE);
         Map<String, BpfMap> maps = new PinnedMaps(large.pins()).openAll();
         try (BpfProgram program = large.xdp(Router.CLIENT_SIDE);
@@ -153,12 +157,14 @@ final class Scale implements Part {
                     large.megabytesByMap().values().stream()
                             .mapToDouble(Double::doubleValue)
                             .sum());
-            rows.accept(
-                    memory.withGoal(Goal.atMost("maps", memory.median(LARGE_COLUMN), 400)).withNote(large.largestMaps()));
+            rows.accept(memory.withGoal(Goal.atMost("maps", memory.median(LARGE_COLUMN), 400))
+                    .withNote(large.largestMaps()));
             InterleavedRunner runner = new InterleavedRunner(driver, effort);
             for (int count : FLOWS) {
-                Driver.Plan plan = Driver.Plan.of(Addresses.V4, clientIfindex, count, Frame.toVip(Addresses.V4, Frame.ACK, 1, 1));
-                Row row = runner.measure("established, to the target, " + count + " flows", smallAndLarge(plan, 0), XDP_REDIRECT);
+                Driver.Plan plan =
+                        Driver.Plan.of(Addresses.V4, clientIfindex, count, Frame.toVip(Addresses.V4, Frame.ACK, 1, 1));
+                Row row = runner.measure(
+                        "established, to the target, " + count + " flows", smallAndLarge(plan, 0), XDP_REDIRECT);
                 rows.accept(row.withGoal(Goal.atMost("large / 1 proxy", row.ratio(LARGE_COLUMN, SMALL_COLUMN), 1.05)));
             }
             Driver.Plan synPlan =
@@ -182,8 +188,9 @@ final class Scale implements Part {
                 millis[round] = sweep.scanMillis();
             }
             Row row = Row.of("expiry passes " + CONNECTIONS + " flows once", "ms of CPU", "weir", millis);
-            rows.accept(row.withGoal(MemoryLatency.measure().millisAtMost("a flow", row.median("weir") / CONNECTIONS, 0.31))
-                    .withNote("every five seconds"));
+            rows.accept(
+                    row.withGoal(MemoryLatency.measure().millisAtMost("a flow", row.median("weir") / CONNECTIONS, 0.31))
+                            .withNote("every five seconds"));
         }
     }
 }

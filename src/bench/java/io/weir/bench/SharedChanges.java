@@ -47,8 +47,8 @@ final class SharedChanges {
             double[] millis = new double[WARM_UP_CHANGES + CHANGES_PER_ROUND * effort.rounds()];
             for (int i = 0; i < millis.length; i++) {
                 long start = System.nanoTime();
-                String response = calls.execute(
-                        new AdminApiConnection.Call("PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
+                String response = calls.execute(new AdminApiConnection.Call(
+                        "PUT", "proxies/p0/targets/10.0.0.1:80?weight=" + (i % 50 + 1), ""));
                 millis[i] = (System.nanoTime() - start) / 1e6;
                 if (!response.contains("active on " + NODES + " nodes")) {
                     throw new IOException("a change is not on all nodes: " + response);

@@ -72,7 +72,12 @@ final class Sni implements Part {
     private record Rounds(Map<String, List<Result>> results) {
 
         static Rounds measure(
-                TlsEndpoints endpoints, Kind kind, List<Contender> contenders, int connections, int rounds, int millis) {
+                TlsEndpoints endpoints,
+                Kind kind,
+                List<Contender> contenders,
+                int connections,
+                int rounds,
+                int millis) {
             Map<String, List<Result>> results = new LinkedHashMap<>();
             try (BackgroundProcess _ = endpoints.startServer(kind)) {
                 for (int round = 0; round < rounds; round++) {
@@ -100,7 +105,8 @@ final class Sni implements Part {
         }
     }
 
-    private static void measureHandshakes(TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void measureHandshakes(
+            TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         Map<Kind, Row> costs = new EnumMap<>(Kind.class);
         for (Kind kind : List.of(Kind.FULL, Kind.RESUMED, Kind.RECORDED)) {
             Rounds rounds = Rounds.measure(
@@ -141,11 +147,14 @@ final class Sni implements Part {
         return row.of(contender).combine(row.of(other), (measured, baseline) -> measured - baseline);
     }
 
-    private static void measureLatency(TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
-        Rounds rounds = Rounds.measure(endpoints, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
+    private static void measureLatency(
+            TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+        Rounds rounds =
+                Rounds.measure(endpoints, Kind.FULL, contenders, 1, effort.trafficRounds(), 400 * effort.loadSeconds());
         Row median = rounds.row("one at a time, " + Kind.FULL.label + ", p50", "ms", Result::medianMillis);
         for (Hook hook : Hook.values()) {
-            median = median.withGoal(Goal.atMost(hook + " SNI / plain", median.ratio(hook.sniColumn(), hook.plainColumn()), 1.4));
+            median = median.withGoal(
+                    Goal.atMost(hook + " SNI / plain", median.ratio(hook.sniColumn(), hook.plainColumn()), 1.4));
         }
         rows.accept(median);
         rows.accept(rounds.row("one at a time, " + Kind.FULL.label + ", p99", "ms", Result::slowMillis));
@@ -155,7 +164,8 @@ final class Sni implements Part {
      * Measures the throughput of one TCP stream, with offloads off and on. The XDP setups are skipped with offloads on,
      * because a veth then passes packets to XDP without valid checksums.
      */
-    private static void measureThroughput(Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
+    private static void measureThroughput(
+            Site site, TlsEndpoints endpoints, List<Contender> contenders, Effort effort, Consumer<Row> rows) {
         rows.accept(throughputRow(endpoints, contenders, effort, "offloads off"));
         List<Contender> offloadCapable = contenders.stream()
                 .filter(contender ->

@@ -83,8 +83,8 @@ final class SniContenders {
         String proxy = "{:name \"%s\" :listen {:interfaces [\"client0\"] :address \"" + lane.vip()
                 + "\" :port %s :protocols [:tcp]}" + " :default-target {:ip \"" + lane.backend() + "\" :port %s} %s}";
         String route = "{:sni-hostname \"%s\" :target {:ip \"" + lane.backend() + "\" :port %s}}";
-        String routes =
-                route.formatted(TlsEndpoints.SERVER_NAME, TlsEndpoints.SNI_PORT) + otherRoutes(name -> route.formatted(name, CLOSED_PORT));
+        String routes = route.formatted(TlsEndpoints.SERVER_NAME, TlsEndpoints.SNI_PORT)
+                + otherRoutes(name -> route.formatted(name, CLOSED_PORT));
         String proxies = proxy.formatted("plain", PLAIN_PORT, TlsEndpoints.PLAIN_PORT, "")
                 + proxy.formatted("named", SNI_PORT, CLOSED_PORT, ":sni-routes [" + routes + "]");
         onStart.accept(new WeirProcess(site.path(lane.role()), lane.role(), "[" + proxies + "]", hook.settings));
@@ -94,7 +94,8 @@ final class SniContenders {
 
     private void startHaproxy(Lane lane) throws IOException {
         String route = "    use_backend %s if { req.ssl_sni -i %s }\n";
-        String routes = route.formatted("named", TlsEndpoints.SERVER_NAME) + otherRoutes(name -> route.formatted("closed", name));
+        String routes = route.formatted("named", TlsEndpoints.SERVER_NAME)
+                + otherRoutes(name -> route.formatted("closed", name));
         Path configuration = Files.writeString(directory.resolve("haproxy.cfg"), """
                 global
                     nbthread 1

@@ -44,8 +44,8 @@ final class Soak {
         try (Drill drill = new Drill(Bench.NAME, 2, WeirBalancer::new);
                 VrrpMonitor monitor = new VrrpMonitor(drill, logFile)) {
             drill.startTraffic(CONNECTIONS, 1, 1);
-            Observation result =
-                    drill.observe(Duration.ofMinutes(options.soakMinutes()), () -> loops.addAll(startBusyLoops(drill.rack())));
+            Observation result = drill.observe(
+                    Duration.ofMinutes(options.soakMinutes()), () -> loops.addAll(startBusyLoops(drill.rack())));
             String label = options.soakMinutes() + " minutes, all processors busy: ";
             double busyPercent = monitor.initialState().busyPercent(monitor.currentState());
             double stealPercent = monitor.initialState().stealPercent(monitor.currentState());
@@ -59,8 +59,10 @@ final class Soak {
             rows.accept(Row.of(label + "longest stall", "ms", WEIR, stallMillis));
             rows.accept(Row.of(label + "longest between two adverts sent", "ms", WEIR, monitor.maxSendGapMillis()));
             rows.accept(Row.of(label + "longest between two adverts heard", "ms", WEIR, monitor.maxReceiveGapMillis()));
-            rows.accept(Row.of(label + "real-time process late, on one processor", "ms", WEIR, monitor.maxCpuStallMillis()));
-            rows.accept(Row.of(label + "real-time processes late, on all at once", "ms", WEIR, monitor.maxGlobalStallMillis()));
+            rows.accept(Row.of(
+                    label + "real-time process late, on one processor", "ms", WEIR, monitor.maxCpuStallMillis()));
+            rows.accept(Row.of(
+                    label + "real-time processes late, on all at once", "ms", WEIR, monitor.maxGlobalStallMillis()));
             rows.accept(Row.of(label + "processors busy", "%", WEIR, busyPercent));
             rows.accept(Row.of(label + "processors taken by the hypervisor", "%", WEIR, stealPercent));
         } finally {
@@ -78,7 +80,8 @@ final class Soak {
         }
         System.err.println("weir: the full log is in " + logFile);
         return result.vipMoves().stream()
-                .collect(Collectors.groupingBy(move -> monitor.cause(move.time()).description(), Collectors.counting()))
+                .collect(
+                        Collectors.groupingBy(move -> monitor.cause(move.time()).description(), Collectors.counting()))
                 .entrySet()
                 .stream()
                 .map(cause -> cause.getValue() + " times " + cause.getKey())

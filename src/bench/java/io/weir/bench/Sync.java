@@ -200,7 +200,9 @@ final class Sync implements Part {
         for (int perSecond : new int[] {50, 10_000}) {
             try (NodePair pair = new NodePair(first, second)) {
                 pair.connect();
-                pair.await("both are in sync", () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
+                pair.await(
+                        "both are in sync",
+                        () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
                 pair.openFlows(perSecond, elapsed(Duration.ofSeconds(1))); // warms up the JIT compiler
                 long end = System.nanoTime()
                         + Duration.ofSeconds(10L * effort.loadSeconds()).toNanos();
@@ -240,7 +242,8 @@ final class Sync implements Part {
             try (NodePair pair = new NodePair(first, second)) {
                 long start = System.nanoTime();
                 pair.connect();
-                pair.openFlows(1_000, () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
+                pair.openFlows(
+                        1_000, () -> pair.isSynced(SECOND_ID, pair.first) && pair.isSynced(FIRST_ID, pair.second));
                 seconds[round] = (System.nanoTime() - start) / 1e9;
                 if (pair.secondReplicas.size() < FLOWS) {
                     throw new IllegalStateException("only " + pair.secondReplicas.size() + " flows are replicated");
@@ -250,7 +253,8 @@ final class Sync implements Part {
             }
         }
         Row fullSync = Row.of(FLOWS + " flows to a new peer, at 1,000 new connections/s", "s", WEIR, seconds);
-        rows.accept(fullSync.withGoal(MemoryLatency.measure().atMost("a flow", 1e9 * fullSync.median(WEIR) / FLOWS, 93)));
+        rows.accept(
+                fullSync.withGoal(MemoryLatency.measure().atMost("a flow", 1e9 * fullSync.median(WEIR) / FLOWS, 93)));
         rows.accept(Row.of("lag meanwhile, 99 of 100", "ms", WEIR, lags));
         Row heap = Row.of("heap of both nodes then", "MB", WEIR, megabytes);
         rows.accept(heap.withGoal(Goal.atMost("both", heap.median(WEIR), 64)));

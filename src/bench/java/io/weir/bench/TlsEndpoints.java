@@ -92,7 +92,8 @@ final class TlsEndpoints {
                     "-lcrypto");
         }
         Run.shell("cd " + directory
-                + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=" + SERVER_NAME
+                + "; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN="
+                + SERVER_NAME
                 + " -keyout key.pem -out certificate.pem; ./record " + SERVER_NAME);
     }
 
@@ -110,7 +111,14 @@ final class TlsEndpoints {
         String output = site.shell(
                 Site.CLIENT,
                 "cd %s; ./client %s %s %s %s %s %s"
-                        .formatted(directory, kind, SERVER_NAME, contender.address(), contender.port(), connections, millis));
+                        .formatted(
+                                directory,
+                                kind,
+                                SERVER_NAME,
+                                contender.address(),
+                                contender.port(),
+                                connections,
+                                millis));
         try {
             Result result = JSON.readValue(output, Result.class);
             if (result.handshakes() == 0 || result.broken() * 100 > result.handshakes()) {

@@ -67,7 +67,8 @@ final class WeirProcess implements AutoCloseable {
     void writeConfig(String proxies) {
         try {
             Files.writeString(
-                    configFile, "{:proxies " + proxies + "\n :settings {:pin-path \"" + pins + "\" " + settings + "}}\n");
+                    configFile,
+                    "{:proxies " + proxies + "\n :settings {:pin-path \"" + pins + "\" " + settings + "}}\n");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -105,8 +105,8 @@ public record ClusterStatus(
     /** Whether this node has received all target states and connections of all peers. */
     public boolean isInSync() {
         return nodes.stream()
-                .filter(member ->
-                        !node.equals(Optional.of(member.node())) && member.state().isPresent())
+                .filter(member -> !node.equals(Optional.of(member.node()))
+                        && member.state().isPresent())
                 .allMatch(member -> isInSync(member.node()));
     }
 }

@@ -127,7 +127,8 @@ final class FlowLinks implements AutoCloseable {
     }
 
     /** Adapts a connection to the {@link PeerLink} interface. Frames are refused while the connection is down. */
-    private record Link(NodeId peer, PeerState state, FlowKind newestKind, boolean readsCloseFlags) implements PeerLink {
+    private record Link(NodeId peer, PeerState state, FlowKind newestKind, boolean readsCloseFlags)
+            implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {
             return state.isUp && state.link.map(link -> link.offer(frame)).orElse(false);

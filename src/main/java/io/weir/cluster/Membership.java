@@ -144,7 +144,8 @@ public final class Membership implements AutoCloseable {
     /** Includes this node, and the nodes that recently died or left. */
     public List<Member> members() {
         List<Member> members = new ArrayList<>(roster.snapshot(System.nanoTime()));
-        members.add(new Member(self, bootId, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - startNanos)));
+        members.add(new Member(
+                self, bootId, address, Member.State.ALIVE, Duration.ofNanos(System.nanoTime() - startNanos)));
         members.sort(Comparator.comparing(Member::node));
         return List.copyOf(members);
     }

@@ -39,8 +39,8 @@ public final class NodeNames {
             return node.name();
         }
         boolean isAmbiguous = members.stream()
-                .anyMatch(
-                        other -> !other.equals(node) && name.equalsIgnoreCase(hostNames.getOrDefault(other, other.name())));
+                .anyMatch(other ->
+                        !other.equals(node) && name.equalsIgnoreCase(hostNames.getOrDefault(other, other.name())));
         return isAmbiguous ? name + " (" + node + ")" : name;
     }
 }

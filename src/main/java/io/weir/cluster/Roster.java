@@ -159,7 +159,9 @@ final class Roster {
                 .filter(peer -> !peer.state.isPresent())
                 .sorted(Comparator.comparingLong(peer -> peer.since))
                 .toList();
-        departed.stream().limit(Math.max(0, departed.size() - MAX_GONE_MEMBERS)).forEach(peer -> members.remove(peer.node));
+        departed.stream()
+                .limit(Math.max(0, departed.size() - MAX_GONE_MEMBERS))
+                .forEach(peer -> members.remove(peer.node));
     }
 
     List<MembershipEvent> onStatus(MessageAllowlist.StatusReport report, long now) {
@@ -236,8 +238,8 @@ final class Roster {
 
     synchronized List<Member> snapshot(long now) {
         return members.values().stream()
-                .map(peer ->
-                        new Member(peer.node, peer.bootId, peer.address, peer.state, Duration.ofNanos(now - peer.since)))
+                .map(peer -> new Member(
+                        peer.node, peer.bootId, peer.address, peer.state, Duration.ofNanos(now - peer.since)))
                 .toList();
     }
 }

@@ -151,7 +151,9 @@ public final class SharedFacts implements Outbox, AutoCloseable {
         Set<NodeId> present = peers.peers();
         runLocked(() -> {
             Set<NodeId> known = exchange.peers();
-            known.stream().filter(peer -> !present.contains(peer)).forEach(peer -> exchange.peerDied(peer, readClock()));
+            known.stream()
+                    .filter(peer -> !present.contains(peer))
+                    .forEach(peer -> exchange.peerDied(peer, readClock()));
             present.stream().filter(peer -> !known.contains(peer)).forEach(peer -> exchange.peerUp(peer, readClock()));
         });
     }

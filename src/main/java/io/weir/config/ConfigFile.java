@@ -11,8 +11,8 @@ import io.weir.config.keys.PrefixFiles;
 import io.weir.config.keys.ProxyKeys;
 import io.weir.config.keys.SettingsKeys;
 import io.weir.config.lint.Contradictions;
-import io.weir.config.lint.SecurityWarnings;
 import io.weir.config.lint.IneffectiveSettings;
+import io.weir.config.lint.SecurityWarnings;
 import io.weir.config.schema.Keys;
 import io.weir.config.schema.Kind;
 import io.weir.config.schema.Value;
@@ -74,7 +74,8 @@ public final class ConfigFile {
      */
     public static Desired loadWritten(Path file) {
         String text = text(file, (int) Math.min(Heap.LIMIT / 8, 1 << 30));
-        return PrefixFiles.withoutReading(() -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
+        return PrefixFiles.withoutReading(
+                        () -> read(document(text, file.toString(), Integer.MAX_VALUE), file.toString()))
                 .desired();
     }
 
@@ -113,8 +114,7 @@ public final class ConfigFile {
         } catch (AccessDeniedException denied) {
             throw failure(file, 0, "may not be read by this user");
         } catch (IOException e) {
-            throw failure(
-                    file, 0, Files.isDirectory(file) ? "is a directory" : "cannot be read: " + e.getMessage());
+            throw failure(file, 0, Files.isDirectory(file) ? "is a directory" : "cannot be read: " + e.getMessage());
         }
     }
 

@@ -55,8 +55,8 @@ public final class PinnedDataplane implements AutoCloseable {
     public Image read() {
         HostRecord record = new HostRecord(pins.root());
         TcHook tc = new TcHook(record, TcHook.Kind.ofKernel());
-        return KernelErrors.translate(
-                () -> tables.read(record.otherNamespaceHint().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
+        return KernelErrors.translate(() ->
+                tables.read(record.otherNamespaceHint().isPresent() ? Map.of() : Attachments.attachedHooks(pins, tc)));
     }
 
     /** If the data path is attached in another network namespace, returns advice on entering that namespace. */

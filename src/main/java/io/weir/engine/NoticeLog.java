@@ -39,7 +39,9 @@ public final class NoticeLog {
         }
         long totalLost = notices.lost();
         if (totalLost > reportedLost) {
-            LOG.warn("{} of targets came too fast to be logged: see 'weir status'", Plural.of(totalLost - reportedLost, "change"));
+            LOG.warn(
+                    "{} of targets came too fast to be logged: see 'weir status'",
+                    Plural.of(totalLost - reportedLost, "change"));
             reportedLost = totalLost;
         }
     }

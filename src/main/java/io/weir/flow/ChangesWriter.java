@@ -74,7 +74,11 @@ final class ChangesWriter {
     }
 
     int bytes() {
-        return FlowFrameWriter.HEAD_BYTES + 6 + listenerBytes.position() + targetBytes.position() + flowBytes.position();
+        return FlowFrameWriter.HEAD_BYTES
+                + 6
+                + listenerBytes.position()
+                + targetBytes.position()
+                + flowBytes.position();
     }
 
     /** Returns false if the frame is full. */

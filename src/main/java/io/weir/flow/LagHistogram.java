@@ -26,8 +26,8 @@ final class LagHistogram {
 
     Duration quantile(double fraction, long now) {
         rotate(now);
-        double rank =
-                fraction * (LongStream.of(current).sum() + LongStream.of(previous).sum());
+        double rank = fraction
+                * (LongStream.of(current).sum() + LongStream.of(previous).sum());
         long cumulative = 0;
         for (int i = 0; i < BUCKETS; i++) {
             cumulative += current[i] + previous[i];

@@ -80,7 +80,8 @@ final class OrphanedFlows {
                 claim(owner, _ -> true);
                 absentPeers.put(owner, new AbsentPeer(true, absent.triesLeft() - 1, now + ABSENCE_NANOS));
                 if (absent.triesLeft() == 1) {
-                    replicas.removeAll(owner); // last attempt: discard the replicas that did not fit into the flow table
+                    replicas.removeAll(
+                            owner); // last attempt: discard the replicas that did not fit into the flow table
                 }
             } else {
                 divide(owner, peers, now);

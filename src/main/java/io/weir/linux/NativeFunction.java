@@ -54,7 +54,8 @@ public final class NativeFunction {
     private record Result(Object value, int errno) {}
 
     public NativeFunction(SymbolLookup symbols, String name, MemoryLayout result, MemoryLayout... parameters) {
-        if (parameters.length > MAX_ARGS || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
+        if (parameters.length > MAX_ARGS
+                || !List.of(JAVA_INT, JAVA_LONG, ADDRESS).contains(result)) {
             throw new IllegalArgumentException(
                     name + " must take at most " + MAX_ARGS + " arguments, and return an int, a long or a pointer");
         }

@@ -111,7 +111,8 @@ public final class HeapNeed {
     private static long configBytes(Group group) {
         long bytes = GROUP_BYTES;
         for (Target target : group.targets()) {
-            bytes += TARGET_BYTES + target.healthCheck().map(HeapNeed::configBytes).orElse(0L);
+            bytes += TARGET_BYTES
+                    + target.healthCheck().map(HeapNeed::configBytes).orElse(0L);
         }
         return bytes;
     }

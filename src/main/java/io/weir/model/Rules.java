@@ -103,7 +103,8 @@ public final class Rules {
             checkGroup(new GroupPlace.Default(), proxy.defaultGroup(), clients);
         }
         Optional<Family> vip = proxy.listen().family();
-        checkSourceRoutes(proxy.sourceRoutes(), previous.map(Proxy::sourceRoutes).orElse(List.of()), vip);
+        checkSourceRoutes(
+                proxy.sourceRoutes(), previous.map(Proxy::sourceRoutes).orElse(List.of()), vip);
         checkSniRoutes(proxy.sniRoutes(), previous.map(Proxy::sniRoutes).orElse(List.of()), vip);
     }
 

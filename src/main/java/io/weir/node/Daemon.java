@@ -29,10 +29,10 @@ import io.weir.node.reload.AdminReload;
 import io.weir.node.reload.ConfigSource;
 import io.weir.node.reload.ConfigWatch;
 import io.weir.node.reload.ManagementServers;
-import io.weir.node.reload.RevisionMerger;
 import io.weir.node.reload.Reload;
 import io.weir.node.reload.ReloadRecord;
 import io.weir.node.reload.ReloadRequests;
+import io.weir.node.reload.RevisionMerger;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
@@ -78,7 +78,8 @@ public final class Daemon implements Configurations, AutoCloseable {
         this.source = request.file().map(file -> new ConfigSource(file, request.statistics(), merger));
         this.record = new ReloadRecord(ReloadRecord.of(settings.pinPath()));
         this.servers = new ManagementServers(
-                admin -> AdminServer.start(admin, managedNode()), metrics -> MetricsServer.start(metrics, node.metrics()));
+                admin -> AdminServer.start(admin, managedNode()),
+                metrics -> MetricsServer.start(metrics, node.metrics()));
         this.reload = new Reload(
                 node.operations,
                 node.probes::unresolved,

@@ -140,8 +140,9 @@ public final class Node implements AutoCloseable {
         if (!pinLock.isAdopted() || !localConfig.settings().revisions()) {
             RuntimeFile.RUNNING_REVISION.of(localConfig.settings().pinPath()).remove();
         }
-        Optional<StoredRevisions> stored =
-                localConfig.settings().revisions() ? Optional.of(StoredRevisions.of(localConfig, file)) : Optional.empty();
+        Optional<StoredRevisions> stored = localConfig.settings().revisions()
+                ? Optional.of(StoredRevisions.of(localConfig, file))
+                : Optional.empty();
         Desired desired = stored.map(StoredRevisions::desired).orElse(localConfig);
         Set<String> optionalHosts = stored.map(StoredRevisions::optionalHosts).orElse(Set.of());
         Settings settings = desired.settings();
@@ -167,7 +168,8 @@ public final class Node implements AutoCloseable {
         HostWatch network = watchNetwork(desired);
         DnsResolver resolver = new DnsResolver();
         Path cacheFile = StateDirectory.file("discovered", pinPath);
-        this.discovery = new Discovery(this::onDiscovered, resolver, file, cacheFile, engine::now, Discovery.fileReader());
+        this.discovery =
+                new Discovery(this::onDiscovered, resolver, file, cacheFile, engine::now, Discovery.fileReader());
         DsrCheckRoutes dsrRoutes = new DsrCheckRoutes(dataplane.checks());
         this.probes = new TargetProbes(engine, resolver, settings.control().dnsCache(), discovery, dsrRoutes::put);
         resources.add(probes, TargetProbes::close);
@@ -193,7 +195,12 @@ public final class Node implements AutoCloseable {
                 statistics.latencies(),
                 () -> cluster().status(),
                 new NodeMetrics(
-                        Version.text(), probes::isResolved, reloads, vipWatch::roles, refusedCalls::counts, outages::all));
+                        Version.text(),
+                        probes::isResolved,
+                        reloads,
+                        vipWatch::roles,
+                        refusedCalls::counts,
+                        outages::all));
 
         // 4. Resolve the host names, restore the state of the previous process, and apply the configuration.
         dataplane.awaitPrograms();

@@ -58,7 +58,8 @@ final class NodeOutages {
         watch.addSingle(Kind.ROLE_UNKNOWN, () -> vips.problem().or(missing::staleRoles));
         watch.add(Kind.PEER_DEAD, () -> deadPeers(node.cluster()));
         node.clusterService.ifPresent(cluster -> watch.add(Kind.HEALTH_DISPUTED, cluster.facts()::disagreements));
-        Supplier<Optional<String>> revisionError = () -> node.sharedConfig.revisions().flatMap(RevisionService::storageError);
+        Supplier<Optional<String>> revisionError =
+                () -> node.sharedConfig.revisions().flatMap(RevisionService::storageError);
         watch.addSingle(
                 Kind.STATE_NOT_STORED,
                 () -> node.stateStore.problem().or(revisionError).or(node.discovery::storageError));
@@ -92,8 +93,10 @@ final class NodeOutages {
                                 + " is dead: start it, or open its port in the firewall; if it is gone for good, run 'weir cluster forget "
                                 + peer.node() + "'"))
                 .toList();
-        Optional<String> isolation = cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
-        return isolation.map(reason -> List.of(new Outage(Kind.PEER_DEAD, "", reason)))
+        Optional<String> isolation =
+                cluster.trouble().filter(_ -> cluster.nodes().size() <= 1);
+        return isolation
+                .map(reason -> List.of(new Outage(Kind.PEER_DEAD, "", reason)))
                 .orElse(dead);
     }
 }

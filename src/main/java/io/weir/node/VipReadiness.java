@@ -107,7 +107,9 @@ final class VipReadiness implements ManagedNode.Standby, AutoCloseable {
         if (isStandby) {
             return Optional.of(StandbyFile.REASON);
         }
-        return node.forwarding.totalFailure().or(() -> node.sharedConfig.revisions().flatMap(RevisionService::vipBlocker));
+        return node.forwarding
+                .totalFailure()
+                .or(() -> node.sharedConfig.revisions().flatMap(RevisionService::vipBlocker));
     }
 
     private ControlPlane control() {

@@ -75,7 +75,8 @@ public final class RoundRobinTable {
         Map<Integer, List<Integer>> byWeight =
                 IntStream.range(0, weights.length).boxed().collect(Collectors.groupingBy(i -> weights[i]));
         for (List<Integer> sameWeight : byWeight.values()) {
-            IntStream.range(0, sameWeight.size()).forEach(k -> phases[sameWeight.get(k)] = (k + 0.5) / sameWeight.size());
+            IntStream.range(0, sameWeight.size())
+                    .forEach(k -> phases[sameWeight.get(k)] = (k + 0.5) / sameWeight.size());
         }
         return phases;
     }

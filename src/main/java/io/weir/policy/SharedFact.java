@@ -36,7 +36,8 @@ public sealed interface SharedFact {
      *     node that finds the target unhealthy overrides such a result
      * @param manual whether an operator set the result. It stays in force until the checks change the target's status.
      */
-    record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at) implements SharedFact {
+    record Health(boolean healthy, String error, boolean verified, boolean manual, HybridTime at)
+            implements SharedFact {
 
         private static final Comparator<Health> ORDER = Comparator.comparing(Health::at)
                 .thenComparing(Health::healthy)

@@ -153,11 +153,11 @@ public final class DnsResolver implements NameResolver {
                 .handle((result, failure) -> failure == null
                         ? services(result.getRecords(), Objects.requireNonNull(last.get()))
                         : new ServiceAnswer.Failed(classify(failure, Type.SRV).error()))
-                .thenCompose(answer ->
-                        useTcp || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
-                                ? CompletableFuture.completedFuture(answer)
-                                : services(name, config, true)
-                                        .thenApply(overTcp -> overTcp instanceof ServiceAnswer.Found ? overTcp : answer));
+                .thenCompose(answer -> useTcp
+                                || Objects.requireNonNull(last.get()).numBytes() <= PLAIN_UDP_BYTES
+                        ? CompletableFuture.completedFuture(answer)
+                        : services(name, config, true)
+                                .thenApply(overTcp -> overTcp instanceof ServiceAnswer.Found ? overTcp : answer));
     }
 
     private static ServiceAnswer services(List<Record> records, Message response) {

@@ -90,9 +90,7 @@ record MysqlCheck() implements Check {
             throw failure(reply);
         }
         reply = receive(session.send(packet(1, LOGIN + user + "\0\0mysql_native_password\0")));
-        for (int seq = 3;
-                seq <= LAST_LOGIN_PACKET && reply.charAt(0) != OK && reply.charAt(0) != ERROR;
-                seq += 2) {
+        for (int seq = 3; seq <= LAST_LOGIN_PACKET && reply.charAt(0) != OK && reply.charAt(0) != ERROR; seq += 2) {
             String authData = reply.startsWith(ED25519) ? "\0".repeat(SIGNATURE_BYTES) : "";
             reply = receive(session.send(packet(seq, authData)));
         }

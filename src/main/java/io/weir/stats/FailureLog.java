@@ -77,8 +77,8 @@ public final class FailureLog implements AutoCloseable {
 
     /** Returns recent connection failures, newest first. A stalled handshake is listed even before it times out. */
     public List<FailedConnection> latest(ConnectionFilter filter, int limit) {
-        List<FailedConnection> all =
-                new ArrayList<>(source.pending(connection -> connection.matches(filter), Math.min(limit, MAX_PER_KIND)));
+        List<FailedConnection> all = new ArrayList<>(
+                source.pending(connection -> connection.matches(filter), Math.min(limit, MAX_PER_KIND)));
         recorded().stream().filter(connection -> connection.matches(filter)).forEach(all::add);
         return all.stream()
                 .sorted(Comparator.comparing(FailedConnection::time).reversed())

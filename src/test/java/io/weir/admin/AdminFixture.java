@@ -104,8 +104,9 @@ public final class AdminFixture implements AutoCloseable {
             new CannedConfigurations(() -> this.operations.status().desired().orElseThrow());
 
     public volatile Optional<String> firstChecks = Optional.empty();
-    public final Engine engine =
-            new Engine(dataplane, (CountedFlows) index -> activeConnections.get(), TargetCounters.NONE, Outbox.NONE).start();
+    public final Engine engine = new Engine(
+                    dataplane, (CountedFlows) index -> activeConnections.get(), TargetCounters.NONE, Outbox.NONE)
+            .start();
 
     /** Maps a target to the peers that check its health. Targets that this node checks itself are absent. */
     public final Map<ProxyTarget, Set<NodeId>> checkingPeers = new ConcurrentHashMap<>();

@@ -25,8 +25,8 @@ public final class CannedConfigurations implements ManagedNode.Configurations, R
             Optional.empty(), new Revision.Origin("root", "lb-1", 1, "a file"), 0, List.of(), "{:proxies []}");
     private static final List<Change> CHANGES =
             List.of(new Change("proxies[web].listen.port", Optional.of("80"), Optional.of("81"), false));
-    private static final Result RESULT =
-            new Result("revision 2 is active on 2 nodes", FIRST_REVISION.id(), CHANGES, List.of("web: listens elsewhere"), true);
+    private static final Result RESULT = new Result(
+            "revision 2 is active on 2 nodes", FIRST_REVISION.id(), CHANGES, List.of("web: listens elsewhere"), true);
 
     private final Supplier<Desired> runningConfig;
     public volatile Desired changedConfig;

@@ -54,7 +54,12 @@ class HiddenSecretsTest {
     void a_secret_can_be_replaced_and_removed() {
         Map<String, Object> settings = new HashMap<>(Map.of("hash-seed", "another-s3cret-of-all"));
         Map<String, Object> tree = new LinkedHashMap<>(Map.of("proxies", List.of(), "settings", settings));
-        assertThat(parseKeepingSecrets(tree).settings().guards().hashSeed().orElseThrow().text())
+        assertThat(parseKeepingSecrets(tree)
+                        .settings()
+                        .guards()
+                        .hashSeed()
+                        .orElseThrow()
+                        .text())
                 .isEqualTo("another-s3cret-of-all");
         settings.put("hash-seed", Optional.empty()); // an empty Optional stands for a JSON null
         assertThat(parseKeepingSecrets(tree).settings().guards().hashSeed()).isEmpty();

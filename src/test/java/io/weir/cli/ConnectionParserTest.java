@@ -31,7 +31,8 @@ class ConnectionParserTest {
             })
     void the_streaming_parser_returns_the_same_connections_as_the_tree_parser(String row) throws IOException {
         // The test rows have missing, reordered or unknown JSON fields.
-        byte[] page = jsonBytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
+        byte[] page =
+                jsonBytes("{'next':null,'newer':[{'connections':[]}],'connections':[" + row + "," + row + "],'z':1}");
 
         assertThat(ConnectionParser.page(page))
                 .hasSize(2)

@@ -55,7 +55,8 @@ class LogSetupTest {
         List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
         command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")); // for a faster start
         command.addAll(List.of(jvmOptions));
-        command.addAll(List.of("-cp", directory + ":" + System.getProperty("java.class.path"), LogEmitter.class.getName()));
+        command.addAll(
+                List.of("-cp", directory + ":" + System.getProperty("java.class.path"), LogEmitter.class.getName()));
         return Run.command(command.toArray(String[]::new)).lines().toList();
     }
 

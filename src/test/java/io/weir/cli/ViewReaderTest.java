@@ -44,7 +44,8 @@ class ViewReaderTest {
                 "{'new':{'proxy-name':'b','more':[{}]},'proxy-name':'a','targets':[{'status':'ajar','down':true}]}",
                 "{'proxy-name':7,'targets':[null,3,{'check-duration-ms':1.5}],'original-weights':null}"
             })
-    void json_gives_the_same_record_whether_it_is_parsed_as_a_stream_or_a_tree(String singleQuotedJson) throws IOException {
+    void json_gives_the_same_record_whether_it_is_parsed_as_a_stream_or_a_tree(String singleQuotedJson)
+            throws IOException {
         byte[] text = singleQuotedJson.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
         JsonNode tree = new ObjectMapper().readTree(text);
 

@@ -47,7 +47,12 @@ class AllowlistCodecTest {
     }
 
     private static Object ping() {
-        return instantiate("fdetector.PingData", new Class<?>[] {Member.class, Member.class, Member.class}, MEMBER_1, MEMBER_2, MEMBER_1);
+        return instantiate(
+                "fdetector.PingData",
+                new Class<?>[] {Member.class, Member.class, Member.class},
+                MEMBER_1,
+                MEMBER_2,
+                MEMBER_1);
     }
 
     private static Object memberRecord(MemberStatus status, int incarnation) {
@@ -68,8 +73,8 @@ class AllowlistCodecTest {
     }
 
     private static Message gossip(Message inner) {
-        Object gossip =
-                instantiate("gossip.Gossip", new Class<?>[] {String.class, Message.class, long.class}, "id-1", inner, 7L);
+        Object gossip = instantiate(
+                "gossip.Gossip", new Class<?>[] {String.class, Message.class, long.class}, "id-1", inner, 7L);
         return message(
                 "sc/gossip/req",
                 instantiate("gossip.GossipRequest", new Class<?>[] {List.class, String.class}, List.of(gossip), "id"));
@@ -81,7 +86,8 @@ class AllowlistCodecTest {
                 message("sc/fdetector/ping", ping()),
                 message(
                         "sc/fdetector/pingReq",
-                        instantiate("fdetector.PingData", new Class<?>[] {Member.class, Member.class}, MEMBER_1, MEMBER_2)),
+                        instantiate(
+                                "fdetector.PingData", new Class<?>[] {Member.class, Member.class}, MEMBER_1, MEMBER_2)),
                 message(
                         "sc/membership/sync",
                         instantiate(
@@ -176,7 +182,8 @@ class AllowlistCodecTest {
 
     @Test
     void a_ping_message_with_a_null_member_field_is_refused() {
-        Object pingWithNullMember = instantiate("fdetector.PingData", new Class<?>[] {Member.class, Member.class}, MEMBER_1, null);
+        Object pingWithNullMember =
+                instantiate("fdetector.PingData", new Class<?>[] {Member.class, Member.class}, MEMBER_1, null);
         assertThatThrownBy(() -> codec.decode(codec.encode(message("sc/fdetector/ping", pingWithNullMember))))
                 .hasMessage("a required field of a message is null");
     }
@@ -201,7 +208,8 @@ class AllowlistCodecTest {
     void a_randomly_damaged_message_is_either_parsed_or_refused() {
         List<byte[]> validMessages = messages().map(codec::encode).toList();
         Seed.runCases(20_000, random -> {
-            byte[] bytes = corrupt(validMessages.get(random.nextInt(validMessages.size())).clone(), random);
+            byte[] bytes = corrupt(
+                    validMessages.get(random.nextInt(validMessages.size())).clone(), random);
             try {
                 assertThat(codec.decode(bytes)).isNotNull();
             } catch (IllegalArgumentException e) {

@@ -62,7 +62,8 @@ public final class LoopbackCluster implements AutoCloseable {
 
     private Cluster settings(int node, Detection detection) {
         List<Seed> seeds = Stream.concat(
-                        IntStream.rangeClosed(1, size).mapToObj(i -> new Seed(subnetPrefix + (100 + i), PORT)), vip.stream())
+                        IntStream.rangeClosed(1, size).mapToObj(i -> new Seed(subnetPrefix + (100 + i), PORT)),
+                        vip.stream())
                 .toList();
         return new Cluster(
                 true,
@@ -105,7 +106,11 @@ public final class LoopbackCluster implements AutoCloseable {
         Identity identity = new Identity(
                 name, new UUID(Long.MAX_VALUE, 0), new PeerAddress(subnetPrefix + (100 + node), PORT), Duration.ZERO);
         return new Links(
-                IpAddress.parse(subnetPrefix + node), PORT, new LinkSecurity(KEYS, false), () -> identity, (_, _, _) -> {});
+                IpAddress.parse(subnetPrefix + node),
+                PORT,
+                new LinkSecurity(KEYS, false),
+                () -> identity,
+                (_, _, _) -> {});
     }
 
     Membership node(int node) {

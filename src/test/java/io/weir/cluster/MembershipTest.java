@@ -81,8 +81,9 @@ class MembershipTest {
                 // Two connections fill the backlog, so the kernel drops further SYNs.
                 Socket _ = new Socket(unresponsive.getInetAddress(), unresponsive.getLocalPort());
                 Socket _ = new Socket(unresponsive.getInetAddress(), unresponsive.getLocalPort())) {
-            PeerAddress wrongKeyPeer =
-                    cluster.start(2, LoopbackCluster.name(2), OTHER_KEYS, LoopbackCluster.FAST_DETECTION).address();
+            PeerAddress wrongKeyPeer = cluster.start(
+                            2, LoopbackCluster.name(2), OTHER_KEYS, LoopbackCluster.FAST_DETECTION)
+                    .address();
             Membership node = cluster.start(1);
             node.seeds(List.of(
                     new Seed(wrongKeyPeer.host(), wrongKeyPeer.port()),
@@ -158,7 +159,8 @@ class MembershipTest {
             Await.until("all nodes have joined", () -> cluster.hasConverged(1, 2, 3));
             cluster.redirect(2, 3);
             cluster.node(1).send(LoopbackCluster.name(2), LinkKind.FACTS, new byte[] {7});
-            Await.until("the refusal is counted", () -> cluster.node(1).links().refusalCount(LinkRefusal.WRONG_NODE) > 0);
+            Await.until(
+                    "the refusal is counted", () -> cluster.node(1).links().refusalCount(LinkRefusal.WRONG_NODE) > 0);
             cluster.node(1).send(LoopbackCluster.name(3), LinkKind.FACTS, new byte[] {8});
             Await.until("node 3 receives the frame addressed to it", () -> received.contains("3 8"));
             assertThat(received).containsExactly("3 8");
@@ -201,7 +203,8 @@ class MembershipTest {
             Await.until("all nodes have joined", () -> cluster.hasConverged(1, 2, 3));
             cluster.partition(1, 3);
             cluster.partition(2, 3);
-            awaitAndPrintTime("both sides declare each other dead", () -> cluster.hasConverged(1, 2) && cluster.hasConverged(3));
+            awaitAndPrintTime(
+                    "both sides declare each other dead", () -> cluster.hasConverged(1, 2) && cluster.hasConverged(3));
             cluster.heal();
             awaitAndPrintTime("all are members again", () -> cluster.hasConverged(1, 2, 3));
         }
@@ -226,12 +229,15 @@ class MembershipTest {
     void a_lone_node_reports_its_seeds_as_unreachable_until_a_seed_answers() throws IOException {
         try (LoopbackCluster cluster = new LoopbackCluster(2)) {
             Membership first = cluster.start(1);
-            Await.until("the node reports isolation", () -> first.isolationReason().isPresent());
+            Await.until(
+                    "the node reports isolation", () -> first.isolationReason().isPresent());
             String message = first.isolationReason().orElseThrow();
             PeerAddress seed = cluster.start(2).members().getFirst().address();
             assertThat(message).startsWith("no seed answers: " + seed + " (");
             Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
-            Await.until("the node is no longer isolated", () -> first.isolationReason().isEmpty());
+            Await.until(
+                    "the node is no longer isolated",
+                    () -> first.isolationReason().isEmpty());
         }
     }
 
@@ -241,7 +247,8 @@ class MembershipTest {
             cluster.start(1);
             cluster.start(2);
             Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
-            Membership duplicate = cluster.start(3, LoopbackCluster.name(1), LoopbackCluster.KEYS, LoopbackCluster.FAST_DETECTION);
+            Membership duplicate =
+                    cluster.start(3, LoopbackCluster.name(1), LoopbackCluster.KEYS, LoopbackCluster.FAST_DETECTION);
             // If two nodes have the same name, the one that started later leaves the cluster. Here the start times are
             // too close to compare, so the nodes break the tie with random ids. Either node may therefore leave.
             Await.until(
@@ -318,7 +325,9 @@ class MembershipTest {
             Await.until("both nodes have joined", () -> cluster.hasConverged(1, 2));
             assertThat(first.forget(LoopbackCluster.name(2))).isFalse();
             cluster.kill(2);
-            Await.until("node 1 reports its seed as unreachable", () -> first.isolationReason().isPresent());
+            Await.until(
+                    "node 1 reports its seed as unreachable",
+                    () -> first.isolationReason().isPresent());
 
             assertThat(first.forget(LoopbackCluster.name(2))).isTrue();
 

@@ -41,7 +41,8 @@ class RosterTest {
         assertThat(peers.suspect(BOOT_ID, 0, 0))
                 .containsExactly(new MembershipEvent(MemberChange.SUSPECT, LB2, BOOT_ID, ADDRESS));
         assertThat(peers.alive(BOOT_ID, 0, 0)).as("same incarnation number").isEmpty();
-        assertThat(peers.alive(BOOT_ID, 1, 0)).containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.alive(BOOT_ID, 1, 0))
+                .containsExactly(new MembershipEvent(MemberChange.RECOVER, LB2, BOOT_ID, ADDRESS));
         assertThat(peers.suspect(BOOT_ID, 0, 0)).as("outdated suspicion").isEmpty();
         assertThat(state()).isEqualTo(State.ALIVE);
     }
@@ -53,8 +54,12 @@ class RosterTest {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
         peers.added(lb3, LATER_BOOT_ID, OTHER_ADDRESS, 0);
         assertThat(peers.checkDialed(ADDRESS, LB2, ADDRESS)).isEqualTo(DialResult.WANTED);
-        assertThat(peers.checkDialed(ADDRESS, LB2, newAddress)).as("lb-2 has a new address").isEqualTo(DialResult.WANTED);
-        assertThat(peers.checkDialed(ADDRESS, lb3, ADDRESS)).as("lb-3 took over the address").isEqualTo(DialResult.WANTED);
+        assertThat(peers.checkDialed(ADDRESS, LB2, newAddress))
+                .as("lb-2 has a new address")
+                .isEqualTo(DialResult.WANTED);
+        assertThat(peers.checkDialed(ADDRESS, lb3, ADDRESS))
+                .as("lb-3 took over the address")
+                .isEqualTo(DialResult.WANTED);
         assertThat(peers.checkDialed(ADDRESS, lb3, OTHER_ADDRESS)).isEqualTo(DialResult.WRONG_NODE);
         assertThat(peers.checkDialed(ADDRESS, new NodeId("lb-4"), newAddress)).isEqualTo(DialResult.WRONG_NODE);
     }
@@ -72,7 +77,8 @@ class RosterTest {
     @Test
     void a_dead_node_can_join_again() {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
-        assertThat(peers.removed(BOOT_ID, 5)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.removed(BOOT_ID, 5))
+                .containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
         assertThat(peers.address(LB2)).isEmpty();
         assertThat(peers.snapshot(12).getFirst().timeInState()).isEqualTo(Duration.ofNanos(7));
         assertThat(peers.added(LB2, LATER_BOOT_ID, ADDRESS, 6))
@@ -82,7 +88,8 @@ class RosterTest {
     @Test
     void a_node_that_left_cleanly_is_not_declared_dead_later() {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
-        assertThat(peers.leaving(BOOT_ID, 0)).containsExactly(new MembershipEvent(MemberChange.LEAVE, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.leaving(BOOT_ID, 0))
+                .containsExactly(new MembershipEvent(MemberChange.LEAVE, LB2, BOOT_ID, ADDRESS));
         assertThat(peers.removed(BOOT_ID, 0)).isEmpty();
         assertThat(state()).isEqualTo(State.LEFT);
     }
@@ -144,7 +151,8 @@ class RosterTest {
         peers.added(LB2, BOOT_ID, ADDRESS, 0);
         peers.added(LB2, LATER_BOOT_ID, OTHER_ADDRESS, 0);
         assertThat(peers.removed(LATER_BOOT_ID, 0)).isEmpty();
-        assertThat(peers.removed(BOOT_ID, 0)).containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
+        assertThat(peers.removed(BOOT_ID, 0))
+                .containsExactly(new MembershipEvent(MemberChange.DEAD, LB2, BOOT_ID, ADDRESS));
     }
 
     @Test

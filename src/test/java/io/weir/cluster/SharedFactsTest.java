@@ -118,7 +118,9 @@ class SharedFactsTest {
                 .submit(new Event.StartDrain(Optional.empty(), ENDPOINT, Optional.empty()))
                 .join();
         Await.until("all nodes drain the target", () -> nodes.stream().allMatch(node -> node.weight() == 0));
-        Await.until("node 0 has the connection count of node 1", () -> drainStatus(0).contains("3 of 3"));
+        Await.until(
+                "node 0 has the connection count of node 1",
+                () -> drainStatus(0).contains("3 of 3"));
         assertThat(drainStatus(0)).startsWith("DRAINING");
 
         nodes.get(1).connections.set(0);
@@ -197,7 +199,9 @@ class SharedFactsTest {
                         + ": it is healthy here and unhealthy (connection refused) on lb-1;");
 
         cluster.kill(1);
-        Await.until("lb-2 checks the target again", () -> nodes.get(1).recheckedTargets.contains(TARGET));
+        Await.until(
+                "lb-2 checks the target again",
+                () -> nodes.get(1).recheckedTargets.contains(TARGET));
         reportHealth(1, Status.HEALTHY, "");
         Await.until("lb-3 uses the target again", () -> nodes.get(2).weight() > 0);
     }
@@ -279,7 +283,8 @@ class SharedFactsTest {
         assertThat(cluster.node(1).send(peer, LinkKind.FACTS, new byte[] {2, 99}))
                 .isTrue();
         Await.until(
-                "the malformed frame was counted", () -> cluster.node(2).links().refusalCount(LinkRefusal.MALFORMED) == 1);
+                "the malformed frame was counted",
+                () -> cluster.node(2).links().refusalCount(LinkRefusal.MALFORMED) == 1);
         assertThat(nodes.get(1).facts.counts().malformed()).isEqualTo(1);
     }
 }

@@ -33,7 +33,8 @@ class AddressHookKeyTest {
     @Test
     void the_admin_api_cannot_set_or_change_the_address_hook() {
         assertThat(FilePaths.forbiddenChanges(config(HOOK), config(HOOK))).isEmpty();
-        assertThat(FilePaths.forbiddenChanges(config(COMMANDS), config(HOOK))).containsOnlyKeys("settings.address-hook");
+        assertThat(FilePaths.forbiddenChanges(config(COMMANDS), config(HOOK)))
+                .containsOnlyKeys("settings.address-hook");
         assertThat(FilePaths.forbiddenChanges(config(HOOK), config(COMMANDS + " :address-hook \"check\"")))
                 .containsOnlyKeys("settings.address-hook");
     }
@@ -41,7 +42,8 @@ class AddressHookKeyTest {
     @Test
     void the_address_hook_setting_is_local_to_each_node() {
         assertThat(SharedText.of(config(HOOK))).doesNotContain("address-hook");
-        assertThat(SharedText.localChanges(config(COMMANDS).settings(), config(HOOK).settings()))
+        assertThat(SharedText.localChanges(
+                        config(COMMANDS).settings(), config(HOOK).settings()))
                 .containsOnlyKeys("settings.address-hook");
     }
 }

@@ -32,7 +32,8 @@ final class DocumentedKeysTest {
                 .map(table -> DynamicTest.dynamicTest(table.getKey(), () -> {
                     List<Row> documentedRows = manualTables.getOrDefault(table.getKey(), List.of());
                     assertThat(table.getValue())
-                            .filteredOn(row -> documentedRows.stream().noneMatch(documented -> rowMatches(documented, row)))
+                            .filteredOn(
+                                    row -> documentedRows.stream().noneMatch(documented -> rowMatches(documented, row)))
                             .as("rows that " + table.getKey() + " in docs/configuration.md lacks")
                             .isEmpty();
                     assertThat(documentedRows)

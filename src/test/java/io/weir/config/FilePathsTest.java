@@ -40,8 +40,10 @@ class FilePathsTest {
 
     @Test
     void changing_a_file_path_through_the_api_causes_an_error_that_names_the_setting() {
-        assertThat(FilePaths.forbiddenChanges(config(""), config(ALL_PATH_SETTINGS))).hasSize(9);
-        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS.replace("\"log\"", "\"/etc/cron.d/x\""))))
+        assertThat(FilePaths.forbiddenChanges(config(""), config(ALL_PATH_SETTINGS)))
+                .hasSize(9);
+        assertThat(FilePaths.forbiddenChanges(
+                        config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS.replace("\"log\"", "\"/etc/cron.d/x\""))))
                 .containsOnlyKeys("settings.access-log.path")
                 .hasEntrySatisfying(
                         "settings.access-log.path",
@@ -50,7 +52,9 @@ class FilePathsTest {
 
     @Test
     void a_new_configuration_may_keep_or_omit_the_current_file_paths() {
-        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS))).isEmpty();
-        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(""))).isEmpty();
+        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config(ALL_PATH_SETTINGS)))
+                .isEmpty();
+        assertThat(FilePaths.forbiddenChanges(config(ALL_PATH_SETTINGS), config("")))
+                .isEmpty();
     }
 }

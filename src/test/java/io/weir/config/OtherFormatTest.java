@@ -10,10 +10,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the error messages for a configuration that is written in JSON or YAML instead of EDN. */
 class OtherFormatTest {
 
-    private static final String JSON_ERROR = "this looks like JSON; the configuration is EDN: write {:name \"web\" :port 80}"
-            + " where JSON has {\"name\": \"web\", \"port\": 80}";
-    private static final String YAML_ERROR = "this looks like YAML; the configuration is EDN: write {:name \"web\" :port 80}"
-            + " where YAML has name: web";
+    private static final String JSON_ERROR =
+            "this looks like JSON; the configuration is EDN: write {:name \"web\" :port 80}"
+                    + " where JSON has {\"name\": \"web\", \"port\": 80}";
+    private static final String YAML_ERROR =
+            "this looks like YAML; the configuration is EDN: write {:name \"web\" :port 80}"
+                    + " where YAML has name: web";
 
     @ParameterizedTest
     @ValueSource(
@@ -76,7 +78,8 @@ class OtherFormatTest {
     }
 
     private static ConfigException parseError(String text) {
-        ConfigException exception = catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse(text, "lb.json"));
+        ConfigException exception =
+                catchThrowableOfType(ConfigException.class, () -> ConfigFile.parse(text, "lb.json"));
         assertThat(exception).as("refused").isNotNull();
         return exception;
     }

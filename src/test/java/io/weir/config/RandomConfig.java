@@ -322,7 +322,10 @@ final class RandomConfig {
                                 pick("10.0.0.1", "lb-2.example", "2001:db8::2", "fe80::2%eth0"), port())),
                 new Cluster.Gossip(millis(50, 10_000), number(1, 10), millis(1000, 60_000)),
                 new Cluster.Detection(
-                        pingInterval, millis(50, (int) Math.min(10_000, pingInterval.toMillis())), number(1, 10), number(1, 10)),
+                        pingInterval,
+                        millis(50, (int) Math.min(10_000, pingInterval.toMillis())),
+                        number(1, 10),
+                        number(1, 10)),
                 sync(),
                 maybe(() -> Path.of("/etc/weir/keyring")),
                 random.nextBoolean());

@@ -26,7 +26,9 @@ class SizesTest {
     private static String proxy(int number, int interfaces, int ports) {
         return "{:name \"p%d\" :listen {:interfaces %s :ports %s} :default-target {:ip \"10.0.0.1\" :port 80}}"
                 .formatted(
-                        number, ednVector(interfaces, i -> "\"e" + number + "." + i + "\""), ednVector(ports, String::valueOf));
+                        number,
+                        ednVector(interfaces, i -> "\"e" + number + "." + i + "\""),
+                        ednVector(ports, String::valueOf));
     }
 
     /** Returns a configuration in which 200 targets inherit a health check with the given HTTP path. */
@@ -35,7 +37,8 @@ class SizesTest {
                 """
                 {:proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :default-target %s}]
                  :settings {:health-check-defaults {:path "%s"}}}
-                """.formatted(ednVector(200, i -> "{:ip \"10.0.0." + i + "\" :port 80 :weight 1 :health-check {}}"), path),
+                """.formatted(
+                        ednVector(200, i -> "{:ip \"10.0.0." + i + "\" :port 80 :weight 1 :health-check {}}"), path),
                 "weir.edn");
     }
 
@@ -44,14 +47,17 @@ class SizesTest {
         assertThatThrownBy(() -> ConfigFile.parse("{:proxies [" + proxy(1, 5000, 5000) + "]}", "weir.edn"))
                 .hasMessageStartingWith(
                         "weir.edn:1: proxies[0].listen: 50000000 listeners are too many: the data path holds 65536");
-        assertThatThrownBy(() -> ConfigFile.parse("{:proxies " + ednVector(50, i -> proxy(i, 200, 200)) + "}", "weir.edn"))
+        assertThatThrownBy(() ->
+                        ConfigFile.parse("{:proxies " + ednVector(50, i -> proxy(i, 200, 200)) + "}", "weir.edn"))
                 .hasMessageStartingWith("weir.edn:1: proxies: 4000000 listeners are too many");
     }
 
     @Test
     void the_heap_estimate_includes_health_check_settings_that_targets_inherit() {
-        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 0, 64 * MIB)).isEmpty();
-        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 64 * MIB, 64 * MIB)).isPresent();
+        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 0, 64 * MIB))
+                .isEmpty();
+        assertThat(HeapNeed.shortage(configWithInheritedCheck("/"), 64 * MIB, 64 * MIB))
+                .isPresent();
         assertThat(HeapNeed.shortage(configWithInheritedCheck("/".repeat(60_000)), 0, 64 * MIB)
                         .orElseThrow())
                 .matches("the configuration needs about 1.. MiB of heap, and the heap is limited to .*");

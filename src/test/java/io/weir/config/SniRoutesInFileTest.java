@@ -53,7 +53,8 @@ class SniRoutesInFileTest {
     void a_diff_names_an_added_or_removed_sni_route() {
         // Build two configurations: one with the SNI route "a.example", and one without SNI routes.
         Desired withRoute = file.desired();
-        Desired withoutRoute = new Desired(List.of(withRoute.proxies().getFirst().withSniRoutes(List.of())), withRoute.settings());
+        Desired withoutRoute =
+                new Desired(List.of(withRoute.proxies().getFirst().withSniRoutes(List.of())), withRoute.settings());
         assertThat(List.of(Changes.between(withoutRoute, withRoute), Changes.between(withRoute, withoutRoute)))
                 .allSatisfy(changes -> assertThat(changes)
                         .extracting(Change::path)
@@ -67,10 +68,13 @@ class SniRoutesInFileTest {
     @Test
     void the_error_for_too_many_sni_routes_names_the_first_excess_route() {
         Proxy singleRouteProxy = file.runnable().proxies().getFirst();
-        Proxy maxRoutesProxy = singleRouteProxy.withSniRoutes(
-                Collections.nCopies(SniRoute.MAX_ROUTES, singleRouteProxy.sniRoutes().getFirst()));
+        Proxy maxRoutesProxy = singleRouteProxy.withSniRoutes(Collections.nCopies(
+                SniRoute.MAX_ROUTES, singleRouteProxy.sniRoutes().getFirst()));
         assertThat(RunConditions.violations(
-                        new Desired(List.of(maxRoutesProxy, singleRouteProxy, singleRouteProxy), file.desired().settings()), Lines.NONE))
+                        new Desired(
+                                List.of(maxRoutesProxy, singleRouteProxy, singleRouteProxy),
+                                file.desired().settings()),
+                        Lines.NONE))
                 .extracting(ConfigFinding::path)
                 .containsExactly("proxies[1].sni-routes[0]");
     }

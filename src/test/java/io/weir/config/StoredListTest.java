@@ -67,8 +67,8 @@ class StoredListTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"/./", "/other/../"})
-    void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(String traversal, @TempDir Path otherDirectory)
-            throws IOException {
+    void a_shared_configuration_cannot_read_forbidden_files_through_path_traversal(
+            String traversal, @TempDir Path otherDirectory) throws IOException {
         Files.writeString(otherDirectory.resolve("list"), "203.0.113.7\n");
         String text = (TEXT + FORMAT_1).replaceAll("/nowhere/our.staff.txt", otherDirectory + traversal + "list");
 

@@ -100,7 +100,8 @@ class TargetFileTest {
         String json = "[{\"targets\": [\"10.0.0.1:80\"], \"labels\": {\"weight\": \"50\"}}, {\"targets\": []}]";
         IntStream.range(0, json.length())
                 .mapToObj(length -> json.substring(0, length))
-                .forEach(truncated -> assertThatThrownBy(() -> read(truncated), truncated).isInstanceOf(InvalidFileException.class));
+                .forEach(truncated ->
+                        assertThatThrownBy(() -> read(truncated), truncated).isInstanceOf(InvalidFileException.class));
     }
 
     /**

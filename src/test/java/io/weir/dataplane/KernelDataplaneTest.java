@@ -192,8 +192,8 @@ class KernelDataplaneTest extends KernelDataplaneFixture {
         Path maps = pinPath.resolve(AbiCheck.hash());
         try (BpfMap hosts = BpfMap.open(maps.resolve(MapShape.TARGET_HOSTS))) {
             Set<IpAddress> addresses = new HashSet<>();
-            hosts.forEach(
-                    (key, _) -> addresses.add(Addresses.read(key, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY)));
+            hosts.forEach((key, _) ->
+                    addresses.add(Addresses.read(key, NodeAbi.OwnAddress.ADDRESS, NodeAbi.OwnAddress.FAMILY)));
             return addresses;
         }
     }

@@ -131,7 +131,8 @@ class PeerFlowsRestartTest extends PeerFlowsFixture {
             LoadedPrograms.Options options =
                     new LoadedPrograms.Options(StubPrograms.files(), TcHook.Kind.ofKernel(), Set.of(), step -> {
                         if (step == Takeover.Step.COPIED) {
-                            assertThat(oldReplicas.claim(PEER, flow -> flow.client().equals(flow(1).client())))
+                            assertThat(oldReplicas.claim(
+                                            PEER, flow -> flow.client().equals(flow(1).client())))
                                     .isEqualTo(1);
                         }
                     });

@@ -166,7 +166,6 @@ class PeerFlowsTest extends PeerFlowsFixture {
                 flow.totals(),
                 flow.splice(),
                 flow.sniRoute());
-        return new TrackedFlow(
-                normalized, tracked.proxy(), tracked.target(), tracked.isHidden(), tracked.source());
+        return new TrackedFlow(normalized, tracked.proxy(), tracked.target(), tracked.isHidden(), tracked.source());
     }
 }

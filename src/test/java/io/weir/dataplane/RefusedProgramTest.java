@@ -72,11 +72,12 @@ class RefusedProgramTest {
         elf.put("weir_xdp", unsafeObject);
         var options = new LoadedPrograms.Options(
                 new ObjectFiles(ObjectFiles.NAMES, elf), TcHook.Kind.ofKernel(), Set.of(), _ -> {});
-        Path pinPath = Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
+        Path pinPath =
+                Path.of("/sys/fs/bpf/weirtest-rp-" + ProcessHandle.current().pid());
         try (Namespaces namespaces = new Namespaces("rp")) {
             NetworkNamespace.run(namespaces.create("lb"), () -> {
-                try (KernelDataplane dataplane =
-                        KernelDataplane.open(Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000), options)) {
+                try (KernelDataplane dataplane = KernelDataplane.open(
+                        Settings.DEFAULT.withPinPath(pinPath).withMaxConnections(1000), options)) {
                     assertThatThrownBy(
                                     () -> dataplane.apply(new Write.Attach("lo", new Image.Hook(1, XdpMode.GENERIC))))
                             .hasMessageContaining("the kernel refused to load the program weir_xdp_generic")

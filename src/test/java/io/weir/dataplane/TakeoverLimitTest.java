@@ -34,7 +34,8 @@ class TakeoverLimitTest extends TakeoverFixture {
             connections.add(lab.new Connection(server, TrafficLab.VIP));
         }
         Settings lowerLimit = lab.settings().withMaxConnections(2);
-        assertThatThrownBy(() -> lab.inNamespace("lb", () -> TrafficLab.reopen(lowerLimit, StubPrograms.files(), _ -> {})))
+        assertThatThrownBy(
+                        () -> lab.inNamespace("lb", () -> TrafficLab.reopen(lowerLimit, StubPrograms.files(), _ -> {})))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessage("3 flows are established, but :max-connections is 2: set it to 3 or more,"
                         + " or wait until enough have ended");

@@ -99,7 +99,8 @@ class TrafficTest {
             throws Exception {
         // Flows that earlier tests deleted still occupy the flow table. Add them to the expected table usage below.
         long deletedFlows = dataplane.counters().expiry().flows();
-        try (FlowStream stream = new FlowStream(dataplane.events(), indexLookup(target), event -> {}, Optional.empty())) {
+        try (FlowStream stream =
+                new FlowStream(dataplane.events(), indexLookup(target), event -> {}, Optional.empty())) {
             try (TrafficLab.Connection connection = lab.new Connection(server, vip)) {
                 connection.exchange(42);
                 Flow flow = ConfirmedFlows.of(dataplane).getFirst();
@@ -218,7 +219,8 @@ class TrafficTest {
             // Keep sending during the changes. If no program were attached for a moment, the host would send an RST.
             CompletableFuture<Integer> traffic = CompletableFuture.supplyAsync(() -> exchangeUntil(stop, connection));
             TrafficLab.await(() -> dataplane.counters().target(1).packetsToTarget() > 10);
-            int frontIfindex = lab.inNamespace("lb", () -> NetworkInterfaces.index("front").orElseThrow());
+            int frontIfindex =
+                    lab.inNamespace("lb", () -> NetworkInterfaces.index("front").orElseThrow());
             for (int change = 0; change < 10; change++) {
                 XdpMode mode = change % 2 == 0 ? XdpMode.NATIVE : XdpMode.GENERIC;
                 lab.inNamespace("lb", () -> {

@@ -124,7 +124,8 @@ class TwoDataPathsTest {
     }
 
     private void assertOtherNamespaceCannotOpenOrDetach() throws Exception {
-        String expectedMessage = "the data path under " + pinPaths.getFirst() + " is attached in another network namespace";
+        String expectedMessage =
+                "the data path under " + pinPaths.getFirst() + " is attached in another network namespace";
         assertThatThrownBy(() -> inNamespace("other", () -> open(0, TcHook.Kind.LINK)))
                 .isInstanceOf(DataplaneException.class)
                 .hasMessageContaining(expectedMessage);
@@ -162,13 +163,15 @@ class TwoDataPathsTest {
     }
 
     private Optional<String> otherNamespaceHint(int instance) {
-        try (PinnedDataplane pinned = PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
+        try (PinnedDataplane pinned =
+                PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
             return pinned.otherNamespaceHint();
         }
     }
 
     private Set<String> hooks(int instance) {
-        try (PinnedDataplane pinned = PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
+        try (PinnedDataplane pinned =
+                PinnedDataplane.open(pinPaths.get(instance)).orElseThrow()) {
             return pinned.read().hooks().keySet();
         }
     }

@@ -131,7 +131,9 @@ class SchedulerTest {
         Thread.ofPlatform().start(() -> {
             parent.set("adder");
             scheduler.every(
-                    "child", INTERVAL, () -> inherited.complete(Thread.currentThread().isVirtual() ? "virtual" : parent.get()));
+                    "child",
+                    INTERVAL,
+                    () -> inherited.complete(Thread.currentThread().isVirtual() ? "virtual" : parent.get()));
         });
 
         assertThat(inherited.join()).isEqualTo("adder");

@@ -32,7 +32,8 @@ final class AdvertGaps {
 
         String describe() {
             return String.format(
-                    "%s %s no advert of %s for %d ms", device, outgoing ? "sent" : "received", sender, length.toMillis());
+                    "%s %s no advert of %s for %d ms",
+                    device, outgoing ? "sent" : "received", sender, length.toMillis());
         }
     }
 
@@ -52,7 +53,8 @@ final class AdvertGaps {
         if (previous == null || previous.plus(MAX_GAP).isBefore(time)) {
             return Optional.empty();
         }
-        Gap gap = new Gap(outgoing, advert.group("device"), advert.group("sender"), time, Duration.between(previous, time));
+        Gap gap = new Gap(
+                outgoing, advert.group("device"), advert.group("sender"), time, Duration.between(previous, time));
         if (outgoing) {
             longestSentGap = max(longestSentGap, gap.length());
         } else {

@@ -60,7 +60,8 @@ final class CheckedConnection {
         this.startedAt = now;
     }
 
-    static CheckedConnection open(Context context, Kind kind, long streamId, InetSocketAddress from, InetSocketAddress vip, long now) {
+    static CheckedConnection open(
+            Context context, Kind kind, long streamId, InetSocketAddress from, InetSocketAddress vip, long now) {
         try {
             SocketChannel channel = SocketChannel.open();
             channel.configureBlocking(false);
@@ -187,7 +188,9 @@ final class CheckedConnection {
         if (closed) {
             return false;
         }
-        return kind == Kind.PUSH ? now - lastReceivedAt > STALL_TIMEOUT_NANOS : lastReceivedAt <= since || requestSentAt != 0 && now - requestSentAt > STALL_TIMEOUT_NANOS;
+        return kind == Kind.PUSH
+                ? now - lastReceivedAt > STALL_TIMEOUT_NANOS
+                : lastReceivedAt <= since || requestSentAt != 0 && now - requestSentAt > STALL_TIMEOUT_NANOS;
     }
 
     boolean isEstablished() {
@@ -196,7 +199,10 @@ final class CheckedConnection {
 
     /** Whether the connection has received its first answer or has ended. */
     boolean isSettled() {
-        return isEstablished() && bytesReceived > 0 && (requestSentAt == 0 || bytesReceived >= DrillProtocol.RESPONSE_BYTES) || isClosed();
+        return isEstablished()
+                        && bytesReceived > 0
+                        && (requestSentAt == 0 || bytesReceived >= DrillProtocol.RESPONSE_BYTES)
+                || isClosed();
     }
 
     Kind kind() {

@@ -69,7 +69,10 @@ public final class ClientProcess {
 
     private ClientProcess(List<AddressPair> addressPairs) throws IOException {
         this.addressPairs = List.copyOf(addressPairs);
-        this.context = new CheckedConnection.Context(Selector.open(), new DrillTimerWheel(System.nanoTime()), ByteBuffer.allocateDirect(PayloadPattern.MAX_CHUNK_BYTES));
+        this.context = new CheckedConnection.Context(
+                Selector.open(),
+                new DrillTimerWheel(System.nanoTime()),
+                ByteBuffer.allocateDirect(PayloadPattern.MAX_CHUNK_BYTES));
     }
 
     /** Runs commands from the input until it is closed. Each answer is one line. */
@@ -103,7 +106,10 @@ public final class ClientProcess {
     private void run() {
         try {
             for (long lastTick = System.nanoTime(); ; ) {
-                context.selector().select(key -> ((CheckedConnection) key.attachment()).handleKey(key, System.nanoTime()), DrillTimerWheel.tickMillis());
+                context.selector()
+                        .select(
+                                key -> ((CheckedConnection) key.attachment()).handleKey(key, System.nanoTime()),
+                                DrillTimerWheel.tickMillis());
                 for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
                     task.run();
                 }
@@ -214,7 +220,8 @@ public final class ClientProcess {
     }
 
     private boolean faultInjected(Instant time) {
-        return callOnLoop(() -> measurement.recordFault(System.nanoTime() - time.until(Instant.now(), ChronoUnit.NANOS)));
+        return callOnLoop(
+                () -> measurement.recordFault(System.nanoTime() - time.until(Instant.now(), ChronoUnit.NANOS)));
     }
 
     private Outcome measure(Duration duration, Duration timeout) {
@@ -232,7 +239,8 @@ public final class ClientProcess {
 
     private void await(String description, Duration timeout, Callable<Boolean> condition) {
         if (!Until.within(timeout, () -> callOnLoop(condition))) {
-            throw new IllegalStateException("timed out after " + timeout.toSeconds() + " s waiting until " + description);
+            throw new IllegalStateException(
+                    "timed out after " + timeout.toSeconds() + " s waiting until " + description);
         }
     }
 

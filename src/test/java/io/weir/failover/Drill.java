@@ -129,7 +129,9 @@ public final class Drill implements AutoCloseable {
     }
 
     private List<Place> liveNodes() {
-        return rack.places().stream().filter(place -> !failedNodes.containsKey(place)).toList();
+        return rack.places().stream()
+                .filter(place -> !failedNodes.containsKey(place))
+                .toList();
     }
 
     private void awaitPeers() {
@@ -173,7 +175,8 @@ public final class Drill implements AutoCloseable {
      */
     public Result failMaster(Fault fault, Duration duration) {
         Place failedNode = master;
-        List<Place> survivors = liveNodes().stream().filter(place -> place != failedNode).toList();
+        List<Place> survivors =
+                liveNodes().stream().filter(place -> place != failedNode).toList();
         try (VipMonitor arrivals = VipMonitor.start(rack, survivors)) {
             long retransmitsBefore = Retransmissions.countNonSpurious(rack);
             startMeasurement();
@@ -271,7 +274,11 @@ public final class Drill implements AutoCloseable {
             client.startMeasurement();
             action.run();
             Outcome outcome = client.measure(duration, TIMEOUT);
-            return new Observation(outcome, Retransmissions.countNonSpurious(rack) - retransmitsBefore, arrivals.pendingMoves(), Double.NaN);
+            return new Observation(
+                    outcome,
+                    Retransmissions.countNonSpurious(rack) - retransmitsBefore,
+                    arrivals.pendingMoves(),
+                    Double.NaN);
         }
     }
 

@@ -51,7 +51,8 @@ public final class DrillServer {
     static BackgroundProcess start(Rack rack, String role) {
         BackgroundProcess server = BackgroundProcess.start(
                 rack.path(role),
-                JvmCommands.highPriority(DrillServer.class, String.valueOf(Rack.PORT), String.valueOf(Rack.BACKEND_PORT)));
+                JvmCommands.highPriority(
+                        DrillServer.class, String.valueOf(Rack.PORT), String.valueOf(Rack.BACKEND_PORT)));
         server.awaitLine(line -> line.startsWith("listening"));
         return server;
     }

@@ -1,9 +1,9 @@
 package io.weir.failover;
 
-import io.weir.failover.Outcome.NewConnections;
+import io.weir.failover.CheckedConnection.Kind;
 import io.weir.failover.Outcome.Group;
 import io.weir.failover.Outcome.GroupResult;
-import io.weir.failover.CheckedConnection.Kind;
+import io.weir.failover.Outcome.NewConnections;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -67,7 +67,9 @@ final class FailoverMeasurement {
             case IDLE -> Optional.of(Group.IDLE);
             case PUSH -> Optional.of(Group.PUSH);
             case YOUNG ->
-                age > SECOND_NANOS ? Optional.empty() : Optional.of(age > SECOND_NANOS / 10 ? Group.YOUNG : Group.YOUNGEST);
+                age > SECOND_NANOS
+                        ? Optional.empty()
+                        : Optional.of(age > SECOND_NANOS / 10 ? Group.YOUNG : Group.YOUNGEST);
         };
     }
 
@@ -78,7 +80,8 @@ final class FailoverMeasurement {
      */
     boolean recordFault(long faultTime) {
         Map<Boolean, List<CheckedConnection>> establishedBeforeFault = attempts.stream()
-                .collect(Collectors.partitioningBy(connection -> connection.establishedAt() != 0 && connection.establishedAt() <= faultTime));
+                .collect(Collectors.partitioningBy(
+                        connection -> connection.establishedAt() != 0 && connection.establishedAt() <= faultTime));
         tracked.computeIfAbsent(Group.YOUNGEST, _ -> new ArrayList<>()).addAll(establishedBeforeFault.get(true));
         young.addAll(establishedBeforeFault.get(true));
         attempts.clear();
@@ -114,7 +117,9 @@ final class FailoverMeasurement {
     }
 
     boolean anyStalled(long now) {
-        return tracked.values().stream().flatMap(List::stream).anyMatch(connection -> connection.isStalled(waitingSince(connection), now));
+        return tracked.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(connection -> connection.isStalled(waitingSince(connection), now));
     }
 
     /** Returns the time at which the connection began to wait for data. */
@@ -127,42 +132,54 @@ final class FailoverMeasurement {
         Map<Group, GroupResult> results = new EnumMap<>(Group.class);
         Map<String, Long> failures = new HashMap<>();
         tracked.forEach((group, connections) -> {
-            connections.forEach(connection -> connection.failure().ifPresent(cause -> failures.merge(cause, 1L, Long::sum)));
-            long broken =
-                    connections.stream().filter(connection -> connection.failure().isPresent()).count();
+            connections.forEach(
+                    connection -> connection.failure().ifPresent(cause -> failures.merge(cause, 1L, Long::sum)));
+            long broken = connections.stream()
+                    .filter(connection -> connection.failure().isPresent())
+                    .count();
             long unresponsive = connections.stream()
                     .filter(connection -> connection.isStalled(waitingSince(connection), now))
                     .count();
             long[] stalls = connections.stream()
-                    .filter(connection -> connection.failure().isEmpty() && !connection.isStalled(waitingSince(connection), now))
+                    .filter(connection ->
+                            connection.failure().isEmpty() && !connection.isStalled(waitingSince(connection), now))
                     .mapToLong(CheckedConnection::longestStallNanos)
                     .toArray();
-            results.put(group, new GroupResult(connections.size(), broken, unresponsive, Outcome.toSortedMillis(stalls)));
-            connections.stream().filter(connection -> connection.isStalled(waitingSince(connection), now)).forEach(CheckedConnection::close);
+            results.put(
+                    group, new GroupResult(connections.size(), broken, unresponsive, Outcome.toSortedMillis(stalls)));
+            connections.stream()
+                    .filter(connection -> connection.isStalled(waitingSince(connection), now))
+                    .forEach(CheckedConnection::close);
         });
         return new Outcome(results, summarizeAttempts(now, perSecond), failures, longestPauseNanos / 1e6);
     }
 
     private NewConnections summarizeAttempts(long now, int perSecond) {
         List<CheckedConnection> decided = attempts.stream()
-                .filter(connection ->
-                        connection.establishedAt() != 0 || connection.failure().isPresent() || now - connection.startedAt() > SYN_TIMEOUT_NANOS)
+                .filter(connection -> connection.establishedAt() != 0
+                        || connection.failure().isPresent()
+                        || now - connection.startedAt() > SYN_TIMEOUT_NANOS)
                 .toList();
         List<CheckedConnection> unanswered = decided.stream()
-                .filter(connection -> connection.establishedAt() == 0 || connection.establishedAt() - connection.startedAt() > SYN_TIMEOUT_NANOS)
+                .filter(connection -> connection.establishedAt() == 0
+                        || connection.establishedAt() - connection.startedAt() > SYN_TIMEOUT_NANOS)
                 .toList();
         double unansweredMillis = unanswered.isEmpty()
                 ? 0
-                : (unanswered.getLast().startedAt() - unanswered.getFirst().startedAt()) / 1e6 + 1e3 / Math.max(1, perSecond);
+                : (unanswered.getLast().startedAt() - unanswered.getFirst().startedAt()) / 1e6
+                        + 1e3 / Math.max(1, perSecond);
         double slowestMillis = decided.stream()
                         .filter(connection -> connection.establishedAt() != 0)
                         .mapToLong(connection -> connection.establishedAt() - connection.startedAt())
                         .max()
                         .orElse(0)
                 / 1e6;
-        long failed = decided.stream().filter(connection -> connection.establishedAt() == 0).count();
+        long failed = decided.stream()
+                .filter(connection -> connection.establishedAt() == 0)
+                .count();
         long broken = decided.stream()
-                .filter(connection -> connection.establishedAt() != 0 && connection.failure().isPresent())
+                .filter(connection ->
+                        connection.establishedAt() != 0 && connection.failure().isPresent())
                 .count();
         return new NewConnections(decided.size(), failed, broken, unansweredMillis, slowestMillis);
     }

@@ -113,11 +113,13 @@ public final class NatBalancer implements Balancer {
         }
         rack.in(
                 place.role(),
-                "nft -f " + directory.resolve("rules.nft") + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
+                "nft -f " + directory.resolve("rules.nft")
+                        + "; sysctl -qw net.netfilter.nf_conntrack_tcp_be_liberal=1");
         daemon = Optional.of(BackgroundProcess.start(
                 rack.path(place.role()),
                 List.of("conntrackd", "-C", directory.resolve("conntrackd.conf").toString())));
-        Until.within(TIMEOUT, () -> cachedConnections(directory, "internal") >= 0); // wait until conntrackd accepts commands
+        Until.within(
+                TIMEOUT, () -> cachedConnections(directory, "internal") >= 0); // wait until conntrackd accepts commands
     }
 
     /**
@@ -129,11 +131,17 @@ public final class NatBalancer implements Balancer {
         if (alive < 2 || rack.hasVip(place)) {
             return;
         }
-        Path peerDirectory = directory.resolveSibling(rack.others(place).getFirst().role());
-        if (!Until.within(TIMEOUT, () -> cachedConnections(directory, "external") >= cachedConnections(peerDirectory, "internal") * IN_SYNC_FRACTION)) {
+        Path peerDirectory =
+                directory.resolveSibling(rack.others(place).getFirst().role());
+        if (!Until.within(
+                TIMEOUT,
+                () -> cachedConnections(directory, "external")
+                        >= cachedConnections(peerDirectory, "internal") * IN_SYNC_FRACTION)) {
             System.err.printf(
                     "weir: conntrackd on %s knows %,d of %,d connections%n",
-                    place.role(), cachedConnections(directory, "external"), cachedConnections(peerDirectory, "internal"));
+                    place.role(),
+                    cachedConnections(directory, "external"),
+                    cachedConnections(peerDirectory, "internal"));
         }
     }
 

@@ -36,7 +36,8 @@ public final class Node implements AutoCloseable {
             String configuration = balancer instanceof WeirBalancer weir
                     ? Keepalived.example(place, weir.pins(), hostDirectory.resolve("vrrp"))
                     : Keepalived.exampleWithoutWeir(place, balancer.notifyLines());
-            return new Node(rack.path(place.role()), balancer, new Keepalived(rack, place, hostDirectory, configuration));
+            return new Node(
+                    rack.path(place.role()), balancer, new Keepalived(rack, place, hostDirectory, configuration));
         } catch (IOException failed) {
             throw new UncheckedIOException(failed);
         }

@@ -13,7 +13,8 @@ import java.util.Map;
  * @param failures the number of broken connections for each cause
  * @param pauseMillis the longest time for which the client process itself was stalled
  */
-public record Outcome(Map<Group, GroupResult> held, NewConnections fresh, Map<String, Long> failures, double pauseMillis) {
+public record Outcome(
+        Map<Group, GroupResult> held, NewConnections fresh, Map<String, Long> failures, double pauseMillis) {
 
     /** Groups of connections in the report. */
     public enum Group {

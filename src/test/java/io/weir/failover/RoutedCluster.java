@@ -253,7 +253,8 @@ public final class RoutedCluster implements AutoCloseable {
 
     /** Starts a Weir node. Also starts the BIRD routing daemon on the node's host, unless it is already running. */
     public void start(Place place) {
-        birds.computeIfAbsent(place, _ -> startBird(place.role(), home(place.role()).resolve("bird/bird.conf")));
+        birds.computeIfAbsent(
+                place, _ -> startBird(place.role(), home(place.role()).resolve("bird/bird.conf")));
         BackgroundProcess daemon = BackgroundProcess.start(
                 rack.path(place.role()),
                 commandLine(place, "run", "-c", configFile(place).toString()));
@@ -303,7 +304,8 @@ public final class RoutedCluster implements AutoCloseable {
      */
     public void awaitRoutes(Place... places) {
         Map<String, List<String>> expected = new HashMap<>();
-        List<String> allHops = Stream.of(places).map(RoutedCluster::lastOctet).sorted().toList();
+        List<String> allHops =
+                Stream.of(places).map(RoutedCluster::lastOctet).sorted().toList();
         Stream.of(Rack.VIP, Rack.VIP6).forEach(vip -> expected.put(vip, allHops));
         if (layout == Layout.ROUTED_SOURCES) {
             Stream.of("10.9.0.0/28", "2001:db8:9::/64").forEach(network -> expected.put(network, allHops));
@@ -381,7 +383,10 @@ public final class RoutedCluster implements AutoCloseable {
 
     @Override
     public void close() {
-        Stream.of(daemons.values(), birds.values(), supportProcesses).flatMap(Collection::stream).toList().parallelStream()
+        Stream.of(daemons.values(), birds.values(), supportProcesses)
+                .flatMap(Collection::stream)
+                .toList()
+                .parallelStream()
                 .forEach(BackgroundProcess::close);
         rack.close();
         Leftovers.remove(Leftovers.ownName(rack.prefix())); // so that the next test starts without pinned maps

@@ -19,7 +19,9 @@ final class SchedulingDelays {
 
         /** The overlap of two delays. Its length is negative if they do not overlap. */
         private Delay overlap(Delay other) {
-            return new Delay(dueAt.isAfter(other.dueAt) ? dueAt : other.dueAt, ranAt.isBefore(other.ranAt) ? ranAt : other.ranAt);
+            return new Delay(
+                    dueAt.isAfter(other.dueAt) ? dueAt : other.dueAt,
+                    ranAt.isBefore(other.ranAt) ? ranAt : other.ranAt);
         }
     }
 

@@ -22,7 +22,9 @@ final class SchedulingProbe {
         long epochOffsetNanos = TimeUnit.MILLISECONDS.toNanos(System.currentTimeMillis()) - System.nanoTime();
         System.out.println("0 0");
         for (long due = System.nanoTime() + INTERVAL_NANOS; ; due += INTERVAL_NANOS) {
-            for (long remainingNanos = due - System.nanoTime(); remainingNanos > 0; remainingNanos = due - System.nanoTime()) {
+            for (long remainingNanos = due - System.nanoTime();
+                    remainingNanos > 0;
+                    remainingNanos = due - System.nanoTime()) {
                 LockSupport.parkNanos(remainingNanos);
             }
             long delayNanos = System.nanoTime() - due;

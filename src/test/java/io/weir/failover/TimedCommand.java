@@ -13,8 +13,8 @@ final class TimedCommand {
 
     /** Runs a shell command in a network namespace and returns its start time. The command must succeed. */
     static Instant run(Path namespace, String command) {
-        String output =
-                Run.command("nsenter", "--net=" + namespace, "chrt", "--fifo", "10", "sh", "-c", "date +%s%N; " + command);
+        String output = Run.command(
+                "nsenter", "--net=" + namespace, "chrt", "--fifo", "10", "sh", "-c", "date +%s%N; " + command);
         long nanos = Long.parseLong(output.lines().findFirst().orElseThrow());
         return Instant.ofEpochSecond(nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND);
     }

@@ -1,8 +1,8 @@
 package io.weir.failover;
 
 import io.weir.failover.Journal.JournalEntry;
-import io.weir.failover.SchedulingDelays.Delay;
 import io.weir.failover.Rack.Place;
+import io.weir.failover.SchedulingDelays.Delay;
 import io.weir.testing.Run;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -147,7 +147,8 @@ public final class VrrpMonitor implements AutoCloseable {
             List<String> logLines = drill.node(place).keepalived().logLines();
             for (String line : logLines.subList(logLinesRead.getOrDefault(place, 0), logLines.size())) {
                 KeepalivedLine.parse(line)
-                        .ifPresent(parsed -> journal.add(parsed.time(), place.role() + " keepalived: " + parsed.message()));
+                        .ifPresent(parsed ->
+                                journal.add(parsed.time(), place.role() + " keepalived: " + parsed.message()));
             }
             logLinesRead.put(place, logLines.size());
         }

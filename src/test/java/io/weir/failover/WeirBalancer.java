@@ -98,7 +98,8 @@ public final class WeirBalancer implements Balancer {
         return fullNat(text)
                 .replaceAll(
                         ":default-target \\[\"([^\"]*):[0-9]+\"",
-                        ":sni-routes [{:sni-hostname \"" + DrillProtocol.SERVER_NAME + "\" :target \"$1:" + Rack.PORT + "\"}] $0");
+                        ":sni-routes [{:sni-hostname \"" + DrillProtocol.SERVER_NAME + "\" :target \"$1:" + Rack.PORT
+                                + "\"}] $0");
     }
 
     private static String fullNat(String text) {
@@ -146,8 +147,8 @@ public final class WeirBalancer implements Balancer {
 
     @Override
     public void start() {
-        daemon = Optional.of(
-                BackgroundProcess.start(rack.path(place.role()), BuiltProgram.command("run", "-c", configFile.toString())));
+        daemon = Optional.of(BackgroundProcess.start(
+                rack.path(place.role()), BuiltProgram.command("run", "-c", configFile.toString())));
         daemon.get().awaitLine(line -> line.contains(" ready: "));
         String script = EXAMPLES.resolve("weir-ready").toString();
         await("the node is ready", () -> ReadyFile.isReady(pins) && Run.status(script, pins.toString()) == 0);

@@ -54,7 +54,8 @@ class CloseFlagsTest {
         owner.close(1);
         nodes.run(SETTLE_TIME);
         assertThat(olderPeer.tables.replicas).containsOnlyKeys(LockstepCluster.key(0));
-        assertThat(peer.tables.closeFlags.get(LockstepCluster.key(1)).isDeleted()).isTrue();
+        assertThat(peer.tables.closeFlags.get(LockstepCluster.key(1)).isDeleted())
+                .isTrue();
     }
 
     @Test
@@ -75,7 +76,8 @@ class CloseFlagsTest {
     @Test
     void a_late_fin_event_does_not_recreate_a_closed_flow_on_the_peer() {
         nodes.openAndReplicate(owner, 1);
-        FlowRecord staleFlow = owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
+        FlowRecord staleFlow =
+                owner.tables.find(Flows.numbered(0)).orElseThrow().withCloseFlags(BOTH_FINS);
         owner.close(0);
         owner.exchange.owners.closeFlagsChanged(staleFlow, nodes.now(), nodes.now());
         nodes.run(SETTLE_TIME);

@@ -4,8 +4,8 @@ package io.weir.flow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.weir.flow.ModelTables.Key;
 import io.weir.flow.ModelTables.FlowRoute;
+import io.weir.flow.ModelTables.Key;
 import io.weir.model.DirectReturn;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class DisabledReplicationTest {
 
-    private record Link(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, List<byte[]> sent) implements PeerLink {
+    private record Link(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, List<byte[]> sent)
+            implements PeerLink {
         @Override
         public boolean offer(byte[] frame) {
             return sent.add(frame);

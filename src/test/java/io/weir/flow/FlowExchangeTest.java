@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
-import io.weir.flow.ModelTables.Key;
 import io.weir.flow.ModelTables.FlowRoute;
+import io.weir.flow.ModelTables.Key;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -279,7 +279,8 @@ class FlowExchangeTest {
     @Test
     void replication_recovers_from_a_link_that_broke_in_one_direction() {
         nodes.run(Duration.ofSeconds(1));
-        node2.exchange.onLinkDown(node1.id); // breaks the link that carries the acknowledgements from node two to node one
+        node2.exchange.onLinkDown(
+                node1.id); // breaks the link that carries the acknowledgements from node two to node one
         node1.open(1);
         nodes.run(Duration.ofMillis(10));
         assertThat(nodes.status(node1).unprotected()).isEqualTo(1);

@@ -30,7 +30,10 @@ class FlowFingerprintSetTest {
                 lastIndex.put(number, i);
             }
             assertThat(FlowFingerprint.lastIndices(fingerprints))
-                    .isEqualTo(lastIndex.values().stream().mapToInt(i -> i).sorted().toArray());
+                    .isEqualTo(lastIndex.values().stream()
+                            .mapToInt(i -> i)
+                            .sorted()
+                            .toArray());
         });
     }
 
@@ -163,8 +166,10 @@ class FlowFingerprintSetTest {
         String targetA = "10.1.0.1:80";
         String targetB = "10.1.0.2:80";
 
-        assertThat(differingBuckets(setWithTargets(pair, targetA, targetA), setWithTargets(pair, targetB, targetB))).containsExactly(7);
-        assertThat(differingBuckets(setWithTargets(pair, targetA, targetB), setWithTargets(pair, targetB, targetA))).containsExactly(7);
+        assertThat(differingBuckets(setWithTargets(pair, targetA, targetA), setWithTargets(pair, targetB, targetB)))
+                .containsExactly(7);
+        assertThat(differingBuckets(setWithTargets(pair, targetA, targetB), setWithTargets(pair, targetB, targetA)))
+                .containsExactly(7);
     }
 
     private static FlowFingerprintSet setWithTargets(List<FlowRecord> pair, String firstTarget, String secondTarget) {

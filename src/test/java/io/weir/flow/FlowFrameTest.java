@@ -101,7 +101,8 @@ class FlowFrameTest {
     @ParameterizedTest
     @CsvSource({"^03, 02, does not match the version", "ba9808, ba9800, has no scales", "00c00002, 01c00002, is not TCP"
     })
-    void a_replication_frame_with_an_invalid_sni_routed_flow_is_refused(String pattern, String replacement, String message) {
+    void a_replication_frame_with_an_invalid_sni_routed_flow_is_refused(
+            String pattern, String replacement, String message) {
         byte[] bytes = HexFormat.of().parseHex(VERSION_3.replaceFirst(pattern, replacement));
 
         assertThatThrownBy(() -> FlowFrameReader.read(bytes))

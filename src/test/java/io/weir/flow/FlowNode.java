@@ -45,7 +45,8 @@ final class FlowNode implements Process {
         this.olderNodes = olderNodes;
         this.host = host;
         this.kernel = kernel;
-        this.exchange = new FlowExchange(host.id(), kernel.tables, kernel.tables, host.random(), DIGEST_INTERVAL_NANOS, now());
+        this.exchange =
+                new FlowExchange(host.id(), kernel.tables, kernel.tables, host.random(), DIGEST_INTERVAL_NANOS, now());
     }
 
     FlowExchange exchange() {
@@ -70,7 +71,8 @@ final class FlowNode implements Process {
 
     @Override
     public void onPeerUp(NodeId peer) {
-        exchange.onLinkUp(new TestLink(peer, !olderNodes.contains(peer), frame -> host.offer(peer, Lane.FLOWS, frame)), now());
+        exchange.onLinkUp(
+                new TestLink(peer, !olderNodes.contains(peer), frame -> host.offer(peer, Lane.FLOWS, frame)), now());
     }
 
     @Override

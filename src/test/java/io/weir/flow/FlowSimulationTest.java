@@ -92,8 +92,8 @@ class FlowSimulationTest {
         for (int i = 0; i < 3; i++) {
             site.reroute();
             world.run(random.nextInt(2_000));
-            NodeId victim =
-                    List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+            NodeId victim = List.copyOf(world.allNodes())
+                    .get(random.nextInt(world.allNodes().size()));
             site.setFailureMode(victim, random.nextInt(3) > 0);
             world.kill(victim);
             crashTimes.add(world.time());
@@ -114,7 +114,8 @@ class FlowSimulationTest {
     }
 
     private static boolean hadTimeToReplicate(SimulatedConnection connection, List<Long> crashTimes) {
-        return crashTimes.stream().noneMatch(crashTime -> crashTime >= connection.openedAt && crashTime - connection.openedAt < LAG_MS);
+        return crashTimes.stream()
+                .noneMatch(crashTime -> crashTime >= connection.openedAt && crashTime - connection.openedAt < LAG_MS);
     }
 
     /** Simulates clean restarts of the Weir process. The BPF programs keep forwarding while the process is down. */
@@ -124,13 +125,15 @@ class FlowSimulationTest {
         site.scheduleClients(20, 8_000);
         world.run(2_000 + random.nextInt(3_000));
         for (int i = 0; i < 2; i++) {
-            NodeId victim =
-                    List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+            NodeId victim = List.copyOf(world.allNodes())
+                    .get(random.nextInt(world.allNodes().size()));
             site.setFailureMode(victim, false);
             world.leave(victim);
             for (int downtimeSeconds = 1 + random.nextInt(25); downtimeSeconds > 0; downtimeSeconds--) {
                 world.run(1_000);
-                assertThat(flowOwners(site, world.allNodes())).as(world::history).allMatch(owners -> owners.size() <= 1);
+                assertThat(flowOwners(site, world.allNodes()))
+                        .as(world::history)
+                        .allMatch(owners -> owners.size() <= 1);
             }
             world.restart(victim);
             world.run(3_000);
@@ -144,7 +147,8 @@ class FlowSimulationTest {
         Site site = new Site(world, 2 + random.nextInt(2), Duration.ofMinutes(5), LAG_MS);
         site.scheduleClients(20, 5_000);
         world.run(8_000);
-        NodeId departed = List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+        NodeId departed = List.copyOf(world.allNodes())
+                .get(random.nextInt(world.allNodes().size()));
         site.setFailureMode(departed, true);
         if (random.nextBoolean()) {
             world.leave(departed);
@@ -193,7 +197,8 @@ class FlowSimulationTest {
         for (int i = 0; i < 4; i++) {
             world.schedule(random.nextInt(12_000), site::reroute);
         }
-        NodeId leavingNode = List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+        NodeId leavingNode = List.copyOf(world.allNodes())
+                .get(random.nextInt(world.allNodes().size()));
         world.schedule(random.nextInt(12_000), () -> world.leave(leavingNode));
         world.run(12_000);
         world.healAndRun(35_000);
@@ -214,7 +219,8 @@ class FlowSimulationTest {
         List<String> mismatches = new ArrayList<>();
         for (NodeId owner : world.allNodes()) {
             if (!site.exchange(owner).isInSync()) {
-                mismatches.add(owner + " is not in sync: " + site.exchange(owner).status(0));
+                mismatches.add(
+                        owner + " is not in sync: " + site.exchange(owner).status(0));
             }
             for (NodeId peer : world.allNodes()) {
                 if (!owner.equals(peer)) {
@@ -242,8 +248,8 @@ class FlowSimulationTest {
         });
         for (Map.Entry<Key, ReplicaFlow> replica : peerTables.replicas.entrySet()) {
             if (replica.getValue().owner().equals(owner) && !ownerTables.own.containsKey(replica.getKey())) {
-                mismatches.add(
-                        replica.getKey().client() + " is replicated on " + peer + " for " + owner + ", which does not own it");
+                mismatches.add(replica.getKey().client() + " is replicated on " + peer + " for " + owner
+                        + ", which does not own it");
             }
         }
     }

@@ -58,7 +58,9 @@ final class Flows {
                 random.nextBoolean() ? "" : "proxy-" + random.nextInt(100),
                 random.nextLong(0x1_0000_0000L),
                 random.nextLong(0x1_0000_0000L),
-                protocol == Protocol.TCP && random.nextInt(8) == 0 ? Optional.of(randomSplice(random)) : Optional.empty(),
+                protocol == Protocol.TCP && random.nextInt(8) == 0
+                        ? Optional.of(randomSplice(random))
+                        : Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
                 CloseFlags.NONE);

@@ -1,7 +1,7 @@
 package io.weir.flow;
 
-import io.weir.flow.ModelTables.Key;
 import io.weir.flow.ModelTables.FlowRoute;
+import io.weir.flow.ModelTables.Key;
 import io.weir.model.Endpoint;
 import io.weir.model.NodeId;
 import java.time.Duration;
@@ -112,16 +112,17 @@ final class LockstepCluster {
                 : withoutFullNat.contains(to)
                         ? FlowKind.SPLICED
                         : withoutCrossFamily.contains(to) ? FlowKind.DIRECT : FlowKind.NEWEST;
-        return new TestLink(to, newestKind, newestKind.covers(FlowKind.DIRECT) && !withoutCloseFlags.contains(to), frame -> {
-            if (inTransit.size() >= maxInTransit) {
-                return false;
-            }
-            byte[] filtered = frameFilter.apply(frame);
-            if (filtered.length > 0) {
-                inTransit.add(() -> receiver.accept(filtered));
-            }
-            return true;
-        });
+        return new TestLink(
+                to, newestKind, newestKind.covers(FlowKind.DIRECT) && !withoutCloseFlags.contains(to), frame -> {
+                    if (inTransit.size() >= maxInTransit) {
+                        return false;
+                    }
+                    byte[] filtered = frameFilter.apply(frame);
+                    if (filtered.length > 0) {
+                        inTransit.add(() -> receiver.accept(filtered));
+                    }
+                    return true;
+                });
     }
 
     long now() {

@@ -157,7 +157,8 @@ final class ModelTables implements OwnFlows, Replicas {
     }
 
     private String traceLine(Key key, String action) {
-        return key.client() + " in table " + tableId + ": " + action + "; it had " + own.get(key) + ", " + replicas.get(key);
+        return key.client() + " in table " + tableId + ": " + action + "; it had " + own.get(key) + ", "
+                + replicas.get(key);
     }
 
     void expire(Duration timeout) {
@@ -167,12 +168,17 @@ final class ModelTables implements OwnFlows, Replicas {
     }
 
     private FlowRecord record(Key key, OwnFlow ownFlow) {
-        return record(key, ownFlow.route(), clock.getAsLong() - ownFlow.createdAt(), clock.getAsLong() - ownFlow.lastSeenAt())
+        return record(
+                        key,
+                        ownFlow.route(),
+                        clock.getAsLong() - ownFlow.createdAt(),
+                        clock.getAsLong() - ownFlow.lastSeenAt())
                 .withCloseFlags(closeFlags.getOrDefault(key, CloseFlags.NONE));
     }
 
     private FlowRecord record(Key key, ReplicaFlow replica) {
-        return record(key, replica.route(), clock.getAsLong() - replica.createdAt(), clock.getAsLong() - replica.updatedAt());
+        return record(
+                key, replica.route(), clock.getAsLong() - replica.createdAt(), clock.getAsLong() - replica.updatedAt());
     }
 
     private static FlowRecord record(Key key, FlowRoute route, long ageNanos, long idleNanos) {
@@ -254,11 +260,13 @@ final class ModelTables implements OwnFlows, Replicas {
             if (ownFlow != null && keepsOwnership(ownFlow, flow)) {
                 kept.add(flow);
                 if (ownFlow.route().matches(flow) && !flow.closeFlags().isEmpty()) {
-                    closeFlags.merge(key, flow.closeFlags(), (own, peerFlags) -> new CloseFlags(own.bits() | peerFlags.bits()));
+                    closeFlags.merge(
+                            key, flow.closeFlags(), (own, peerFlags) -> new CloseFlags(own.bits() | peerFlags.bits()));
                 }
             } else if (isOutdated(owner, flow)) {
                 continue;
-            } else if (rejectedKey.equals(Optional.of(key)) || replicas.size() >= capacity && !replicas.containsKey(key)) {
+            } else if (rejectedKey.equals(Optional.of(key))
+                    || replicas.size() >= capacity && !replicas.containsKey(key)) {
                 refused.add(flow);
             } else {
                 close(key);
@@ -315,9 +323,10 @@ final class ModelTables implements OwnFlows, Replicas {
             trace.accept(() -> traceLine(key, "of " + from + " to " + flow.target() + " handed over to " + to));
             replicas.computeIfPresent(
                     key,
-                    (_, replica) -> replica.owner().equals(from) && replica.route().matches(flow)
-                            ? new ReplicaFlow(to, replica.route(), replica.createdAt(), replica.updatedAt())
-                            : replica);
+                    (_, replica) ->
+                            replica.owner().equals(from) && replica.route().matches(flow)
+                                    ? new ReplicaFlow(to, replica.route(), replica.createdAt(), replica.updatedAt())
+                                    : replica);
         }
     }
 

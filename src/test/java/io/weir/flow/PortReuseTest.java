@@ -67,6 +67,7 @@ class PortReuseTest {
     }
 
     private static void assertTarget(LockstepCluster.Node node, String target) {
-        assertThat(node.tables.route(LockstepCluster.key(1)).map(FlowRoute::target)).contains(Endpoint.parse(target));
+        assertThat(node.tables.route(LockstepCluster.key(1)).map(FlowRoute::target))
+                .contains(Endpoint.parse(target));
     }
 }

@@ -102,7 +102,8 @@ class ReplicationThreadTest {
     @Test
     void a_table_scan_recovers_missed_flows_after_the_event_queue_overflows() {
         CountDownLatch scanLatch = new CountDownLatch(1);
-        ReplicationThread node1 = start(NODE_1, new FakeFlowTable(MANY_FLOWS, scanLatch), new ModelTables(System::nanoTime, 1, 1));
+        ReplicationThread node1 =
+                start(NODE_1, new FakeFlowTable(MANY_FLOWS, scanLatch), new ModelTables(System::nanoTime, 1, 1));
         ReplicationThread node2 = start(NODE_2, new NoFlows(), peerTables);
         link(NODE_1, node1, NODE_2, node2);
 

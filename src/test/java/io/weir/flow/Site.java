@@ -1,8 +1,8 @@
 package io.weir.flow;
 
 import io.weir.flow.FlowNode.KernelState;
-import io.weir.flow.ModelTables.Key;
 import io.weir.flow.ModelTables.FlowRoute;
+import io.weir.flow.ModelTables.Key;
 import io.weir.model.Endpoint;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
@@ -117,7 +117,10 @@ final class Site {
 
     private KernelState newKernel() {
         return new KernelState(new ModelTables(
-                () -> world.time() * 1_000_000, ++lastTableId, 1 + world.random().nextInt(7), world::trace));
+                () -> world.time() * 1_000_000,
+                ++lastTableId,
+                1 + world.random().nextInt(7),
+                world::trace));
     }
 
     ModelTables tables(NodeId id) {

@@ -114,6 +114,7 @@ class SplicedFlowsTest {
     }
 
     private static void assertHasSplicedFlow(LockstepCluster.Node node, int number, int offset) {
-        assertThat(node.tables.route(LockstepCluster.key(number))).contains(FlowRoute.of(Flows.spliced(number, offset)));
+        assertThat(node.tables.route(LockstepCluster.key(number)))
+                .contains(FlowRoute.of(Flows.spliced(number, offset)));
     }
 }

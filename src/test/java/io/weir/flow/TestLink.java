@@ -8,7 +8,8 @@ import java.util.function.Predicate;
  *
  * @param transport accepts a frame, or returns false if its queue is full
  */
-record TestLink(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, Predicate<byte[]> transport) implements PeerLink {
+record TestLink(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, Predicate<byte[]> transport)
+        implements PeerLink {
 
     TestLink(NodeId peer, FlowKind holds, Predicate<byte[]> transport) {
         this(peer, holds, holds == FlowKind.NEWEST, transport);
@@ -20,7 +21,8 @@ record TestLink(NodeId peer, FlowKind newestKind, boolean readsCloseFlags, Predi
 
     @Override
     public boolean offer(byte[] frame) {
-        if (frame[0] > (newestKind.covers(FlowKind.CROSS_FAMILY) ? 7 : readsCloseFlags ? 6 : 2 + newestKind.ordinal())) {
+        if (frame[0]
+                > (newestKind.covers(FlowKind.CROSS_FAMILY) ? 7 : readsCloseFlags ? 6 : 2 + newestKind.ordinal())) {
             throw new AssertionError(peer + " supports " + newestKind + ", but got a frame of version " + frame[0]);
         }
         return transport.test(frame);

@@ -97,7 +97,8 @@ class TranslatedFlowsTest {
         nodes.run(SETTLE_TIME);
         node1.tables.onEvent((_, _) -> {});
         FlowRoute changedRoute = open(1, Flows.numbered(1), 2002, false);
-        nodes.relink(node1, noSpliceNode); // reconnecting to any peer makes lb-1 rescan its flows and update its checksums
+        nodes.relink(
+                node1, noSpliceNode); // reconnecting to any peer makes lb-1 rescan its flows and update its checksums
         nodes.run(LockstepCluster.DIGEST_INTERVAL.multipliedBy(2));
 
         assertThat(node2.tables.route(LockstepCluster.key(1))).contains(changedRoute);

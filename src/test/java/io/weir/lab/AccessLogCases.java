@@ -123,7 +123,8 @@ abstract class AccessLogCases {
         assertThat(replies).isPositive();
         assertThat(datagrams.path("bytes-to-target").asInt())
                 .isEqualTo(requests * (ipHeaderBytes + UDP_HEADER + request.length()));
-        assertThat(datagrams.path("bytes-to-client").asInt()).isEqualTo(replies * (ipHeaderBytes + UDP_HEADER + replyLength));
+        assertThat(datagrams.path("bytes-to-client").asInt())
+                .isEqualTo(replies * (ipHeaderBytes + UDP_HEADER + replyLength));
         Measurements.report("%s: logged a download of %s bytes and a UDP flow", vip, download.path("bytes-to-client"));
     }
 

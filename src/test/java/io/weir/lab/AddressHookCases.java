@@ -60,7 +60,8 @@ abstract class AddressHookCases {
 
     private void awaitRouted(String addresses) {
         Await.until(
-                "the hook has routed " + addresses, () -> runInCloudDirectory("cat routed").equals(addresses));
+                "the hook has routed " + addresses,
+                () -> runInCloudDirectory("cat routed").equals(addresses));
     }
 
     private List<String> failures() {

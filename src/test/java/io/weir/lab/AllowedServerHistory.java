@@ -39,12 +39,14 @@ final class AllowedServerHistory {
         List<Integer> masks = history.get(port);
         // Start one configuration earlier. The test records each change before Weir has applied it, so at that moment
         // Weir may still have been running the previous configuration.
-        return masks.subList(Math.max(0, changeIndex - 1), masks.size()).stream().reduce(0, (a, b) -> a | b);
+        return masks.subList(Math.max(0, changeIndex - 1), masks.size()).stream()
+                .reduce(0, (a, b) -> a | b);
     }
 
     /** Whether the port has had a proxy continuously since the configuration change with the given index. */
     synchronized boolean hasListenedSince(int port, int changeIndex) {
         List<Integer> masks = history.get(port);
-        return masks.subList(Math.max(0, changeIndex - 1), masks.size()).stream().allMatch(serverMask -> serverMask != 0);
+        return masks.subList(Math.max(0, changeIndex - 1), masks.size()).stream()
+                .allMatch(serverMask -> serverMask != 0);
     }
 }

@@ -41,7 +41,8 @@ public final class Await {
             }
             long elapsedNanos = System.nanoTime() - start;
             if (elapsedNanos > timeout.toNanos()) {
-                throw new AssertionError("timed out after " + timeout.toSeconds() + " s waiting until " + description.get());
+                throw new AssertionError(
+                        "timed out after " + timeout.toSeconds() + " s waiting until " + description.get());
             }
             // Poll less often as time passes. Many conditions start a process for each poll. That takes CPU time away
             // from the work that the test is waiting for.

@@ -106,7 +106,8 @@ class BadStartTest {
         Path nonBpfPath = site.lab().file("pins");
         Path config = writeConfig(site.desired(Settings.DEFAULT.withPinPath(nonBpfPath), 100));
 
-        Program.Exit result = weir.start(List.of(), "run", "-c", config.toString()).awaitExit();
+        Program.Exit result =
+                weir.start(List.of(), "run", "-c", config.toString()).awaitExit();
 
         assertRefused(result, 1, nonBpfPath + " does not lie in a BPF file system");
         assertThat(nonBpfPath).doesNotExist();
@@ -150,7 +151,8 @@ class BadStartTest {
                 List.of(proxy, Site.proxy("again", proxy.listen(), proxy.defaultGroup())),
                 Settings.DEFAULT.withPinPath(weir.pinPath()));
 
-        assertRefused(weir.launch(ConfigText.of(desired)).awaitExit(), 2, "proxies[0].listen", "proxies[1].listen", "twice");
+        assertRefused(
+                weir.launch(ConfigText.of(desired)).awaitExit(), 2, "proxies[0].listen", "proxies[1].listen", "twice");
         assertHostUnchanged();
     }
 
@@ -163,8 +165,9 @@ class BadStartTest {
      * {@code names}.
      */
     static void assertRefused(Program.Exit result, int status, String... fragments) {
-        List<String> errorLines =
-                result.errors().stream().filter(line -> line.startsWith("weir: ")).toList();
+        List<String> errorLines = result.errors().stream()
+                .filter(line -> line.startsWith("weir: "))
+                .toList();
         assertThat(errorLines).as(result.toString()).hasSize(1);
         assertThat(errorLines.getFirst()).contains(fragments);
         assertThat(result.errors()).noneMatch(line -> line.startsWith("\tat ") || line.contains("Exception"));

@@ -55,7 +55,10 @@ class BfdTest {
                             ipv6 { import none; export none; };
                         }
                         """.formatted(
-                                hostNumber, 3 - hostNumber, device, host.equals(router) && device.equals("eth0") ? "off" : "on");
+                                hostNumber,
+                                3 - hostNumber,
+                                device,
+                                host.equals(router) && device.equals("eth0") ? "off" : "on");
             }
             host.start(
                     "bird", "-f", "-c", lab.write(host.role() + ".conf", config).toString(), "-s", socket(host));

@@ -124,7 +124,12 @@ class ChangeStormTest {
             }
             Measurements.report(
                     "seed %d: %d changes %s during %d connections, %d responses, none wrong; %d connections refused",
-                    seed, operator.totalActions(), operator.actionCounts(), connections.get(), responses.get(), refused.get());
+                    seed,
+                    operator.totalActions(),
+                    operator.actionCounts(),
+                    connections.get(),
+                    responses.get(),
+                    refused.get());
             assertThat(connections.get()).isGreaterThan(100);
             assertThat(operator.totalActions()).isGreaterThan(100);
             assertThat(operator.actionCounts()).containsOnlyKeys(Operator.Action.values());
@@ -140,7 +145,8 @@ class ChangeStormTest {
                             .as("an open connection")
                             .isEqualTo(open.server);
                 }
-                if (openConnections.size() > MAX_OPEN_PER_CLIENT || clientRandom.nextInt(CLOSE_ONE_IN) == 0 && !openConnections.isEmpty()) {
+                if (openConnections.size() > MAX_OPEN_PER_CLIENT
+                        || clientRandom.nextInt(CLOSE_ONE_IN) == 0 && !openConnections.isEmpty()) {
                     close(openConnections.remove(clientRandom.nextInt(openConnections.size())));
                 }
             }
@@ -163,10 +169,15 @@ class ChangeStormTest {
             EchoClient connection;
             try {
                 connection = EchoClient.tcp(
-                        site.client(), new InetSocketAddress(clientPort), Site.VIP_V4, FIRST_PORT + portIndex, TIMEOUT_MS);
+                        site.client(),
+                        new InetSocketAddress(clientPort),
+                        Site.VIP_V4,
+                        FIRST_PORT + portIndex,
+                        TIMEOUT_MS);
             } catch (ConnectException e) {
                 if (ledger.hasListenedSince(portIndex, configVersion)) {
-                    throw new IOException("refused by an open listener; " + diagnostics(portIndex, clientPort, configVersion), e);
+                    throw new IOException(
+                            "refused by an open listener; " + diagnostics(portIndex, clientPort, configVersion), e);
                 }
                 refused.incrementAndGet();
                 freePorts.add(clientPort);
@@ -183,7 +194,8 @@ class ChangeStormTest {
             return Optional.of(new OpenConnection(connection, portIndex, clientPort, configVersion, server));
         }
 
-        private String request(EchoClient connection, int portIndex, int clientPort, int configVersion) throws IOException {
+        private String request(EchoClient connection, int portIndex, int clientPort, int configVersion)
+                throws IOException {
             try {
                 String server = connection.request();
                 responses.incrementAndGet();
@@ -196,7 +208,10 @@ class ChangeStormTest {
         /** Builds the test's failure message for a connection that could not be opened, or that broke later. */
         private String diagnostics(int portIndex, int clientPort, int configVersion) {
             StringBuilder text = new StringBuilder("from port %d to port %d; servers allowed since: %s"
-                    .formatted(clientPort, FIRST_PORT + portIndex, Integer.toBinaryString(ledger.allowedSince(portIndex, configVersion))));
+                    .formatted(
+                            clientPort,
+                            FIRST_PORT + portIndex,
+                            Integer.toBinaryString(ledger.allowedSince(portIndex, configVersion))));
             try (PinnedDataplane dataplane = PinnedDataplane.open(pins).orElseThrow()) {
                 text.append("\nverdicts ").append(dataplane.counters().packetsByReason());
                 text.append("\ntables ").append(dataplane.counters().tables());
@@ -221,5 +236,6 @@ class ChangeStormTest {
      * @param portIndex the zero-based index of the listener's port
      * @param configVersion how many times the listener's configuration had changed when the connection was opened
      */
-    private record OpenConnection(EchoClient connection, int portIndex, int clientPort, int configVersion, String server) {}
+    private record OpenConnection(
+            EchoClient connection, int portIndex, int clientPort, int configVersion, String server) {}
 }

@@ -68,7 +68,8 @@ class ClusterLabTest {
         Backend.start(server, "web1", 8080);
         assignVip(node(1));
         keyring = writeKeyring();
-        List<Program> launched = IntStream.of(1, 2).mapToObj(ClusterLabTest::launch).toList();
+        List<Program> launched =
+                IntStream.of(1, 2).mapToObj(ClusterLabTest::launch).toList();
         launched.forEach(program -> program.awaitLine(line -> line.contains(" ready: ")));
         daemons = new ArrayList<>(launched);
     }
@@ -361,7 +362,8 @@ class ClusterLabTest {
         NamedEchoServer.start(server, "tenant", 7001);
         List<EchoConnection> connections = ParallelClients.repeat(1000, () -> {
             EchoConnection connection = EchoConnection.open(client, VIP, 443);
-            assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700))).isEqualTo("tenant");
+            assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700)))
+                    .isEqualTo("tenant");
             return connection;
         });
         connections.forEach(lab::autoClose);
@@ -380,7 +382,8 @@ class ClusterLabTest {
         for (EchoConnection connection : connections) {
             connection.exchange();
         }
-        Measurements.report("%d SNI-routed connections survived a process crash and a host failure", connections.size());
+        Measurements.report(
+                "%d SNI-routed connections survived a process crash and a host failure", connections.size());
     }
 
     private static void failHost(int number) {

@@ -25,8 +25,8 @@ public final class CompareCommand {
             System.exit(EXIT_NOT_COMPARED);
         }
         Runtime.getRuntime().addShutdownHook(new Thread(Lab::removeAll));
-        List<String> table =
-                new ArrayList<>(List.of(ROW_FORMAT.formatted("import", "questions", "served", "named", "unnamed", "file")));
+        List<String> table = new ArrayList<>(
+                List.of(ROW_FORMAT.formatted("import", "questions", "served", "named", "unnamed", "file")));
         int status = 0;
         for (String file : files) {
             System.out.println(file);

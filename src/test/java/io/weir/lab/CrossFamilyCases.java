@@ -77,8 +77,10 @@ abstract class CrossFamilyCases {
                         + OfficeNetwork.proxies(TO_LOOPBACK, OfficeNetwork.LOOPBACK.swapped(), TARGET_PORT, FULL_NAT)
                         + OfficeNetwork.proxies(TO_CLOSED, FAR, CLOSED_PORT, FULL_NAT)
                         + OfficeNetwork.proxies(BULK, FAR, BULK_TARGET_PORT, FULL_NAT)
-                        + OfficeNetwork.proxies(BULK_TO_LOOPBACK, OfficeNetwork.LOOPBACK.swapped(), BULK_TARGET_PORT, FULL_NAT)
-                        + OfficeNetwork.proxies(SniSite.PORT, FAR, BULK_TARGET_PORT, FULL_NAT + route.formatted(SNI_TARGET_PORT))
+                        + OfficeNetwork.proxies(
+                                BULK_TO_LOOPBACK, OfficeNetwork.LOOPBACK.swapped(), BULK_TARGET_PORT, FULL_NAT)
+                        + OfficeNetwork.proxies(
+                                SniSite.PORT, FAR, BULK_TARGET_PORT, FULL_NAT + route.formatted(SNI_TARGET_PORT))
                         + twoTargets(RETRYING, CLOSED_PORT, ":retries 1")
                         + twoTargets(PERSISTENT, TARGET_PORT, ":session-persistence {:timeout-sec 600}")
                         + toIpv4Target(TO_NEAR, ":addresses [\"192.0.2.80\" \"2001:db8::80\"]", "")
@@ -130,7 +132,9 @@ abstract class CrossFamilyCases {
     @Test
     void an_ipv4_target_on_the_vip_subnet_sees_the_vip_as_the_source_address() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
-            assertThat(requestTcpAndUdp(vip, TO_NEAR)).extracting(EchoReply::address).containsOnly(OfficeNetwork.VIP.v4());
+            assertThat(requestTcpAndUdp(vip, TO_NEAR))
+                    .extracting(EchoReply::address)
+                    .containsOnly(OfficeNetwork.VIP.v4());
         }
     }
 
@@ -157,7 +161,8 @@ abstract class CrossFamilyCases {
             for (String vip : OfficeNetwork.VIP.both()) {
                 exchange(vip, BULK, megabytes);
                 int clientMtu = office.client.pathMtu(vip);
-                int serverMtu = office.far.pathMtu(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip));
+                int serverMtu =
+                        office.far.pathMtu(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip));
                 // The router limits packets to 1400 bytes after Weir has translated them. Translation makes an IPv4
                 // packet 20 bytes longer, so the IPv4 end may send only 1380 bytes. It makes an IPv6 packet 20 bytes
                 // shorter, so the IPv6 end may send 1420.
@@ -194,7 +199,8 @@ abstract class CrossFamilyCases {
     @Test
     void datagrams_survive_fragmentation_by_the_sender_and_by_weir() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
-            try (StrictUdpClient udp = office.client.withoutDontFragment(() -> StrictUdpClient.open(office.client, vip, TO_FAR))) {
+            try (StrictUdpClient udp =
+                    office.client.withoutDontFragment(() -> StrictUdpClient.open(office.client, vip, TO_FAR))) {
                 udp.exchange(5000); // checks that a flow's first datagram may be fragmented
                 for (int bytes = 1190; bytes <= 1490; bytes++) {
                     udp.exchange(bytes);
@@ -221,10 +227,12 @@ abstract class CrossFamilyCases {
     @Test
     void an_sni_route_can_lead_to_a_target_of_the_other_address_family() throws Exception {
         for (String vip : OfficeNetwork.VIP.both()) {
-            assertThat(EchoConnection.respondingServer(office.client, vip, SniSite.PORT, EchoConnection.clientHello("b.test", 0)))
+            assertThat(EchoConnection.respondingServer(
+                            office.client, vip, SniSite.PORT, EchoConnection.clientHello("b.test", 0)))
                     .isEqualTo("far");
             try (EchoConnection connection = EchoConnection.open(office.client, vip, SniSite.PORT)) {
-                assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700))).isEqualTo("named");
+                assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700)))
+                        .isEqualTo("named");
                 connection.exchange(1);
             }
         }
@@ -264,7 +272,9 @@ abstract class CrossFamilyCases {
     void a_local_target_can_use_an_interface_address_or_a_loopback_address() throws Exception {
         for (String vip : OfficeNetwork.VIP.both()) {
             for (int port : List.of(TO_THIS_HOST, TO_LOOPBACK)) {
-                assertThat(requestTcpAndUdp(vip, port)).extracting(EchoReply::server).containsOnly("lb");
+                assertThat(requestTcpAndUdp(vip, port))
+                        .extracting(EchoReply::server)
+                        .containsOnly("lb");
             }
             exchange(vip, BULK_TO_LOOPBACK, 1);
         }
@@ -277,9 +287,13 @@ abstract class CrossFamilyCases {
     private FlowAddresses open(String vip) throws IOException {
         EchoClient connection = office.lab.autoClose(EchoClient.tcp(office.client, vip, TO_FAR));
         return new FlowAddresses(
-                endpoint(OfficeNetwork.CLIENT.sameFamilyAs(vip), connection.local().getPort()),
+                endpoint(
+                        OfficeNetwork.CLIENT.sameFamilyAs(vip),
+                        connection.local().getPort()),
                 endpoint(vip, TO_FAR),
-                endpoint(OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip), connection.requestDetails().client().getPort()),
+                endpoint(
+                        OfficeNetwork.BALANCER.swapped().sameFamilyAs(vip),
+                        connection.requestDetails().client().getPort()),
                 endpoint(FAR.sameFamilyAs(vip), TARGET_PORT));
     }
 
@@ -294,8 +308,10 @@ abstract class CrossFamilyCases {
         List<String> connections = office.weir.commandOutput("connections", "--limit", "100000");
 
         for (FlowAddresses flow : List.of(ipv4, ipv6)) {
-            trace.awaitLine(line -> hasInOrder(line, flow.client(), flow.listener(), "=>", flow.source(), flow.target()));
-            trace.awaitLine(line -> hasInOrder(line, flow.target(), flow.source(), "=>", flow.listener(), flow.client()));
+            trace.awaitLine(
+                    line -> hasInOrder(line, flow.client(), flow.listener(), "=>", flow.source(), flow.target()));
+            trace.awaitLine(
+                    line -> hasInOrder(line, flow.target(), flow.source(), "=>", flow.listener(), flow.client()));
             assertThat(connections)
                     .anySatisfy(line ->
                             assertThat(line).contains(flow.client(), flow.listener(), flow.source(), flow.target()));

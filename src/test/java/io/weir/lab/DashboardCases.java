@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Test;
 abstract class DashboardCases {
 
     private static final String URL = "http://127.0.0.1:8081/";
-    private static final String HEALTH_SETTINGS = ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
-            + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
+    private static final String HEALTH_SETTINGS =
+            ":recovery-step-sec 1 :drain-check-interval-ms 100 :health-check-enabled true"
+                    + " :health-check-defaults {:interval-ms 1000 :timeout-ms 500 :unhealthy-threshold 1 :healthy-threshold 1}";
 
     private final ControlSite shared;
 
@@ -111,7 +112,9 @@ abstract class DashboardCases {
 
             control.server(2).close();
             browser.await("the failure is shown", "document.querySelector('#problems').innerText.includes('refused')");
-            browser.await("the target is unhealthy", "document.querySelector('#target-table').innerText.includes('Unhealthy')");
+            browser.await(
+                    "the target is unhealthy",
+                    "document.querySelector('#target-table').innerText.includes('Unhealthy')");
             browser.click("#events summary");
             browser.click("#path summary");
             assertThat(browser.text("#target-table")).contains(": connection refused", "took over from unhealthy");

@@ -107,7 +107,8 @@ abstract class DashboardStatisticsCases {
     void the_dashboard_shows_cluster_and_service_discovery_details() {
         Listing.Member member = new Listing.Member(Endpoint.of("10.0.0.23", 80), 100, 0, Optional.empty());
         fixture.engine.report(new Event.Discovered(Map.of("srv:a.example", new Listing(List.of(member), Set.of()))));
-        fixture.operations.replace(ConfigFile.parse(SHARED_TARGET_CONFIG.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
+        fixture.operations.replace(
+                ConfigFile.parse(SHARED_TARGET_CONFIG.replace("\"10.0.0.2:80\"", "{:srv \"a.example\"}"), "web.edn"));
         fixture.cluster.setStatus(FakeCluster.threeNodeStatus(ClusterNode.State.DEAD));
         openPage();
 

@@ -23,8 +23,8 @@ import io.weir.stats.DataPathCounts;
 import io.weir.stats.Failure;
 import io.weir.testing.Browser;
 import io.weir.testing.BrowserTest;
-import io.weir.testing.FakeCluster;
 import io.weir.testing.Chromedriver;
+import io.weir.testing.FakeCluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -176,17 +176,23 @@ class DashboardTest {
                 .counts
                 .failures
                 .add(new DataPathCounts.Failures(
-                        new DataPathCounts.Place(snapshot.proxy("web").orElseThrow().number(), index),
+                        new DataPathCounts.Place(
+                                snapshot.proxy("web").orElseThrow().number(), index),
                         Failure.UNANSWERED,
                         12));
         page.fixture().failures.add(Failure.UNANSWERED, 40_000, Instant.now());
 
         browser.await(
-                "the failures are listed as a problem", "document.querySelector('#problems').innerText.includes('unanswered')");
+                "the failures are listed as a problem",
+                "document.querySelector('#problems').innerText.includes('unanswered')");
         browser.saveScreenshot("first-screen");
         assertThat(browser.text("header"))
                 .contains(
-                        AdminFixture.json(page.fixture().get("/api/v1/status")).path("host").asText(), "master", "A failover");
+                        AdminFixture.json(page.fixture().get("/api/v1/status"))
+                                .path("host")
+                                .asText(),
+                        "master",
+                        "A failover");
         assertThat(browser.run("return " + row("10.0.0.2") + ".innerText").asText())
                 .contains("12\u00a0unanswered", "Drain", "Weight");
         assertThat(browser.text("#target-table")).contains("192.0.2.81:5432 tcp", "primary");
@@ -199,7 +205,8 @@ class DashboardTest {
 
         browser.click("#failed summary");
         browser.await(
-                "recent failures are listed", "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
+                "recent failures are listed",
+                "document.querySelector('#failed').innerText.includes('198.51.100.7:40000')");
         assertThat(browser.consoleErrors()).isEmpty();
     }
 
@@ -248,7 +255,8 @@ class DashboardTest {
         assertThat(browser.run(
                                 "return [sessionStorage['weir-key'], localStorage.length, document.cookie, location.href]")
                         .toString())
-                .isEqualTo("[\"" + READ_ONLY_KEY + "\",0,\"\",\"" + page.fixture().admin.url() + "/\"]");
+                .isEqualTo("[\"" + READ_ONLY_KEY + "\",0,\"\",\""
+                        + page.fixture().admin.url() + "/\"]");
 
         browser.click("#forget");
         browser.await("the sign-in form is shown", "document.querySelector('#sign-in').checkVisibility()");
@@ -290,7 +298,9 @@ class DashboardTest {
                                 "try { document.body.innerHTML = '<i>'; return 'set' } catch (refused) { return refused.name }")
                         .asText())
                 .isEqualTo("TypeError");
-        assertThat(browser.consoleErrors()).as("the blocked assignment is logged").isNotEmpty();
+        assertThat(browser.consoleErrors())
+                .as("the blocked assignment is logged")
+                .isNotEmpty();
     }
 
     @Test

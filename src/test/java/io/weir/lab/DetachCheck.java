@@ -73,8 +73,9 @@ final class DetachCheck {
             connection.request();
         }
         assertThat(weir.attachMode(device)).isEqualTo(mode);
-        List<String> changed =
-                KernelNetworkState.of(host).stream().filter(line -> !initialHostState.contains(line)).toList();
+        List<String> changed = KernelNetworkState.of(host).stream()
+                .filter(line -> !initialHostState.contains(line))
+                .toList();
         assertThat(changed)
                 .anyMatch(line -> line.matches("net\\.ipv4\\..*\\.forwarding = 1"))
                 .anyMatch(line -> line.matches("net\\.ipv6\\..*forwarding = 1"))
@@ -94,7 +95,8 @@ final class DetachCheck {
             file.of(weir.pinPath()).remove();
         }
         String labName = weir.pinPath().getParent().getFileName().toString();
-        assertThat(host.run("ls -AR /run/weir")).doesNotContain(labName, String.valueOf(PinLock.pathHash(weir.pinPath())));
+        assertThat(host.run("ls -AR /run/weir"))
+                .doesNotContain(labName, String.valueOf(PinLock.pathHash(weir.pinPath())));
         assertThat(KernelNetworkState.of(host)).containsExactlyElementsOf(initialHostState);
         Await.until("the kernel has freed " + ids, ids::areFreed);
         Measurements.report(

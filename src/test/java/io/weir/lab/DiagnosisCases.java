@@ -91,7 +91,11 @@ abstract class DiagnosisCases extends ExplainCases {
                  :settings {:pin-path "%s" :xdp-mode :%s :admin-api {:enabled true} :syn-timeout-sec 1 :vrrp-notify-fifo "%s"
                             :closing-timeout-sec 600 :access-log {:enabled true :path "%s"}}}
                 """.formatted(
-                PROXIES, weir.pinPath(), mode, site.lab().file("vrrp"), site.lab().file("access.log"));
+                        PROXIES,
+                        weir.pinPath(),
+                        mode,
+                        site.lab().file("vrrp"),
+                        site.lab().file("access.log"));
     }
 
     @AfterAll
@@ -140,13 +144,15 @@ abstract class DiagnosisCases extends ExplainCases {
                 .anyMatch(line -> line.contains("has no route back"));
         assertThat(explain("192.0.2.12", "82").path("steps").toString())
                 .contains("1 connection of this client unanswered at 10.80.2.2:82");
-        assertThat(explain(OTHER_CLIENT, "80").path("steps").toString()).contains("1 connection of this client denied: ");
+        assertThat(explain(OTHER_CLIENT, "80").path("steps").toString())
+                .contains("1 connection of this client denied: ");
         for (String count : expected) {
             String[] fields = count.split(" ");
             Await.until(
                     count + " is logged",
-                    () -> accessLogLines().anyMatch(line -> line.contains("\"proxy\":\"" + fields[0] + "\"")
-                            && line.contains("\"ended\":\"" + fields[2] + "\"")));
+                    () -> accessLogLines()
+                            .anyMatch(line -> line.contains("\"proxy\":\"" + fields[0] + "\"")
+                                    && line.contains("\"ended\":\"" + fields[2] + "\"")));
         }
     }
 
@@ -207,15 +213,20 @@ abstract class DiagnosisCases extends ExplainCases {
         long seconds = 2 + Duration.ofNanos(System.nanoTime() - start).toSeconds();
 
         Await.until(
-                "all failures are counted", () -> api.failures("flooded").equals(List.of("flooded - denied " + clients)));
+                "all failures are counted",
+                () -> api.failures("flooded").equals(List.of("flooded - denied " + clients)));
         long omitted = api.get("connections/failed?limit=1").path("omitted").asLong();
         assertThat(clients - omitted)
                 .as("logged failures: 100 a second, plus a few from races between CPUs")
                 .isBetween(90L, 110 * seconds);
         Await.until(
                 "each failure is logged or counted as omitted",
-                () -> accessLogLines().filter(line -> line.contains("\"flooded\"")).count() == clients - omitted
-                        && accessLogLines().filter(line -> line.contains("\"omitted\""))
+                () -> accessLogLines()
+                                        .filter(line -> line.contains("\"flooded\""))
+                                        .count()
+                                == clients - omitted
+                        && accessLogLines()
+                                        .filter(line -> line.contains("\"omitted\""))
                                         .mapToLong(line -> Long.parseLong(line.replaceAll(".*:|}", "")))
                                         .sum()
                                 == omitted);

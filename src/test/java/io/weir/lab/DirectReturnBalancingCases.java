@@ -92,7 +92,9 @@ abstract class DirectReturnBalancingCases {
         new LabAdminClient(office.balancer).post("drains", "{\"target\": \"192.0.2.11:any\"}");
         assertThat(respondingServers(open(office.client, PORT_IN_RANGE, 10))).containsOnly("near");
         assertThat(respondingServers(longLived)).containsOnly("neighbour");
-        Await.until("the drain counts 20 connections", () -> drainField("current-connections").equals("20"));
+        Await.until(
+                "the drain counts 20 connections",
+                () -> drainField("current-connections").equals("20"));
         assertThat(drainField("status")).isEqualTo("draining");
 
         for (EchoClient connection : longLived) {

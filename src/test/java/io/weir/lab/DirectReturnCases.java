@@ -43,7 +43,9 @@ abstract class DirectReturnCases {
     private record Tunnel(String encapsulation, boolean crossFamily, int port) {
 
         String proxies(int port) {
-            OfficeNetwork.DualStack target = crossFamily ? new OfficeNetwork.DualStack(OfficeNetwork.FAR.v6(), OfficeNetwork.FAR.v4()) : OfficeNetwork.FAR;
+            OfficeNetwork.DualStack target = crossFamily
+                    ? new OfficeNetwork.DualStack(OfficeNetwork.FAR.v6(), OfficeNetwork.FAR.v4())
+                    : OfficeNetwork.FAR;
             return OfficeNetwork.proxies(port, target, port, DSR + ":encapsulation :" + encapsulation);
         }
 
@@ -127,7 +129,10 @@ abstract class DirectReturnCases {
                 + OfficeNetwork.proxies(7003, OfficeNetwork.NEIGHBOUR, 7003, DSR)
                 + OfficeNetwork.proxies(7004, OfficeNetwork.NEIGHBOUR, 7004, DSR)
                 + OfficeNetwork.proxies(
-                        7005, new OfficeNetwork.DualStack(OfficeNetwork.NEAR.v6(), OfficeNetwork.NEAR.v4()), 7005, DSR + ":encapsulation :gue");
+                        7005,
+                        new OfficeNetwork.DualStack(OfficeNetwork.NEAR.v6(), OfficeNetwork.NEAR.v4()),
+                        7005,
+                        DSR + ":encapsulation :gue");
     }
 
     private static List<Integer> ports() {
@@ -140,8 +145,8 @@ abstract class DirectReturnCases {
     void servers_see_the_client_address_over_tcp_and_udp() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             for (int port : ports()) {
-                for (EchoClient connection : List.of(
-                        EchoClient.tcp(office.client, vip, port), EchoClient.udp(office.client, vip, port))) {
+                for (EchoClient connection :
+                        List.of(EchoClient.tcp(office.client, vip, port), EchoClient.udp(office.client, vip, port))) {
                     try (connection) {
                         assertThat(connection.request()).isEqualTo(port == L2_PORT ? "near" : "far");
                     }
@@ -155,8 +160,10 @@ abstract class DirectReturnCases {
     void full_size_packets_without_df_are_fragmented_to_fit_the_tunnel() throws Exception {
         Host client = office.client;
         for (Tunnel tunnel : TUNNELS) {
-            try (StrictUdpClient udp = client.withoutDontFragment(() -> StrictUdpClient.open(client, Site.VIP_V4, tunnel.port()));
-                    EchoConnection tcp = client.withoutDontFragment(() -> EchoConnection.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
+            try (StrictUdpClient udp =
+                            client.withoutDontFragment(() -> StrictUdpClient.open(client, Site.VIP_V4, tunnel.port()));
+                    EchoConnection tcp = client.withoutDontFragment(
+                            () -> EchoConnection.open(client, Site.VIP_V4, tunnel.bulkPort()))) {
                 int largestThatFits = 1472 - tunnel.overheadBytes(Site.VIP_V4);
                 for (int bytes : List.of(1472, largestThatFits, largestThatFits + 1, 9000)) {
                     udp.exchange(bytes);

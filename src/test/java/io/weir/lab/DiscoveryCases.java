@@ -54,7 +54,8 @@ abstract class DiscoveryCases {
             assertThat(established.request()).isEqualTo("web1");
 
             stopDns();
-            Await.until("the node reports that DNS is down", () -> discoveryError().contains(SERVICE));
+            Await.until(
+                    "the node reports that DNS is down", () -> discoveryError().contains(SERVICE));
             node.process().stop();
             node.start(node.config(SRV));
             assertThat(targetIds()).containsExactly(targetId(3));
@@ -66,7 +67,8 @@ abstract class DiscoveryCases {
     @Test
     void a_truncated_srv_answer_is_discarded_and_the_query_is_repeated_over_tcp() {
         String name = "_many._tcp.site.test";
-        restartDns(IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
+        restartDns(
+                IntStream.range(9000, 9100).mapToObj(port -> srv(1, port, 0, 0).replace(SERVICE, name)));
         Host balancer = control.site().balancer();
         node.startOrReload(node.config(SRV.replace(SERVICE, name)));
         assertThat(targetIds()).as("one address with 100 ports").hasSize(100).doesNotHaveDuplicates();
@@ -74,7 +76,9 @@ abstract class DiscoveryCases {
         balancer.run(
                 "nft 'table inet dns { chain out { type filter hook output priority 0; tcp dport 53 reject with tcp reset; }; }'");
         try {
-            Await.until("the node reports that it gets no complete answer", () -> discoveryError().contains(name));
+            Await.until(
+                    "the node reports that it gets no complete answer",
+                    () -> discoveryError().contains(name));
             assertThat(targetIds()).hasSize(100);
         } finally {
             balancer.run("nft delete table inet dns");
@@ -101,7 +105,8 @@ abstract class DiscoveryCases {
                     .anyMatch(line -> line.contains(targetId(2) + " from file:web.json"));
 
             replace(file, "[\n{\"targets\": [\"" + targetId(3));
-            Await.until("the node reports the file", () -> discoveryError().contains(file + ": line 2 is not valid JSON"));
+            Await.until(
+                    "the node reports the file", () -> discoveryError().contains(file + ": line 2 is not valid JSON"));
             assertThat(respondingServer()).isEqualTo("web2");
 
             replace(file, "[]");

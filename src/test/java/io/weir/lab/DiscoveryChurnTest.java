@@ -77,7 +77,8 @@ class DiscoveryChurnTest {
                 writeTargets(file, second);
                 int sampleSecond = second;
                 if (second % SAMPLE_SECONDS == 0) {
-                    samples.add(CompletableFuture.supplyAsync(() -> sample(control, sampleSecond), Thread.ofPlatform()::start));
+                    samples.add(CompletableFuture.supplyAsync(
+                            () -> sample(control, sampleSecond), Thread.ofPlatform()::start));
                 }
             }
             List<Sample> results = samples.stream().map(CompletableFuture::join).toList();
@@ -108,15 +109,16 @@ class DiscoveryChurnTest {
     private static void assertNoLeak(List<Sample> samples) {
         assertThat(samples)
                 .isNotEmpty()
-                .allSatisfy(sample -> assertThat(sample.targets()).isBetween((long) TARGETS, TARGETS + REPLACED_PER_SECOND * 80L));
+                .allSatisfy(sample ->
+                        assertThat(sample.targets()).isBetween((long) TARGETS, TARGETS + REPLACED_PER_SECOND * 80L));
         List<Sample> afterWarmUp = samples.stream()
                 .filter(sample -> sample.second() >= WARM_UP_SECONDS)
                 .toList();
         if (afterWarmUp.size() > 1) {
-            assertThat(afterWarmUp.getLast().heapKb())
-                    .isLessThan((long) (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().heapKb()));
-            assertThat(afterWarmUp.getLast().series())
-                    .isLessThan((long) (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().series()));
+            assertThat(afterWarmUp.getLast().heapKb()).isLessThan((long)
+                    (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().heapKb()));
+            assertThat(afterWarmUp.getLast().series()).isLessThan((long)
+                    (MAX_GROWTH_FACTOR * afterWarmUp.getFirst().series()));
         }
     }
 

@@ -42,8 +42,8 @@ class DnsTest {
         try (Lab lab = new Lab()) {
             Host node = lab.host("node");
             Dnsmasq.serve(node, RECORDS);
-            Program resolver =
-                    startResolver(node, "web", "alias.site.test", "many.site.test", "localhost", "fixed.test", "no.site.test");
+            Program resolver = startResolver(
+                    node, "web", "alias.site.test", "many.site.test", "localhost", "fixed.test", "no.site.test");
 
             resolver.awaitLine(line -> line.equals("resolved web [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
             resolver.awaitLine(line -> line.equals("resolved alias.site.test [10.0.0.1, 10.0.0.2, 2001:db8::1]"));
@@ -73,10 +73,12 @@ class DnsTest {
             resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] no such name"));
             server.stop();
             try (FailingDnsServer _ = FailingDnsServer.start(node, Rcode.SERVFAIL)) {
-                resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] the DNS server failed (SERVFAIL)"));
+                resolver.awaitLine(
+                        line -> line.equals("failed web.site.test [10.0.0.3] the DNS server failed (SERVFAIL)"));
             }
             try (FailingDnsServer _ = FailingDnsServer.start(node, -1)) {
-                resolver.awaitLine(line -> line.equals("failed web.site.test [10.0.0.3] no DNS server answered in time"));
+                resolver.awaitLine(
+                        line -> line.equals("failed web.site.test [10.0.0.3] no DNS server answered in time"));
             }
             server = Dnsmasq.serve(node, "10.0.0.4 web.site.test\n");
             resolver.awaitLine(line -> line.equals("resolved web.site.test [10.0.0.4]"));
@@ -155,7 +157,8 @@ class DnsTest {
         String mounts =
                 "mount --bind " + resolv + " /etc/resolv.conf; mount --bind " + hosts + " /etc/hosts; exec \"$@\"";
         List<String> command = new ArrayList<>(List.of("unshare", "-m", "sh", "-ec", mounts, "sh"));
-        command.addAll(BuiltProgram.commandForClass(ResolverProcess.class, cacheFile(lab).toString()));
+        command.addAll(BuiltProgram.commandForClass(
+                ResolverProcess.class, cacheFile(lab).toString()));
         command.addAll(List.of(names));
         return host.start(command.toArray(String[]::new));
     }

@@ -36,7 +36,8 @@ public final class Dnsmasq {
                 "--no-resolv",
                 "--no-hosts",
                 "--local=/test/");
-        Program server = host.start(Stream.concat(baseCommand, Stream.of(options)).toArray(String[]::new));
+        Program server =
+                host.start(Stream.concat(baseCommand, Stream.of(options)).toArray(String[]::new));
         Await.until("dnsmasq listens", () -> host.run("ss -Hlun sport = :53").contains(":53"));
         return server;
     }

@@ -40,7 +40,8 @@ class DoctorLabTest {
             startBackup(lb);
             Await.until(
                     "the node is the backup",
-                    () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pinPath())).get("clients")
+                    () -> VipWatch.lastKnown(RuntimeFile.ROLES.of(weir.pinPath()))
+                                    .get("clients")
                             instanceof VipRole.Backup);
 
             Await.until(

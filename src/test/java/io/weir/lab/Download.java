@@ -33,7 +33,8 @@ final class Download {
         URI uri = URI.create(url);
         SocketChannel channel = client.lab().autoClose(client.in(SocketChannel::open));
         try {
-            channel.socket().connect(new InetSocketAddress(uri.getHost(), uri.getPort()), (int) Await.DEFAULT_TIMEOUT.toMillis());
+            channel.socket().connect(new InetSocketAddress(uri.getHost(), uri.getPort()), (int)
+                    Await.DEFAULT_TIMEOUT.toMillis());
             // An HTTP/1.0 response ends when the server closes the connection.
             channel.write(US_ASCII.encode("GET " + uri.getPath() + " HTTP/1.0\r\n\r\n"));
         } catch (IOException failed) {
@@ -77,7 +78,9 @@ final class Download {
     /** Downloads the rest of the file, and checks that its size and checksum match {@code asset}. */
     void finish(Nginx.Asset asset) throws InterruptedException {
         allow(Long.MAX_VALUE / 2);
-        assertThat(reader.join(Await.DEFAULT_TIMEOUT)).as("the download has ended").isTrue();
+        assertThat(reader.join(Await.DEFAULT_TIMEOUT))
+                .as("the download has ended")
+                .isTrue();
         assertThat(failures).isEmpty();
         assertThat(receivedBytes).isEqualTo(asset.bytes());
         assertThat(checksum.getValue()).as("checksum").isEqualTo(asset.checksum());

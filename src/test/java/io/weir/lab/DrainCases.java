@@ -84,11 +84,13 @@ abstract class DrainCases {
         LabAdminClient api = control.api();
         Endpoint target = control.target(2);
         try (EchoClient udp = control.openUdp()) {
-            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request())).contains("web1", "web2");
+            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request()))
+                    .contains("web1", "web2");
 
             api.post("drains", "{\"target\":\"" + target + "\",\"timeout-ms\":600000}");
 
-            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request())).containsOnly("web1");
+            assertThat(List.of(udp.request(), udp.request(), udp.request(), udp.request()))
+                    .containsOnly("web1");
             Await.until(
                     "the drain has completed",
                     () -> api.drainStatus(target).path("status").asText().equals("completed"));
@@ -97,7 +99,8 @@ abstract class DrainCases {
     }
 
     /** Opens connections, returns those that reached the given server, and closes the others. */
-    private static List<EchoClient> openConnectionsTo(String server, int attempts, ControlSite control) throws IOException {
+    private static List<EchoClient> openConnectionsTo(String server, int attempts, ControlSite control)
+            throws IOException {
         List<EchoClient> matching = new ArrayList<>();
         for (EchoClient connection : ParallelClients.open(attempts, control::open)) {
             if (connection.request().equals(server)) {

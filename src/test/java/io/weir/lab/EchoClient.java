@@ -28,12 +28,14 @@ abstract sealed class EchoClient implements AutoCloseable {
         return tcp(host, ANY, destination, port, TIMEOUT_MS);
     }
 
-    static EchoClient tcp(Host host, InetAddress local, String destination, int port, int timeoutMs) throws IOException {
+    static EchoClient tcp(Host host, InetAddress local, String destination, int port, int timeoutMs)
+            throws IOException {
         return tcp(host, new InetSocketAddress(local, 0), destination, port, timeoutMs);
     }
 
     /** Opens a TCP connection from {@code local}. A wildcard address or port 0 lets the kernel choose. */
-    static EchoClient tcp(Host host, InetSocketAddress local, String destination, int port, int timeoutMs) throws IOException {
+    static EchoClient tcp(Host host, InetSocketAddress local, String destination, int port, int timeoutMs)
+            throws IOException {
         SocketChannel channel = host.in(SocketChannel::open);
         try {
             if (!local.getAddress().isAnyLocalAddress() || local.getPort() != 0) {

@@ -117,7 +117,8 @@ record EchoConnection(Socket socket) implements AutoCloseable {
         byte[] expected = new byte[BLOCK_BYTES];
         byte[] received = new byte[BLOCK_BYTES];
         for (int i = 0; i < megabytes * BLOCKS_PER_MEGABYTE; i++) {
-            assertThat(socket.getInputStream().readNBytes(received, 0, BLOCK_BYTES)).isEqualTo(BLOCK_BYTES);
+            assertThat(socket.getInputStream().readNBytes(received, 0, BLOCK_BYTES))
+                    .isEqualTo(BLOCK_BYTES);
             assertThat(Arrays.mismatch(received, fill(expected, i)))
                     .as("the first wrong byte of block %d", i)
                     .isNegative();
@@ -129,7 +130,8 @@ record EchoConnection(Socket socket) implements AutoCloseable {
      * block number determines the offset in the pool.
      */
     private static byte[] fill(byte[] block, int number) {
-        System.arraycopy(RANDOM_POOL, (int) (number * 40_503L % (RANDOM_POOL.length - BLOCK_BYTES)), block, 0, BLOCK_BYTES);
+        System.arraycopy(
+                RANDOM_POOL, (int) (number * 40_503L % (RANDOM_POOL.length - BLOCK_BYTES)), block, 0, BLOCK_BYTES);
         return block;
     }
 

@@ -205,7 +205,9 @@ class ExamplesTest {
             assertThat(respondingServers(20)).doesNotContain(originalServer);
             assertThat(established.request()).isEqualTo(originalServer);
             lb.routes("web").remove(clients);
-            Await.until("the original server answers again", () -> respondingServers(20).contains(originalServer));
+            Await.until(
+                    "the original server answers again",
+                    () -> respondingServers(20).contains(originalServer));
             assertThat(established.request()).isEqualTo(originalServer);
         }
     }
@@ -249,7 +251,8 @@ class ExamplesTest {
                             :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 500}}}
                 """.formatted(site.lab().pins("health")));
         Backend server = Backend.start(host, "local", 8081);
-        List<String> command = BuiltProgram.commandForClass(HealthExample.class, file.toString(), "web", target.toString());
+        List<String> command =
+                BuiltProgram.commandForClass(HealthExample.class, file.toString(), "web", target.toString());
         try (Program example = host.start(command.toArray(String[]::new))) {
             example.awaitLine(line -> line.startsWith("Passed"));
             example.awaitLine(line -> line.equals("listening"));
@@ -264,7 +267,10 @@ class ExamplesTest {
     @Order(8)
     void a_target_is_drained_before_it_is_replaced() {
         List<DrainReport> drains = DrainExample.replace(
-                lb, "web", firstTarget(), () -> assertThat(respondingServers(10)).containsOnly("web2"));
+                lb,
+                "web",
+                firstTarget(),
+                () -> assertThat(respondingServers(10)).containsOnly("web2"));
         assertThat(drains).extracting(DrainReport::state).containsExactly(DrainStatus.State.COMPLETED);
         assertThat(lb.drains().isDraining(firstTarget())).isFalse();
     }
@@ -273,7 +279,9 @@ class ExamplesTest {
     @Order(9)
     void a_circuit_breaker_can_be_opened_manually() {
         assertThat(CircuitsExample.cut(
-                        lb, firstTarget(), () -> assertThat(respondingServers(10)).containsOnly("web2")))
+                        lb,
+                        firstTarget(),
+                        () -> assertThat(respondingServers(10)).containsOnly("web2")))
                 .hasSize(1);
         lb.circuits().reset(Optional.empty(), firstTarget());
     }

@@ -33,13 +33,10 @@ abstract class ExplainCases extends TraceCases {
     @Order(2)
     void explain_does_not_advance_round_robin_or_create_a_flow() throws IOException {
         for (int round = 0; round < 3; round++) {
-            long before =
-                    api.get("connections/count?proxy=turns").path("count").asLong();
+            long before = api.get("connections/count?proxy=turns").path("count").asLong();
             JsonNode explanation = explain(Site.CLIENT_V4 + ":30000", "86");
             assertThat(explain(Site.CLIENT_V4 + ":30000", "86").path("target")).isEqualTo(explanation.path("target"));
-            assertThat(api.get("connections/count?proxy=turns")
-                            .path("count")
-                            .asLong())
+            assertThat(api.get("connections/count?proxy=turns").path("count").asLong())
                     .isEqualTo(before);
 
             EchoClient.EchoReply reply = site.lab()
@@ -60,8 +57,8 @@ abstract class ExplainCases extends TraceCases {
         for (int port = 20_000; port < 20_024; port++) {
             String target =
                     explain(Site.CLIENT_V4 + ":" + port, "80").path("target").asText();
-            try (EchoClient connection = EchoClient.tcp(
-                    site.client(), new InetSocketAddress(Site.CLIENT_V4, port), Site.VIP_V4, 80, 5000)) {
+            try (EchoClient connection =
+                    EchoClient.tcp(site.client(), new InetSocketAddress(Site.CLIENT_V4, port), Site.VIP_V4, 80, 5000)) {
                 servers.add(connection.request());
                 assertThat(target).isEqualTo(connection.request().equals("web1") ? "10.80.1.2:80" : "10.80.2.2:80");
                 JsonNode existing = explain(Site.CLIENT_V4 + ":" + port, "80");
@@ -114,7 +111,8 @@ abstract class ExplainCases extends TraceCases {
             assertThat(explanation.path("state").asText("none")).isEqualTo(round == 0 ? "none" : "closed");
             try (EchoClient connection = connectFrom(25_000, 86)) {
                 assertThat(explanation.path("target").asText())
-                        .isEqualTo("10.80." + connection.requestDetails().server().substring("web".length()) + ".2:80");
+                        .isEqualTo(
+                                "10.80." + connection.requestDetails().server().substring("web".length()) + ".2:80");
             }
             Await.until(
                     "the flow is closed",

@@ -101,7 +101,8 @@ class FaultTest {
             site.recreateFrontLink();
             // Add the VIP only after the data path is attached. Otherwise the packets of established connections would
             // reach the host's own TCP stack, which would reset these connections.
-            Await.until("the data path is attached", () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
+            Await.until(
+                    "the data path is attached", () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
             site.restoreFrontAddresses();
 
             Await.until("new connections are answered", () -> responds(Site.VIP_V4) && responds(Site.VIP_V6));
@@ -130,7 +131,8 @@ class FaultTest {
     @Order(4)
     void closed_connections_expire_while_the_node_process_is_dead() throws Exception {
         startEmptyInTcMode();
-        List<EchoClient> clients = ParallelClients.open(20, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        List<EchoClient> clients =
+                ParallelClients.open(20, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
         for (EchoClient connection : clients) {
             connection.request();
         }
@@ -181,13 +183,14 @@ class FaultTest {
     void a_full_flow_table_is_reported_and_established_connections_survive() throws Exception {
         startEmptyInTcMode();
         long before = weir.packetCount("table_full");
-        List<EchoClient> withinCapacity =
-                new ArrayList<>(ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)));
+        List<EchoClient> withinCapacity = new ArrayList<>(
+                ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT)));
         for (EchoClient connection : withinCapacity) {
             connection.request();
         }
         // Connections beyond :max-connections are still served, but their flow records may be evicted.
-        List<EchoClient> overCapacity = ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
+        List<EchoClient> overCapacity =
+                ParallelClients.open(CAPACITY, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
         int responses = 0;
         for (EchoClient connection : overCapacity) {
             responses += connection.request().equals("web1") ? 1 : 0;

@@ -65,7 +65,8 @@ abstract class FragmentationCases {
     @BeforeAll
     void build() {
         lowMtuHost = office.lab.host("narrow");
-        office.connectToGateway(office.balancer, GATEWAY, lowMtuHost, LOW_MTU_HOST).mtu(1400);
+        office.connectToGateway(office.balancer, GATEWAY, lowMtuHost, LOW_MTU_HOST)
+                .mtu(1400);
         lowMtuHost.setEphemeralPorts(office.client.firstEphemeralPort(), 10_000);
         // Advertise an MSS that is too large for this link, so that TCP peers send segments that need fragmenting.
         lowMtuHost.run("ip route change default via %s advmss 1460; ip -6 route change default via %s advmss 1440"
@@ -99,7 +100,8 @@ abstract class FragmentationCases {
     @EnumSource
     void large_datagrams_without_the_dont_fragment_flag_all_arrive(Direction direction) throws IOException {
         Host client = client(direction);
-        try (StrictUdpClient udp = client.withoutDontFragment(() -> StrictUdpClient.open(client, Site.VIP_V4, direction.port))) {
+        try (StrictUdpClient udp =
+                client.withoutDontFragment(() -> StrictUdpClient.open(client, Site.VIP_V4, direction.port))) {
             for (int bytes : List.of(1440, 1372, 1373, 1401, 1472, 1473, 9000, 60_000)) {
                 udp.exchange(bytes);
             }
@@ -111,7 +113,8 @@ abstract class FragmentationCases {
     void the_senders_path_mtu_stays_unchanged_when_weir_fragments_tcp_segments(Direction direction) throws Exception {
         Host client = client(direction);
         long fragmentedBefore = office.weir.packetCount("fragmented");
-        try (EchoConnection connection = client.withoutDontFragment(() -> EchoConnection.open(client, Site.VIP_V4, direction.bulkPort()))) {
+        try (EchoConnection connection =
+                client.withoutDontFragment(() -> EchoConnection.open(client, Site.VIP_V4, direction.bulkPort()))) {
             connection.sendAndReadName(new byte[0]);
             connection.exchange(1);
         }
@@ -132,7 +135,8 @@ abstract class FragmentationCases {
 
     @Test
     void path_mtu_discovery_works_for_packets_with_the_df_flag() throws Exception {
-        try (EchoConnection connection = EchoConnection.open(office.client, Site.VIP_V4, Direction.TO_THE_TARGET.bulkPort())) {
+        try (EchoConnection connection =
+                EchoConnection.open(office.client, Site.VIP_V4, Direction.TO_THE_TARGET.bulkPort())) {
             connection.sendAndReadName(new byte[10_000]);
         }
         assertThat(office.client.pathMtu(Site.VIP_V4)).isEqualTo(1400);
@@ -143,7 +147,8 @@ abstract class FragmentationCases {
     @Order(Integer.MAX_VALUE)
     void the_trace_of_a_fragmented_reply_omits_the_translated_addresses() throws IOException {
         int port = Direction.TO_THE_CLIENT.port;
-        try (StrictUdpClient udp = lowMtuHost.withoutDontFragment(() -> StrictUdpClient.open(lowMtuHost, Site.VIP_V4, port))) {
+        try (StrictUdpClient udp =
+                lowMtuHost.withoutDontFragment(() -> StrictUdpClient.open(lowMtuHost, Site.VIP_V4, port))) {
             Program trace = office.weir.trace("--proxy", "p" + port);
             udp.exchange(1400);
             String reply = OfficeNetwork.FAR.v4() + ":" + TARGET_PORT + " > ";

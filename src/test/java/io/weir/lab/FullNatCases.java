@@ -59,15 +59,18 @@ abstract class FullNatCases {
                                 SniSite.PORT,
                                 OfficeNetwork.FAR,
                                 TARGET_PORT,
-                                FULL_NAT + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
+                                FULL_NAT
+                                        + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 7001}}]"),
                 ":health-check-enabled true :health-check-defaults {:type :tcp :interval-ms 1000 :timeout-ms 1000} "
                         + API_AND_METRICS));
     }
 
     /** Checks which server answers and which source address it sees. Covers TCP and UDP over IPv4 and IPv6. */
-    private static void assertServerAndSource(Host client, int port, String server, DualStack source) throws IOException {
+    private static void assertServerAndSource(Host client, int port, String server, DualStack source)
+            throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
-            for (EchoClient connection : List.of(EchoClient.tcp(client, vip, port), EchoClient.udp(client, vip, port))) {
+            for (EchoClient connection :
+                    List.of(EchoClient.tcp(client, vip, port), EchoClient.udp(client, vip, port))) {
                 try (connection) {
                     assertThat(connection.requestDetails())
                             .extracting(EchoReply::server, EchoReply::address)
@@ -117,7 +120,8 @@ abstract class FullNatCases {
                         .lines())
                 .containsOnly("0");
         for (String target : OfficeNetwork.CONTAINER.both()) {
-            assertThatThrownBy(() -> EchoClient.tcp(office.neighbour, new InetSocketAddress(0), target, TARGET_PORT, 200))
+            assertThatThrownBy(
+                            () -> EchoClient.tcp(office.neighbour, new InetSocketAddress(0), target, TARGET_PORT, 200))
                     .isInstanceOf(IOException.class);
         }
     }
@@ -127,7 +131,8 @@ abstract class FullNatCases {
         for (String vip : OfficeNetwork.VIP.both()) {
             echo.assertRoundTrip(office.client, vip);
             try (EchoConnection connection = EchoConnection.open(office.client, vip, SniSite.PORT)) {
-                assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700))).isEqualTo("tenant");
+                assertThat(connection.sendAndReadName(EchoConnection.clientHello("a.test", 1700)))
+                        .isEqualTo("tenant");
                 connection.exchange(2);
             }
         }
@@ -137,7 +142,8 @@ abstract class FullNatCases {
     void fragmented_datagrams_arrive_in_both_directions() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             try (EchoClient udp = EchoClient.udp(office.client, vip, TO_FAR)) {
-                assertThat(udp.requestDetails("x".repeat(5000)).address()).isEqualTo(OfficeNetwork.BALANCER.sameFamilyAs(vip));
+                assertThat(udp.requestDetails("x".repeat(5000)).address())
+                        .isEqualTo(OfficeNetwork.BALANCER.sameFamilyAs(vip));
             }
         }
     }
@@ -145,12 +151,14 @@ abstract class FullNatCases {
     @Test
     void the_connection_list_shows_both_the_client_address_and_the_nat_source_address() throws IOException {
         try (EchoClient connection = EchoClient.tcp(office.client, Site.VIP_V4, FROM_SPARE_SOURCE)) {
-            String source = OfficeNetwork.SPARE.v4() + ":" + connection.requestDetails().client().getPort() + " ";
+            String source = OfficeNetwork.SPARE.v4() + ":"
+                    + connection.requestDetails().client().getPort() + " ";
             assertThat(office.weir.commandOutput("connections", "--limit", "100000"))
                     .filteredOn(line -> (line + " ").contains(source) && line.contains("tcp"))
                     .singleElement()
                     .asString()
-                    .contains(OfficeNetwork.CLIENT.v4() + ":" + connection.local().getPort());
+                    .contains(
+                            OfficeNetwork.CLIENT.v4() + ":" + connection.local().getPort());
             Await.until(
                     "the port is counted",
                     () -> office.balancer
@@ -158,7 +166,10 @@ abstract class FullNatCases {
                             .lines()
                             .anyMatch(line -> line.matches("lb_source_ports_used\\{.*p84-4.*} [1-9].*")));
         }
-        assertThat(new LabAdminClient(office.balancer).get("status").path("sources").toString())
+        assertThat(new LabAdminClient(office.balancer)
+                        .get("status")
+                        .path("sources")
+                        .toString())
                 .contains(OfficeNetwork.SPARE.v4(), OfficeNetwork.BALANCER.v6(), OfficeNetwork.VIP.v4());
     }
 

@@ -35,7 +35,8 @@ class FullNatChangeTest {
     }
 
     /** Opens TCP and UDP flows over IPv4 and IPv6, and records the source address that the server sees. */
-    private static void openFlows(Host client, Map<EchoClient, EchoReply> firstReplies, OfficeNetwork.DualStack source) throws IOException {
+    private static void openFlows(Host client, Map<EchoClient, EchoReply> firstReplies, OfficeNetwork.DualStack source)
+            throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
             for (EchoClient connection :
                     List.of(EchoClient.tcp(client, vip, Site.PORT), EchoClient.udp(client, vip, Site.PORT))) {
@@ -56,13 +57,13 @@ class FullNatChangeTest {
     void full_nat_supports_port_ranges_source_routes_draining_and_rate_limits() throws IOException {
         try (OfficeNetwork office = new OfficeNetwork(XdpMode.TC)) {
             List.of(office.near, office.far, office.container).forEach(host -> Backend.start(host, host.role(), 8085));
-            office.startNode("""
+            office.startNode(
+                    """
                     {:name "range" :mode :full-nat :listen {:interfaces ["eth0"] :address "192.0.2.80" :port "8080-8089"}
                      :default-target [{:ip "192.0.2.21" :weight 50} {:ip "10.80.1.2" :weight 50}]
                      :source-routes [{:source "192.0.2.11/32" :target {:ip "172.17.0.2"}}]}
                     """, ":admin-api {:enabled true} :rate-limits {:per-source {:requests-per-sec 1 :burst 41}}");
-            Callable<EchoClient> connect =
-                    () -> office.lab.autoClose(EchoClient.tcp(office.client, Site.VIP_V4, 8085));
+            Callable<EchoClient> connect = () -> office.lab.autoClose(EchoClient.tcp(office.client, Site.VIP_V4, 8085));
             Map<EchoClient, EchoReply> firstReplies = new HashMap<>();
             for (EchoClient connection : ParallelClients.repeat(30, connect)) {
                 firstReplies.put(connection, connection.requestDetails());
@@ -196,7 +197,8 @@ class FullNatChangeTest {
             }
             office.balancer.sysctl("net.ipv4.ip_local_port_range=32768 60999");
             office.balancer.ip("address add 192.0.2.2/32 dev eth0");
-            Await.until("the port reservation is released", () -> reservedPorts().equals("2000"));
+            Await.until(
+                    "the port reservation is released", () -> reservedPorts().equals("2000"));
             office.balancer.sysctl("net.ipv4.ip_local_port_range=1024 65535");
             office.balancer.ip("address del 192.0.2.2/32 dev eth0");
             Await.until("the ports are reserved again", () -> !reservedPorts().equals("2000"));

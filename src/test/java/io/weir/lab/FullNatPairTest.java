@@ -3,9 +3,9 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.failover.Fault;
 import io.weir.failover.Drill;
 import io.weir.failover.Drill.Result;
+import io.weir.failover.Fault;
 import io.weir.failover.Rack;
 import io.weir.failover.WeirBalancer;
 import io.weir.testing.LabTest;
@@ -45,7 +45,8 @@ class FullNatPairTest {
         Set<Integer> firstNodePorts = sourcePorts(drill, port);
         // Wait for the backup, because on a busy host the master may not have replicated the newest connections yet.
         WeirBalancer backup = (WeirBalancer) drill.node(Rack.Place.TWO).balancer();
-        Await.until("the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());
+        Await.until(
+                "the backup has all connections", () -> backup.replicaCount() >= CONNECTIONS && backup.synchronize());
 
         Result result = drill.failMaster(Fault.KILL, Duration.ofMillis(500));
         assertThat(result.outcome().failures()).isEmpty();

@@ -25,7 +25,8 @@ abstract class HealthCases {
 
     private static String settings(String extraOptions) {
         return ":recovery-step-sec 1 :health-check-enabled true :health-check-defaults {:interval-ms " + INTERVAL_MS
-                + " :timeout-ms " + TIMEOUT_MS + " :unhealthy-threshold " + THRESHOLD + " :healthy-threshold 1 " + extraOptions
+                + " :timeout-ms " + TIMEOUT_MS + " :unhealthy-threshold " + THRESHOLD + " :healthy-threshold 1 "
+                + extraOptions
                 + "}";
     }
 
@@ -120,8 +121,8 @@ abstract class HealthCases {
     void a_problem_is_reported_if_a_healthy_server_has_no_route_to_the_clients() {
         ControlSite control = shared.withNewService(1, ":health-check {}", ":syn-timeout-sec 1");
         LabAdminClient api = control.api();
-        BooleanSupplier isReported = () ->
-                api.get("status").path("outages").findValuesAsText("kind").contains("connections_fail");
+        BooleanSupplier isReported =
+                () -> api.get("status").path("outages").findValuesAsText("kind").contains("connections_fail");
         Host server = control.site().serverHost(1);
         server.ip("route add blackhole " + Site.CLIENT_V4);
         try {
@@ -153,6 +154,8 @@ abstract class HealthCases {
 
     private static void awaitRecovered(ControlSite control) {
         control.requestUntilWeightsAre(50, 50);
-        Await.until("the server has its configured weight", () -> control.api().reason(2).equals("as configured"));
+        Await.until(
+                "the server has its configured weight",
+                () -> control.api().reason(2).equals("as configured"));
     }
 }

@@ -43,7 +43,8 @@ public final class Host {
         Run.command("ip", "netns", "add", namespace);
         ShortCommand.run(path(namespace), "", "ip", "link", "set", "lo", "up");
         try {
-            Host host = new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::newNamespaceExecutor));
+            Host host =
+                    new Host(namespace, role, lab, NetworkNamespace.run(path(namespace), Host::newNamespaceExecutor));
             // Disable duplicate address detection. While it runs, the link-local address cannot be used for neighbour
             // discovery, so packets would be lost for a second.
             host.sysctl("net.ipv6.conf.all.accept_dad=0", "net.ipv6.conf.default.accept_dad=0");

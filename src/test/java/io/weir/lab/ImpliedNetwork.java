@@ -75,8 +75,7 @@ final class ImpliedNetwork {
             return;
         }
         String text = Files.readString(file, StandardCharsets.ISO_8859_1).replaceAll("#.*|[\"']", "");
-        boolean usesSni =
-                Pattern.compile("ssl_sni|ssl_preread").matcher(text).find();
+        boolean usesSni = Pattern.compile("ssl_sni|ssl_preread").matcher(text).find();
         for (String statement : text.split(isNginx ? "[;{}]" : "\\R")) {
             List<String> words = List.of(statement.strip().split("[\\s,]+"));
             parseStatement(words, isNginx);
@@ -115,11 +114,14 @@ final class ImpliedNetwork {
             case "bind", "listen", "source", "proxy_bind" -> {
                 words.forEach(word -> parseAddress(word).ifPresent(balancerAddresses::add));
                 int index = words.indexOf("interface");
-                if (index > 0 && index + 1 < words.size() && words.get(index + 1).matches("(?!lo$)[\\w.-]{1,15}")) {
+                if (index > 0
+                        && index + 1 < words.size()
+                        && words.get(index + 1).matches("(?!lo$)[\\w.-]{1,15}")) {
                     device = words.get(index + 1);
                 }
             }
-            case "nameserver", "resolver" -> words.forEach(word -> parseAddress(word).ifPresent(nameServers::add));
+            case "nameserver", "resolver" ->
+                words.forEach(word -> parseAddress(word).ifPresent(nameServers::add));
             case "server", "server-template", "proxy_pass", "dispatch" ->
                 words.stream()
                         .flatMap(word -> parseServer(word).stream())
@@ -146,7 +148,8 @@ final class ImpliedNetwork {
 
     private static Optional<IpAddress> parseAddress(String word) {
         Matcher parts = HOST_AND_PORT.matcher(word.replaceFirst("-[0-9]+$", ""));
-        return (parts.matches() ? parseLiteral(parts.group(1)) : Optional.<IpAddress>empty()).or(() -> parseLiteral(word));
+        return (parts.matches() ? parseLiteral(parts.group(1)) : Optional.<IpAddress>empty())
+                .or(() -> parseLiteral(word));
     }
 
     private static Optional<IpAddress> parseClient(String word) {
@@ -194,7 +197,8 @@ final class ImpliedNetwork {
             for (Target target : group.targets()) {
                 Optional<HealthCheck> check = Optional.of(
                                 target.healthCheck().orElse(proxy.healthDefaults(imported.settings())))
-                        .filter(healthCheck -> proxy.isChecked(imported.settings()) && healthCheck.type() != HealthCheck.Type.NONE);
+                        .filter(healthCheck ->
+                                proxy.isChecked(imported.settings()) && healthCheck.type() != HealthCheck.Type.NONE);
                 targetSockets(proxy, target).forEach(socket -> {
                     addSocket(socket);
                     check.ifPresent(healthCheck -> addCheck(socket, healthCheck));
@@ -239,7 +243,8 @@ final class ImpliedNetwork {
     Stream<AddressPort> socketsOf(String server) {
         return sockets.keySet().stream()
                 .filter(socket -> name(socket).equals(server))
-                .flatMap(socket -> Stream.concat(Stream.of(socket), checkPorts.getOrDefault(socket, Set.of()).stream()));
+                .flatMap(
+                        socket -> Stream.concat(Stream.of(socket), checkPorts.getOrDefault(socket, Set.of()).stream()));
     }
 
     /**

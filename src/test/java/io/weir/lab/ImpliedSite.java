@@ -90,7 +90,8 @@ final class ImpliedSite implements AutoCloseable {
      *
      * @param hostNumber 1 if the host's addresses end in .1 and the gateway's in .2, or 2 for the reverse
      */
-    private void configure(Host host, String device, String v4, String v6, int hostNumber, Stream<IpAddress> extraAddresses) {
+    private void configure(
+            Host host, String device, String v4, String v6, int hostNumber, Stream<IpAddress> extraAddresses) {
         batch(
                 host,
                 Stream.concat(
@@ -140,8 +141,9 @@ final class ImpliedSite implements AutoCloseable {
     private Program start(List<String> program) {
         String mountScript = "mount --bind %s /etc/hosts; mount --bind %s /etc/resolv.conf; exec \"$@\""
                 .formatted(lab.file("hosts"), lab.file("resolv.conf"));
-        return balancer.start(Stream.concat(Stream.of("unshare", "--mount", "sh", "-ec", mountScript, "-"), program.stream())
-                .toArray(String[]::new));
+        return balancer.start(
+                Stream.concat(Stream.of("unshare", "--mount", "sh", "-ec", mountScript, "-"), program.stream())
+                        .toArray(String[]::new));
     }
 
     Program startOriginal(Path file, Dialect dialect) throws IOException {
@@ -173,7 +175,8 @@ final class ImpliedSite implements AutoCloseable {
     }
 
     SortedMap<String, Integer> send(ListenerProbe request, int connections) {
-        return request.countReplies(isOnBalancer(request.clients().getFirst()) ? balancer : clients, connections, GAP_MS);
+        return request.countReplies(
+                isOnBalancer(request.clients().getFirst()) ? balancer : clients, connections, GAP_MS);
     }
 
     /** The HTTP checks that the servers have received. */

@@ -120,8 +120,8 @@ final class ImportComparison {
                     .flatMap(List::stream)
                     .anyMatch(check -> check.type() == HealthCheck.Type.TLS || check.type() == HealthCheck.Type.HTTPS);
             Optional<SSLContext> tls = needsTls
-                    ? Optional.of(
-                            Certificates.selfSigned(scratch.file(""), "dns:mock").server())
+                    ? Optional.of(Certificates.selfSigned(scratch.file(""), "dns:mock")
+                            .server())
                     : Optional.empty();
             original.build(tls::orElseThrow);
             Program program = original.startOriginal(file, imported.dialect());
@@ -158,7 +158,8 @@ final class ImportComparison {
         }
     }
 
-    private void compareRequests(List<ListenerProbe> requests, ImpliedSite original, ImpliedSite weir) throws InterruptedException {
+    private void compareRequests(List<ListenerProbe> requests, ImpliedSite original, ImpliedSite weir)
+            throws InterruptedException {
         // Give the health checks time to run, so that a wrongly imported check affects the results. Use a fixed sleep,
         // because HAProxy and nginx do not signal when their checks have run.
         Thread.sleep(network.detectionTime());
@@ -172,7 +173,9 @@ final class ImportComparison {
                 var actual = CompletableFuture.supplyAsync(
                         () -> weir.send(request, connections), Thread::startVirtualThread);
                 expected = original.send(request, connections).keySet();
-                responsesByPort.computeIfAbsent(request.port(), _ -> new TreeSet<>()).addAll(expected);
+                responsesByPort
+                        .computeIfAbsent(request.port(), _ -> new TreeSet<>())
+                        .addAll(expected);
                 if (request.clients().size() > 1 && expected.size() > 1 && expected.contains(ListenerProbe.NO_REPLY)) {
                     withoutFailover.add(request.port());
                 }
@@ -190,7 +193,8 @@ final class ImportComparison {
 
     private static List<String> servers(Set<String> responses) {
         return responses.stream()
-                .filter(response -> !response.equals(ListenerProbe.NO_REPLY) && !response.equals(ListenerProbe.BALANCER_REPLY))
+                .filter(response ->
+                        !response.equals(ListenerProbe.NO_REPLY) && !response.equals(ListenerProbe.BALANCER_REPLY))
                 .map(ListenerProbe::server)
                 .toList();
     }
@@ -237,18 +241,25 @@ final class ImportComparison {
         List<Difference> warnings = new ArrayList<>();
         Set<String> expected = original;
         Set<String> actual = weir;
-        for (Difference difference :
-                reportedDifferences.stream().filter(reported -> reported.appliesTo(request.port())).toList()) {
+        for (Difference difference : reportedDifferences.stream()
+                .filter(reported -> reported.appliesTo(request.port()))
+                .toList()) {
             Set<String> expectedBefore = expected;
             Set<String> actualBefore = actual;
             boolean coversRequest = switch (difference.effect()) {
                 case OWN_PAGE -> {
-                    expected = replace(expected, response -> response.equals(ListenerProbe.BALANCER_REPLY) ? ListenerProbe.NO_REPLY : response);
+                    expected = replace(
+                            expected,
+                            response ->
+                                    response.equals(ListenerProbe.BALANCER_REPLY) ? ListenerProbe.NO_REPLY : response);
                     yield false;
                 }
                 case CLIENT_ADDRESS -> {
                     actual = replace(
-                            actual, response -> isOnBalancer(response) ? response.replace(ListenerProbe.SAW_CLIENT_SUFFIX, "") : response);
+                            actual,
+                            response -> isOnBalancer(response)
+                                    ? response.replace(ListenerProbe.SAW_CLIENT_SUFFIX, "")
+                                    : response);
                     yield false;
                 }
                 case IPV4_CLIENTS -> ImpliedSite.isV4(request.address());
@@ -285,7 +296,8 @@ final class ImportComparison {
 
     private boolean isOnBalancer(String response) {
         return network.socketsOf(ListenerProbe.server(response))
-                .anyMatch(socket -> socket.address().isLoopback() || network.balancerAddresses.contains(socket.address()));
+                .anyMatch(socket ->
+                        socket.address().isLoopback() || network.balancerAddresses.contains(socket.address()));
     }
 
     private static Set<String> replace(Set<String> responses, UnaryOperator<String> change) {
@@ -303,13 +315,17 @@ final class ImportComparison {
         String originalResponse = original.iterator().next();
         String weirResponse = weir.iterator().next();
         if (originalResponse.equals(ListenerProbe.NO_REPLY) || weirResponse.equals(ListenerProbe.NO_REPLY)) {
-            String reached = ListenerProbe.server(originalResponse.equals(ListenerProbe.NO_REPLY) ? weirResponse : originalResponse);
+            String reached = ListenerProbe.server(
+                    originalResponse.equals(ListenerProbe.NO_REPLY) ? weirResponse : originalResponse);
             return withoutFailover.contains(request.port())
                     && stoppedServers.stream().anyMatch(server -> network.areInterchangeable(server, reached));
         }
-        return originalResponse.substring(ListenerProbe.server(originalResponse).length())
-                        .equals(weirResponse.substring(ListenerProbe.server(weirResponse).length()))
-                && network.areInterchangeable(ListenerProbe.server(originalResponse), ListenerProbe.server(weirResponse));
+        return originalResponse
+                        .substring(ListenerProbe.server(originalResponse).length())
+                        .equals(weirResponse.substring(
+                                ListenerProbe.server(weirResponse).length()))
+                && network.areInterchangeable(
+                        ListenerProbe.server(originalResponse), ListenerProbe.server(weirResponse));
     }
 
     private String subject(ListenerProbe request) {

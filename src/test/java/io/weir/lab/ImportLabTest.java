@@ -136,7 +136,8 @@ class ImportLabTest {
                         });
                     } catch (AssertionError timeout) {
                         throw new AssertionError(
-                                file.getFileName() + ": " + testCase[0] + " gives " + lastResult + ", not " + testCase[phase],
+                                file.getFileName() + ": " + testCase[0] + " gives " + lastResult + ", not "
+                                        + testCase[phase],
                                 timeout);
                     }
                 }

@@ -87,7 +87,8 @@ class KeepalivedLabTest {
     void the_new_macvlan_interface_forwards_packets_after_keepalived_restarts() throws IOException {
         keepalived.stop();
         Await.until("the macvlan is gone", () -> !lb.run("ip -br link").contains("vrrp.90"));
-        lb.run("mkfifo -m 666 " + runDirectory.resolve("vrrp") + " || true"); // the node may have created the FIFO already
+        lb.run("mkfifo -m 666 " + runDirectory.resolve("vrrp")
+                + " || true"); // the node may have created the FIFO already
         startKeepalived();
         Await.until(
                 "route_localnet is set on the new macvlan",

@@ -122,7 +122,9 @@ public final class Lab implements AutoCloseable {
     /** Removes the programs, sockets, links and hosts that were added after the checkpoint. */
     void rollBack(Checkpoint checkpoint) {
         List<AutoCloseable> newResources = resources.subList(checkpoint.resources(), resources.size());
-        newResources.reversed().stream().filter(resource -> !keptOnRollback.contains(resource)).forEach(Lab::closeQuietly);
+        newResources.reversed().stream()
+                .filter(resource -> !keptOnRollback.contains(resource))
+                .forEach(Lab::closeQuietly);
         newResources.retainAll(keptOnRollback);
         while (links.size() > checkpoint.links()) {
             Link link = links.removeLast();

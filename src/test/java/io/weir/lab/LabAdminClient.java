@@ -67,7 +67,11 @@ record LabAdminClient(Host host) {
 
     /** Returns the admin API's explanation for the current weight of a target of the proxy {@code web}. */
     String reason(int targetNumber) {
-        return get("health/web").path("targets").path(targetNumber - 1).path("reason").asText();
+        return get("health/web")
+                .path("targets")
+                .path(targetNumber - 1)
+                .path("reason")
+                .asText();
     }
 
     /** Returns the names of the proxies that have an open circuit. */

@@ -41,7 +41,8 @@ import javax.net.ssl.SSLParameters;
  * @param clients the source addresses, which are used in round robin order
  * @param serverName the SNI name to send in a TLS ClientHello; if empty, an HTTP request is sent
  */
-record ListenerProbe(List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
+record ListenerProbe(
+        List<IpAddress> clients, IpAddress address, int port, Protocol protocol, Optional<String> serverName) {
 
     /** A marker in each test request. Mock servers use it to distinguish test requests from health checks. */
     static final String MARKER = "who-serves";
@@ -74,7 +75,9 @@ record ListenerProbe(List<IpAddress> clients, IpAddress address, int port, Proto
                     InetAddress client = clients.get(i % clients.size()).toInetAddress();
                     byte[] request = serverName.isPresent() ? withNewSessionId(template) : template;
                     replies.add(new FutureTask<>(
-                            protocol == Protocol.UDP ? udpTask(client, request, sockets) : tcpTask(client, request, sockets)));
+                            protocol == Protocol.UDP
+                                    ? udpTask(client, request, sockets)
+                                    : tcpTask(client, request, sockets)));
                     Thread.ofVirtual().start(replies.getLast()).join(gapMs);
                 }
                 SortedMap<String, Integer> counts = new TreeMap<>();
@@ -103,7 +106,8 @@ record ListenerProbe(List<IpAddress> clients, IpAddress address, int port, Proto
                 socket.connect(new InetSocketAddress(address.toInetAddress(), port), CONNECT_TIMEOUT_MS);
                 socket.setSoTimeout(REPLY_TIMEOUT_MS);
                 socket.getOutputStream().write(request);
-                return parseReply(new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)), client);
+                return parseReply(
+                        new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1)), client);
             } catch (IOException noReply) {
                 return NO_REPLY;
             }
@@ -120,7 +124,8 @@ record ListenerProbe(List<IpAddress> clients, IpAddress address, int port, Proto
                 socket.send(new DatagramPacket(request, request.length));
                 DatagramPacket reply = new DatagramPacket(new byte[512], 512);
                 socket.receive(reply);
-                return parseReply(new BufferedReader(new StringReader(new String(reply.getData(), ISO_8859_1))), client);
+                return parseReply(
+                        new BufferedReader(new StringReader(new String(reply.getData(), ISO_8859_1))), client);
             } catch (IOException noReply) {
                 return NO_REPLY;
             }
@@ -135,11 +140,14 @@ record ListenerProbe(List<IpAddress> clients, IpAddress address, int port, Proto
             isHttp |= line.contains("HTTP/1.");
             // Ignore case, because HAProxy converts header names to lower case.
             if (line.regionMatches(true, 0, MockServer.SERVER_HEADER, 0, MockServer.SERVER_HEADER.length())) {
-                String[] fields = line.substring(MockServer.SERVER_HEADER.length()).split(" ");
+                String[] fields =
+                        line.substring(MockServer.SERVER_HEADER.length()).split(" ");
                 String clientAddress = client.getHostAddress();
                 return fields[0]
                         + (fields[1].equals(clientAddress) && !client.isLoopbackAddress() ? SAW_CLIENT_SUFFIX : "")
-                        + (fields.length < 4 ? "" : "+" + fields[2] + (fields[3].equals(clientAddress) ? "" : "(" + fields[3] + ")"));
+                        + (fields.length < 4
+                                ? ""
+                                : "+" + fields[2] + (fields[3].equals(clientAddress) ? "" : "(" + fields[3] + ")"));
             }
         }
         return isHttp ? BALANCER_REPLY : NO_REPLY;

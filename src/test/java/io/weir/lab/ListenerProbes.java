@@ -70,7 +70,8 @@ final class ListenerProbes {
 
     private static boolean isListeningOn(Set<IpAddress> sockets, IpAddress address) {
         return sockets.stream()
-                .anyMatch(bound -> bound.equals(address) || (bound.isUnspecified() && bound.family() == address.family()));
+                .anyMatch(bound ->
+                        bound.equals(address) || (bound.isUnspecified() && bound.family() == address.family()));
     }
 
     private static void addProbes(
@@ -90,15 +91,15 @@ final class ListenerProbes {
         // Also test a client on the load balancer itself. Linux gives such a client the destination address as its
         // source address.
         clients.add(List.of(address));
-        clients.forEach(
-                sources -> probes.add(new ListenerProbe(sources, address, port.number(), port.protocol(), Optional.empty())));
+        clients.forEach(sources ->
+                probes.add(new ListenerProbe(sources, address, port.number(), port.protocol(), Optional.empty())));
         if (isListener && port.protocol() == Protocol.TCP && !network.serverNames.isEmpty()) {
             Stream.concat(
                             sample(List.copyOf(network.serverNames))
                                     .flatMap(name -> Stream.of(name, "a." + name, "b.a." + name)),
                             Stream.of("unknown.invalid"))
-                    .forEach(name -> probes.add(
-                            new ListenerProbe(clients.getFirst(), address, port.number(), Protocol.TCP, Optional.of(name))));
+                    .forEach(name -> probes.add(new ListenerProbe(
+                            clients.getFirst(), address, port.number(), Protocol.TCP, Optional.of(name))));
         }
     }
 

@@ -90,10 +90,13 @@ class LocalClientsTest {
     private static void assertServed(DualStack address, int port, String server) throws IOException {
         for (String ip : address.both()) {
             try (EchoClient tcp = EchoClient.tcp(office.balancer, ip, port);
-                    EchoClient udp =
-                            EchoClient.udp(office.balancer, new InetSocketAddress(nextUdpPort++), ip, port)) {
-                assertThat(tcp.requestDetails().server()).as("TCP to %s:%d", ip, port).isEqualTo(server);
-                assertThat(udp.requestDetails().server()).as("UDP to %s:%d", ip, port).isEqualTo(server);
+                    EchoClient udp = EchoClient.udp(office.balancer, new InetSocketAddress(nextUdpPort++), ip, port)) {
+                assertThat(tcp.requestDetails().server())
+                        .as("TCP to %s:%d", ip, port)
+                        .isEqualTo(server);
+                assertThat(udp.requestDetails().server())
+                        .as("UDP to %s:%d", ip, port)
+                        .isEqualTo(server);
             }
         }
     }
@@ -145,7 +148,9 @@ class LocalClientsTest {
             String otherFamily = port % 2 == 1 ? OfficeNetwork.BALANCER.v6() : OfficeNetwork.BALANCER.v4();
             try (EchoClient tcp = EchoClient.tcp(office.client, otherFamily, port);
                     EchoClient udp = EchoClient.udp(office.client, otherFamily, port)) {
-                assertThat(List.of(tcp.requestDetails().server(), udp.requestDetails().server()))
+                assertThat(List.of(
+                                tcp.requestDetails().server(),
+                                udp.requestDetails().server()))
                         .as("a remote client at port %d", port)
                         .containsOnly("lb");
             }
@@ -210,10 +215,10 @@ class LocalClientsTest {
     @Test
     @Order(11)
     void the_explain_command_warns_that_outgoing_connections_of_this_host_bypass_weir() {
-        Function<String, String> steps =
-                destination -> office.apiGet("'explain?client=%s&vip=%s:80'".formatted(OfficeNetwork.BALANCER.v4(), destination))
-                        .path("steps")
-                        .toString();
+        Function<String, String> steps = destination -> office.apiGet(
+                        "'explain?client=%s&vip=%s:80'".formatted(OfficeNetwork.BALANCER.v4(), destination))
+                .path("steps")
+                .toString();
         String warning = "only if this host has the destination address";
         assertThat(steps.apply(OfficeNetwork.FAR.v4())).contains(warning);
         assertThat(steps.apply(OfficeNetwork.BALANCER.v4())).contains("by lo").doesNotContain(warning);
@@ -228,10 +233,12 @@ class LocalClientsTest {
     void a_wildcard_listener_on_lo_does_not_capture_the_whole_subnet_of_an_address() throws IOException {
         office.balancer.run("ip address add 10.78.0.1/24 dev lo");
         Backend.start(office.balancer, "lb", new InetSocketAddress("10.78.0.2", 80));
-        String proxy = wildcardProxy(80, OfficeNetwork.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
+        String proxy =
+                wildcardProxy(80, OfficeNetwork.FAR.both(), ":mode :full-nat").replace("\"eth0\"", "\"eth0\" \"lo\"");
         // This test needs Weir to listen on lo. In native XDP mode, Weir does so only if some proxy has :local-clients.
         // So add a second proxy with that option, on port 81.
-        office.weir.reconfigure(office.configuration(proxy + wildcardProxy(81, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL), API_SETTINGS));
+        office.weir.reconfigure(office.configuration(
+                proxy + wildcardProxy(81, OfficeNetwork.FAR.both(), FULL_NAT_LOCAL), API_SETTINGS));
         assertServed(OfficeNetwork.BALANCER, 80, "far");
         try (EchoClient tcp = EchoClient.tcp(office.balancer, "10.78.0.2", 80)) {
             assertThat(tcp.requestDetails().server()).isEqualTo("lb");
@@ -243,7 +250,9 @@ class LocalClientsTest {
     void in_native_xdp_mode_the_detach_command_cleans_up_after_a_killed_node() throws IOException {
         Backend.start(office.container, "container", TARGET_PORT);
         office.weir.reconfigure(office.configuration(
-                OfficeNetwork.proxies(Site.PORT, OfficeNetwork.CONTAINER, TARGET_PORT, "") + detachCheck.loopbackProxy(), API_SETTINGS));
+                OfficeNetwork.proxies(Site.PORT, OfficeNetwork.CONTAINER, TARGET_PORT, "")
+                        + detachCheck.loopbackProxy(),
+                API_SETTINGS));
 
         detachCheck.kill(node, office.client, "native");
         detachCheck.assertDetachLeavesNothing();

@@ -151,11 +151,14 @@ final class MockServer implements AutoCloseable {
      * to be sent.
      */
     private List<Reply> sendBanner(Socket socket) throws IOException {
-        for (Reply reply :
-                checkReplies.stream().takeWhile(message -> !message.followsRequest()).toList()) {
+        for (Reply reply : checkReplies.stream()
+                .takeWhile(message -> !message.followsRequest())
+                .toList()) {
             write(socket, reply.text());
         }
-        return checkReplies.stream().dropWhile(message -> !message.followsRequest()).toList();
+        return checkReplies.stream()
+                .dropWhile(message -> !message.followsRequest())
+                .toList();
     }
 
     private void answerHealthCheck(Socket socket, Request request, List<Reply> replies) throws IOException {
@@ -172,8 +175,9 @@ final class MockServer implements AutoCloseable {
             socket.getInputStream().readAllBytes();
         } else if (isHttpRequest) {
             String[] fields = request.text().split(" ");
-            String version =
-                    request.proxyHeader().isEmpty() ? "" : "+" + request.proxyHeader().substring(0, 2);
+            String version = request.proxyHeader().isEmpty()
+                    ? ""
+                    : "+" + request.proxyHeader().substring(0, 2);
             httpChecks.add(fields[0] + " " + fields[1] + version);
             write(socket, httpResponse(fields[1]));
         } else if (request.text().contains("PING")) {
@@ -186,9 +190,11 @@ final class MockServer implements AutoCloseable {
         Optional<HealthCheck> check = checks.expected().stream()
                 .filter(candidate -> isHttp(candidate) && candidate.path().equals(path))
                 .findFirst();
-        int status = check.map(candidate -> candidate.expectedCodes().getFirst()).orElse(200);
-        String body =
-                check.flatMap(candidate -> stepReplies(candidate).findFirst()).map(Reply::text).orElse("");
+        int status =
+                check.map(candidate -> candidate.expectedCodes().getFirst()).orElse(200);
+        String body = check.flatMap(candidate -> stepReplies(candidate).findFirst())
+                .map(Reply::text)
+                .orElse("");
         return "HTTP/1.0 %d X\r\nContent-Length: %d\r\n\r\n%s"
                 .formatted(checks.passes() ? status : 503, body.length(), body);
     }
@@ -222,8 +228,8 @@ final class MockServer implements AutoCloseable {
     private static Stream<Reply> stepReplies(HealthCheck check) {
         return check.options().steps().stream()
                 .filter(step -> step.expect().isPresent())
-                .map(step ->
-                        new Reply(step.send().isPresent(), matchingReply(step.expect().orElseThrow())));
+                .map(step -> new Reply(
+                        step.send().isPresent(), matchingReply(step.expect().orElseThrow())));
     }
 
     /**
@@ -244,7 +250,8 @@ final class MockServer implements AutoCloseable {
         if (text.startsWith("PROXY ")) {
             int end = text.indexOf("\r\n");
             String[] fields = text.substring(0, end).split(" ");
-            proxyHeader = "v1 " + (fields.length > 2 ? InetAddress.ofLiteral(fields[2]).getHostAddress() : "-");
+            proxyHeader = "v1 "
+                    + (fields.length > 2 ? InetAddress.ofLiteral(fields[2]).getHostAddress() : "-");
             text = text.substring(end + 2);
         } else if (text.startsWith(PROXY_V2)) {
             int length = text.charAt(14) << 8 | text.charAt(15);

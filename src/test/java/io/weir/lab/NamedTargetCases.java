@@ -28,7 +28,8 @@ abstract class NamedTargetCases {
             dnsServer.stop();
             dnsServer = Dnsmasq.serve(control.site().balancer(), hostsEntry(control, 2));
             Await.until(
-                    "new connections go to the new address", () -> control.request().equals("web2"));
+                    "new connections go to the new address",
+                    () -> control.request().equals("web2"));
             assertThat(established.request()).isEqualTo("web1");
 
             dnsServer.stop();
@@ -49,7 +50,9 @@ abstract class NamedTargetCases {
             Program.Exit result = new RestartableNode(control)
                     .launch(control.config(TARGET, "", ""))
                     .awaitExit();
-            assertThat(result.status()).as("exit code; systemd would not restart after 2").isEqualTo(1);
+            assertThat(result.status())
+                    .as("exit code; systemd would not restart after 2")
+                    .isEqualTo(1);
             assertThat(result.errors())
                     .anyMatch(line ->
                             line.matches(".*weir\\.edn:[0-9]+: proxies\\[0]\\.default-target\\[0]\\.host: no address is"

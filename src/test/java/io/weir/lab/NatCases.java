@@ -181,7 +181,8 @@ abstract class NatCases {
     void a_client_that_matches_several_routes_uses_the_one_with_the_longest_prefix(
             String client, String address, String server) {
         InetAddress local = InetAddress.ofLiteral(client);
-        assertThat(ParallelClients.countByServer(10, () -> EchoClient.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
+        assertThat(ParallelClients.countByServer(
+                        10, () -> EchoClient.tcp(site.client(), local, address, ROUTED_PORT, 10_000)))
                 .containsExactly(Map.entry(server, 10));
         assertThat(ParallelClients.countByServer(10, () -> EchoClient.udp(site.client(), local, address, ROUTED_PORT)))
                 .containsExactly(Map.entry(server, 10));
@@ -192,8 +193,8 @@ abstract class NatCases {
         Set<String> servers = new HashSet<>();
         for (int number = 0; number < CLIENTS; number++) {
             InetAddress local = InetAddress.ofLiteral(sticky(number));
-            Map<String, Integer> counts =
-                    ParallelClients.countByServer(8, () -> EchoClient.tcp(site.client(), local, Site.VIP_V4, STICKY_PORT, 10_000));
+            Map<String, Integer> counts = ParallelClients.countByServer(
+                    8, () -> EchoClient.tcp(site.client(), local, Site.VIP_V4, STICKY_PORT, 10_000));
             assertThat(counts).as("client %s", local).hasSize(1);
             servers.addAll(counts.keySet());
         }
@@ -279,7 +280,8 @@ abstract class NatCases {
 
         String command =
                 "set -o pipefail; socat -t 20 - TCP:%s <%s | cmp - %<s".formatted(Endpoint.of(vip, SOCAT_PORT), file);
-        assertThat(site.client().start("bash", "-c", command).awaitExit()).isEqualTo(new Program.Exit(0, List.of(), List.of()));
+        assertThat(site.client().start("bash", "-c", command).awaitExit())
+                .isEqualTo(new Program.Exit(0, List.of(), List.of()));
         server.awaitSuccess();
     }
 }

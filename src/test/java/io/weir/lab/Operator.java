@@ -176,8 +176,10 @@ final class Operator {
         int server = members.get(random.nextInt(members.size()));
         int bit = 1 << server;
         Service next = switch (action) {
-            case DRAIN -> new Service(service.weights(), service.drained() ^ bit, service.down(), service.circuitOpen());
-            case FORCE_HEALTH -> new Service(service.weights(), service.drained(), service.down() ^ bit, service.circuitOpen());
+            case DRAIN ->
+                new Service(service.weights(), service.drained() ^ bit, service.down(), service.circuitOpen());
+            case FORCE_HEALTH ->
+                new Service(service.weights(), service.drained(), service.down() ^ bit, service.circuitOpen());
             default -> new Service(service.weights(), service.drained(), service.down(), service.circuitOpen() ^ bit);
         };
         if (next.allowed() == 0) {
@@ -245,7 +247,9 @@ final class Operator {
         int remainingServers = Integer.bitCount(chosenMask);
         for (int i = 0; i < serverCount; i++) {
             if ((chosenMask & 1 << i) != 0) {
-                weights[i] = --remainingServers == 0 ? remainingWeight : 1 + random.nextInt(remainingWeight - remainingServers);
+                weights[i] = --remainingServers == 0
+                        ? remainingWeight
+                        : 1 + random.nextInt(remainingWeight - remainingServers);
                 remainingWeight -= weights[i];
             }
         }

@@ -35,7 +35,8 @@ final class OriginalProgram {
         String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         Path copy = lab.file("original.conf");
         boolean isNginx = dialect == Dialect.NGINX;
-        Files.writeString(copy, isNginx ? adaptForNginx(text, file) : adaptForHaproxy(text), StandardCharsets.ISO_8859_1);
+        Files.writeString(
+                copy, isNginx ? adaptForNginx(text, file) : adaptForHaproxy(text), StandardCharsets.ISO_8859_1);
         return isNginx
                 ? List.of("sh", "-ec", ISOLATION_SCRIPT, "-", "nginx", "-e", "stderr", "-c", copy.toString())
                 : List.of("sh", "-ec", ISOLATION_SCRIPT, "-", "haproxy", "-db", "-f", copy.toString());

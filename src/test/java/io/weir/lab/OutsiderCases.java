@@ -74,7 +74,9 @@ abstract class OutsiderCases {
         assertThat(requestServerName(Site.VIP_V4, Site.PORT)).isEqualTo("web1");
         Await.until("the connection is in the log", () -> accessLog.toFile().length() > 0);
 
-        assertThat(readableByNobody(accessLog.getParent() + " -type f")).contains("weir.edn").doesNotContain("access.log");
+        assertThat(readableByNobody(accessLog.getParent() + " -type f"))
+                .contains("weir.edn")
+                .doesNotContain("access.log");
         assertThat(readableByNobody(weir.pinPath() + " -not -path '*/links*'")).isEmpty();
         assertThat(lockedInodes(node.process())).isNotEmpty().allSatisfy(inode -> {
             assertThat(site.balancer().run("find /run/weir -inum " + inode)).isNotEmpty();
@@ -122,7 +124,9 @@ abstract class OutsiderCases {
                 .run("ip addr flush dev lo; ip route add 127.0.0.0/8 via 192.0.2.1;"
                         + " sysctl -qw net.ipv4.conf.all.route_localnet=1 net.ipv4.conf.eth0.route_localnet=1");
 
-        assertThat(requestServerName(Site.VIP_V4, LOCAL_PORT)).as("through the listener").isEqualTo("local");
+        assertThat(requestServerName(Site.VIP_V4, LOCAL_PORT))
+                .as("through the listener")
+                .isEqualTo("local");
         assertUnreachable("127.0.0.1", Site.SERVER_PORT, OTHER_PORT, API_PORT, METRICS_PORT);
         assertThat(httpStatus("--interface 192.0.2.1 ", "status"))
                 .as("local request from a non-loopback address")
@@ -156,7 +160,8 @@ abstract class OutsiderCases {
         assertThat(httpStatus("", "status")).isEqualTo("200");
         assertThat(httpStatus("-H 'Origin: http://127.0.0.1:8081' ", "status")).isEqualTo("200");
         assertThat(httpStatus("-H 'Origin: https://page.example' ", "status")).isEqualTo("403");
-        assertThat(httpStatus("-H 'Origin: https://page.example' " + drain, "drains")).isEqualTo("403");
+        assertThat(httpStatus("-H 'Origin: https://page.example' " + drain, "drains"))
+                .isEqualTo("403");
         assertThat(httpStatus("-H 'Origin: null' " + drain, "drains")).isEqualTo("403");
         assertThat(httpStatus("-H 'Host: page.example:8081' ", "status"))
                 .as("DNS rebinding")

@@ -203,8 +203,8 @@ class PairStateTest {
     @Order(6)
     void both_nodes_share_session_persistence_and_the_choice_of_a_backup_target() throws IOException {
         List<Host> servers = List.of(lan.addHost("web1", 21), lan.addHost("web2", 22));
-        servers.forEach(
-                server -> List.of(PERSISTENCE_PORT, DATABASE_PORT).forEach(port -> Backend.start(server, server.role(), port)));
+        servers.forEach(server ->
+                List.of(PERSISTENCE_PORT, DATABASE_PORT).forEach(port -> Backend.start(server, server.role(), port)));
         replaceProxies("""
                 {:name "stored" :listen {:port 8001} :mode :full-nat :algorithm :round-robin :session-persistence {}
                  :default-target ["192.0.2.21:8001" "192.0.2.22:8001"]}
@@ -243,7 +243,8 @@ class PairStateTest {
         servers.getFirst().run("nft delete table inet cut");
         awaitHealthyPrimary(secondApi);
         assertThat(requestServerName(2, DATABASE_PORT)).isEqualTo("web2");
-        assertThat(List.of(requestServerName(2, PERSISTENCE_PORT), requestServerName(2, PERSISTENCE_PORT))).containsOnly("web2");
+        assertThat(List.of(requestServerName(2, PERSISTENCE_PORT), requestServerName(2, PERSISTENCE_PORT)))
+                .containsOnly("web2");
     }
 
     /**
@@ -261,7 +262,8 @@ class PairStateTest {
         // Below, a new node joins with the same ID as a running peer, and must be rejected. Of two nodes with one ID,
         // the cluster rejects the one that started later. It can tell the order reliably only if the starts are more
         // than 5 s apart, so wait that long.
-        Await.until("the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
+        Await.until(
+                "the peer is more than 5 s old", () -> System.nanoTime() - readyAtNanos > TimeUnit.SECONDS.toNanos(5));
 
         // Give the new node the same ID as its peer. The new node then cannot get in sync, so it must never be ready.
         weir.launch("""

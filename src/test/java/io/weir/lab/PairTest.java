@@ -2,9 +2,9 @@ package io.weir.lab;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.failover.Fault;
 import io.weir.failover.Drill;
 import io.weir.failover.Drill.Result;
+import io.weir.failover.Fault;
 import io.weir.failover.Outcome;
 import io.weir.failover.Outcome.Group;
 import io.weir.failover.Rack;
@@ -74,7 +74,8 @@ class PairTest {
                 return first.replicaCount() == CONNECTIONS;
             });
             results.add(measureReroute("spread over both", () -> rack.enableEcmp(Place.ONE, Place.TWO)));
-            results.add(measureReroute("spread over both in reverse order", () -> rack.enableEcmp(Place.TWO, Place.ONE)));
+            results.add(
+                    measureReroute("spread over both in reverse order", () -> rack.enableEcmp(Place.TWO, Place.ONE)));
             // ECMP hashes each direction separately, so a flow's requests and replies can reach different nodes.
             // Each node therefore receives packets of its peer's flows, and takes those flows over.
             Await.until("both nodes have taken over", () -> first.promotedFlows() > 0 && second.promotedFlows() > 0);
@@ -102,7 +103,9 @@ class PairTest {
         kill(drill.node(Place.ONE).balancer().pids());
         Outcome outcome = drill.client().measure(OBSERVATION_TIME, Await.DEFAULT_TIMEOUT);
         assertAllSurvived(outcome);
-        Await.until("all retransmissions turn out to be spurious", () -> Retransmissions.countNonSpurious(drill.rack()) <= lostBefore);
+        Await.until(
+                "all retransmissions turn out to be spurious",
+                () -> Retransmissions.countNonSpurious(drill.rack()) <= lostBefore);
         assertThat(readiness(Place.ONE)).isEqualTo("ready");
         drill.node(Place.ONE).balancer().start();
         assertThat(drill.rack().hasVip(Place.ONE)).isTrue();
@@ -126,7 +129,8 @@ class PairTest {
         assertThat(apiGet("status")).contains("{\"instance\":\"clients\",\"role\":\"master\",");
         assertThat(apiGet("events/recent")).contains("\"vip-master\"");
         drill.recover();
-        Measurements.report("kill -9 of keepalived and the JVM: VIPs on the other node after %.0f ms", result.movedMillis());
+        Measurements.report(
+                "kill -9 of keepalived and the JVM: VIPs on the other node after %.0f ms", result.movedMillis());
     }
 
     @Test

@@ -119,7 +119,11 @@ class PathMtuTest {
                 .toList();
         Host balancer = hosts.get(3);
         balancer.address(
-                "left", Site.VIP_V4 + "/32", Site.VIP_V6 + "/128", FULL_NAT_VIPS.v4() + "/32", FULL_NAT_VIPS.v6() + "/128");
+                "left",
+                Site.VIP_V4 + "/32",
+                Site.VIP_V6 + "/128",
+                FULL_NAT_VIPS.v4() + "/32",
+                FULL_NAT_VIPS.v6() + "/128");
         for (int i = 0; i < hosts.size(); i++) {
             addRoutes(hosts, i);
         }
@@ -169,8 +173,10 @@ class PathMtuTest {
                 List.of(
                         echoProxy("echo", Site.VIP_V4, SERVER_SUBNET.v4(2)),
                         echoProxy("echo6", Site.VIP_V6, SERVER_SUBNET.v6(2)),
-                        echoProxy("full", FULL_NAT_VIPS.v4(), SERVER_SUBNET.v4(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
-                        echoProxy("full6", FULL_NAT_VIPS.v6(), SERVER_SUBNET.v6(2)).with(ProxyOption.MODE, Mode.FULL_NAT),
+                        echoProxy("full", FULL_NAT_VIPS.v4(), SERVER_SUBNET.v4(2))
+                                .with(ProxyOption.MODE, Mode.FULL_NAT),
+                        echoProxy("full6", FULL_NAT_VIPS.v6(), SERVER_SUBNET.v6(2))
+                                .with(ProxyOption.MODE, Mode.FULL_NAT),
                         crossFamilyProxy("across", FULL_NAT_VIPS.v4(), SERVER_SUBNET.v6(2)),
                         crossFamilyProxy("across6", FULL_NAT_VIPS.v6(), SERVER_SUBNET.v4(2)),
                         sniProxy("https", Site.VIP_V4, SERVER_SUBNET.v4(2)),
@@ -185,7 +191,8 @@ class PathMtuTest {
     }
 
     private static Proxy crossFamilyProxy(String name, String vip, String server) {
-        Listen listen = new Listen(List.of("left"), CROSS_FAMILY_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
+        Listen listen =
+                new Listen(List.of("left"), CROSS_FAMILY_PORT, Optional.of(IpAddress.parse(vip)), Set.of(Protocol.TCP));
         return Site.proxy(name, listen, new Group(List.of(Target.of(Endpoint.of(server, SniSite.EXACT_PORT)))))
                 .with(ProxyOption.MODE, Mode.FULL_NAT);
     }

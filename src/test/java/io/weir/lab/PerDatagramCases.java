@@ -66,7 +66,9 @@ abstract class PerDatagramCases {
                     vip(),
                     port,
                     vip -> Stream.of(SERVER_ONE, SERVER_TWO)
-                            .map(addresses -> Endpoint.of((this == CROSS_FAMILY ? addresses.swapped() : addresses).sameFamilyAs(vip), targetPort))
+                            .map(addresses -> Endpoint.of(
+                                    (this == CROSS_FAMILY ? addresses.swapped() : addresses).sameFamilyAs(vip),
+                                    targetPort))
                             .toList(),
                     modeEdn + " " + extraEdn);
         }
@@ -85,7 +87,8 @@ abstract class PerDatagramCases {
         startServer("two", SERVER_TWO);
         StringBuilder proxies = new StringBuilder()
                 .append(ForwardingMode.FULL_NAT.proxies(PER_DATAGRAM_PORT, SERVER_PORT, ":per-datagram true"))
-                .append(ForwardingMode.FULL_NAT.proxies(CLOSED_TARGET_LISTEN_PORT, CLOSED_SERVER_PORT, ":per-datagram true"))
+                .append(ForwardingMode.FULL_NAT.proxies(
+                        CLOSED_TARGET_LISTEN_PORT, CLOSED_SERVER_PORT, ":per-datagram true"))
                 .append(ForwardingMode.FULL_NAT.proxies(PER_FLOW_PORT, SERVER_PORT, ":algorithm :round-robin"));
         for (ForwardingMode mode : ForwardingMode.values()) {
             int targetPort = mode == ForwardingMode.DIRECT_RETURN ? mode.port() : SERVER_PORT;
@@ -107,7 +110,8 @@ abstract class PerDatagramCases {
     }
 
     /** Sends datagrams from one socket, and returns the names of the servers that answered them. */
-    private List<String> respondingServers(Host client, String vip, int port, int datagrams, int bytes) throws IOException {
+    private List<String> respondingServers(Host client, String vip, int port, int datagrams, int bytes)
+            throws IOException {
         List<String> servers = new ArrayList<>();
         try (StrictUdpClient udp = StrictUdpClient.open(client, vip, port)) {
             while (servers.size() < datagrams) {
@@ -136,7 +140,8 @@ abstract class PerDatagramCases {
     @Test
     void per_datagram_balancing_uses_all_servers_with_the_default_algorithm() throws IOException {
         for (String vip : OfficeNetwork.VIP.both()) {
-            assertThat(respondingServers(office.client, vip, PER_DATAGRAM_PORT, 60, 20)).containsOnly("one", "two");
+            assertThat(respondingServers(office.client, vip, PER_DATAGRAM_PORT, 60, 20))
+                    .containsOnly("one", "two");
         }
     }
 
@@ -168,7 +173,8 @@ abstract class PerDatagramCases {
             String client = OfficeNetwork.CLIENT.v4() + ":" + udp.socket().getLocalPort();
             // Open the flow before the trace starts. The trace must also show flows that already use the XDP fast path.
             udp.exchange(20);
-            Program trace = office.weir.trace("--client", OfficeNetwork.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
+            Program trace =
+                    office.weir.trace("--client", OfficeNetwork.CLIENT.v4(), "-n", String.valueOf(2 * datagrams));
             List<String> targets = new ArrayList<>();
             while (targets.size() < datagrams) {
                 targets.add(target(udp.exchange(20)));

@@ -152,7 +152,8 @@ class PoolTest {
                     .run(
                             "nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 8006 drop'");
             idleChannel.socket().setSoTimeout((int) Await.DEFAULT_TIMEOUT.toMillis());
-            assertThatThrownBy(() -> idleChannel.socket().getInputStream().read()).hasMessage("Connection reset");
+            assertThatThrownBy(() -> idleChannel.socket().getInputStream().read())
+                    .hasMessage("Connection reset");
         }
         assertThat(respondingServer(8006)).isEqualTo("web2");
 
@@ -182,7 +183,8 @@ class PoolTest {
         startNode();
 
         assertDenied("192.0.2.11");
-        assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::respondingServer)).containsOnly("web1");
+        assertThat(Stream.of(8007, 8020, 8029, 8007).map(PoolTest::respondingServer))
+                .containsOnly("web1");
         assertThat(healthReason("control", 1)).contains("keeps its stored clients");
         // The persistence entry shows the port of the client's latest connection. Accept any of the three ports,
         // because the connections may have equal timestamps.
@@ -329,7 +331,8 @@ class PoolTest {
 
     /** Opens connections, leaves them open, and groups them by server. */
     private static Map<String, List<EchoClient>> openByServer(int port, int connections) {
-        List<EchoClient> opened = ParallelClients.open(connections, () -> EchoClient.tcp(site.client(), Site.VIP_V4, port));
+        List<EchoClient> opened =
+                ParallelClients.open(connections, () -> EchoClient.tcp(site.client(), Site.VIP_V4, port));
         opened.forEach(site.lab()::autoClose);
         return opened.stream().collect(Collectors.groupingBy(PoolTest::server));
     }

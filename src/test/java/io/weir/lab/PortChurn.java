@@ -78,14 +78,14 @@ final class PortChurn {
                     """.formatted(Site.VIP_V4)));
 
             Map<Host, String> clients = Map.of(site.client(), "192.0.2.", noTimestampClient, "198.51.100.");
-            clients.forEach((host, network) ->
-                    IntStream.range(0, ADDRESSES_PER_CLIENT).forEach(i -> host.address("eth0", network + (100 + i) + "/24")));
+            clients.forEach((host, network) -> IntStream.range(0, ADDRESSES_PER_CLIENT)
+                    .forEach(i -> host.address("eth0", network + (100 + i) + "/24")));
             AtomicInteger nextConnection = new AtomicInteger();
             long startNanos = System.nanoTime();
             List<Callable<Void>> tasks = new ArrayList<>();
             clients.forEach((host, network) -> IntStream.range(0, ADDRESSES_PER_CLIENT)
-                    .forEach(i ->
-                            tasks.add(() -> host.inNewThread(() -> runClient(network + (100 + i), nextConnection, connections, startNanos)))));
+                    .forEach(i -> tasks.add(() -> host.inNewThread(
+                            () -> runClient(network + (100 + i), nextConnection, connections, startNanos)))));
             for (Future<Void> future : threads.invokeAll(tasks)) {
                 future.get();
             }
@@ -98,7 +98,12 @@ final class PortChurn {
                     Long.parseLong(server.run("ss -Htn state time-wait | wc -l").strip());
             Measurements.report(
                     "%,d connections in %.1f s (%,.0f a second) by one source address, %,d without timestamps; %,d ports in TIME-WAIT; %d retransmission timeouts",
-                    connections, seconds, connections / seconds, noTimestampClient.counter("TcpActiveOpens"), timeWaitSockets, timeouts);
+                    connections,
+                    seconds,
+                    connections / seconds,
+                    noTimestampClient.counter("TcpActiveOpens"),
+                    timeWaitSockets,
+                    timeouts);
             assertThat(timeouts).isZero();
             assertThat(timeWaitSockets).isGreaterThan(10_000);
             return connections / seconds;
@@ -120,7 +125,8 @@ final class PortChurn {
     }
 
     /** Opens each connection at its scheduled time, and reads it to the end. */
-    private static Void runClient(String address, AtomicInteger nextConnection, int connections, long startNanos) throws IOException {
+    private static Void runClient(String address, AtomicInteger nextConnection, int connections, long startNanos)
+            throws IOException {
         InetSocketAddress source = new InetSocketAddress(address, 0);
         InetSocketAddress vip = new InetSocketAddress(Site.VIP_V4, Site.PORT);
         ByteBuffer buffer = ByteBuffer.allocateDirect(1);

@@ -95,7 +95,9 @@ abstract class ProxyProtocolCases {
     void build() {
         if (natMode.equals("nat")) {
             office.balancer.enableForwarding();
-            OfficeNetwork.CLIENT.both().forEach(client -> office.near.route(client, OfficeNetwork.BALANCER.sameFamilyAs(client)));
+            OfficeNetwork.CLIENT
+                    .both()
+                    .forEach(client -> office.near.route(client, OfficeNetwork.BALANCER.sameFamilyAs(client)));
         }
         Lab lab = office.lab;
         lab.write("nginx.log", ""); // clears the log, which earlier tests have written to
@@ -118,13 +120,16 @@ abstract class ProxyProtocolCases {
                                         ":port 8080 :health-check {:type :http :interval-ms 1000 :timeout-ms 1000}")
                         + OfficeNetwork.proxies(ECHO_LISTEN_PORT, OfficeNetwork.NEAR, 2525, options)
                         + OfficeNetwork.proxies(BUSY_LISTEN_PORT, OfficeNetwork.NEAR, BUSY_SERVER_PORT, options)
-                        + OfficeNetwork.proxies(CROSS_FAMILY_NGINX_PORT, OfficeNetwork.NEAR.swapped(), 8080, crossFamilyOptions)
-                        + OfficeNetwork.proxies(CROSS_FAMILY_ECHO_PORT, OfficeNetwork.NEAR.swapped(), 2525, crossFamilyOptions)
+                        + OfficeNetwork.proxies(
+                                CROSS_FAMILY_NGINX_PORT, OfficeNetwork.NEAR.swapped(), 8080, crossFamilyOptions)
+                        + OfficeNetwork.proxies(
+                                CROSS_FAMILY_ECHO_PORT, OfficeNetwork.NEAR.swapped(), 2525, crossFamilyOptions)
                         + OfficeNetwork.proxies(
                                 SniSite.PORT,
                                 OfficeNetwork.NEAR,
                                 8080,
-                                options + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
+                                options
+                                        + ":sni-routes [{:sni-hostname \"a.test\" :target {:ip \"TARGET\" :port 2525}}]"),
                 ":health-check-enabled true :health-check-defaults {:type :none} " + FullNatCases.API_AND_METRICS));
     }
 
@@ -138,7 +143,11 @@ abstract class ProxyProtocolCases {
             connection.send("GET / HTTP/1.0\r\n\r\n".getBytes(US_ASCII));
             assertThat(new String(connection.socket().getInputStream().readAllBytes(), US_ASCII))
                     .endsWith("\r\n\r\n%s %d %s %d"
-                            .formatted(OfficeNetwork.CLIENT.sameFamilyAs(vip), connection.socket().getLocalPort(), vip, port));
+                            .formatted(
+                                    OfficeNetwork.CLIENT.sameFamilyAs(vip),
+                                    connection.socket().getLocalPort(),
+                                    vip,
+                                    port));
         }
     }
 
@@ -149,9 +158,12 @@ abstract class ProxyProtocolCases {
     private void assertEchoServerReached(String vip) throws IOException {
         byte[] largePayload = new byte[30_000];
         new SplittableRandom(1).nextBytes(largePayload);
-        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, new byte[0])).isEqualTo("tenant");
-        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, largePayload)).isEqualTo("tenant");
-        assertThat(EchoConnection.respondingServer(office.client, vip, SniSite.PORT, EchoConnection.clientHello("a.test", 1700)))
+        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, new byte[0]))
+                .isEqualTo("tenant");
+        assertThat(EchoConnection.respondingServer(office.client, vip, ECHO_LISTEN_PORT, largePayload))
+                .isEqualTo("tenant");
+        assertThat(EchoConnection.respondingServer(
+                        office.client, vip, SniSite.PORT, EchoConnection.clientHello("a.test", 1700)))
                 .isEqualTo("tenant");
     }
 
@@ -174,7 +186,8 @@ abstract class ProxyProtocolCases {
             assertNginxSeesClientAddress(vip, CROSS_FAMILY_NGINX_PORT);
             assertThat(EchoConnection.respondingServer(office.client, vip, CROSS_FAMILY_ECHO_PORT, new byte[0]))
                     .isEqualTo("tenant");
-            assertThat(EchoConnection.respondingServer(office.client, vip, CROSS_FAMILY_ECHO_PORT, EchoConnection.clientHello("a.test", 30_000)))
+            assertThat(EchoConnection.respondingServer(
+                            office.client, vip, CROSS_FAMILY_ECHO_PORT, EchoConnection.clientHello("a.test", 30_000)))
                     .isEqualTo("tenant");
         }
         assertThat(timeouts()).isEqualTo(timeouts);
@@ -255,8 +268,8 @@ abstract class ProxyProtocolCases {
         try (ServerSocket server = office.near.in(() -> new ServerSocket(BUSY_SERVER_PORT, 16))) {
             office.near.run("nft -f " + office.lab.write("handshakes.nft", SYN_ONLY_RULES));
             for (int i = 0; i < BURST_CONNECTIONS; i++) {
-                burst.add(office.lab.autoClose(
-                        EchoConnection.open(office.client, OfficeNetwork.VIP.both().get(i % 2), BUSY_LISTEN_PORT)));
+                burst.add(office.lab.autoClose(EchoConnection.open(
+                        office.client, OfficeNetwork.VIP.both().get(i % 2), BUSY_LISTEN_PORT)));
             }
             office.near.run("nft flush ruleset");
             for (int i = 0; i < BURST_CONNECTIONS; i++) {
@@ -307,7 +320,8 @@ abstract class ProxyProtocolCases {
     @Order(5)
     void a_gigabyte_arrives_intact_in_both_directions() throws Exception {
         exchange(1024);
-        Measurements.report("%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, natMode, version);
+        Measurements.report(
+                "%s, :%s, :%s: 1,024 MB each way in both families, every byte compared", mode, natMode, version);
     }
 
     private void exchange(int megabytes) throws Exception {

@@ -54,7 +54,8 @@ abstract class RateLimitCases {
                 for (int i = 0; i < BURST; i++) {
                     assertThat(established.request()).isEqualTo("web1");
                 }
-                assertThat(control.weir().packetCount(reason) - droppedBefore).isGreaterThanOrEqualTo(CONNECTIONS - accepted);
+                assertThat(control.weir().packetCount(reason) - droppedBefore)
+                        .isGreaterThanOrEqualTo(CONNECTIONS - accepted);
 
                 control.api().delete("rate-limits");
                 assertThat(control.request(CONNECTIONS)).isEqualTo(Map.of("web1", CONNECTIONS));
@@ -73,7 +74,11 @@ abstract class RateLimitCases {
 
         writeConfig(limit.formatted(0));
         Program.Exit refused = control.weir()
-                .start(List.of(), "reload", "--pin-path", control.weir().pinPath().toString())
+                .start(
+                        List.of(),
+                        "reload",
+                        "--pin-path",
+                        control.weir().pinPath().toString())
                 .awaitExit();
         assertThat(refused.status()).as(refused.toString()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains("settings.rate-limits.per-source.burst: ");

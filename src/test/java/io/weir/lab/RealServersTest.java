@@ -167,7 +167,10 @@ class RealServersTest {
         replica.promote();
         Await.until(
                 "an insert succeeds",
-                () -> psql("insert into seen select inet_server_addr()").awaitExit().status() == 0);
+                () -> psql("insert into seen select inet_server_addr()")
+                                .awaitExit()
+                                .status()
+                        == 0);
         assertThat(psql("select * from seen").awaitSuccess()).containsExactly("10.80.1.2", "10.80.2.2");
     }
 
@@ -185,8 +188,8 @@ class RealServersTest {
         OfficeNetwork.DualStack server = new OfficeNetwork.DualStack("10.80.1.2", "fd80:1::2").swapped();
         Weir weir = new Weir(site.balancer(), "weir");
         String proxies = Stream.of(53, 5432, Nginx.PORT)
-                .map(port ->
-                        OfficeNetwork.proxies(port, server, port, ":mode :full-nat").replace("eth0", "front"))
+                .map(port -> OfficeNetwork.proxies(port, server, port, ":mode :full-nat")
+                        .replace("eth0", "front"))
                 .collect(Collectors.joining());
         weir.runOrReconfigure("{:proxies [%s] :settings {:pin-path \"%s\"}}".formatted(proxies, weir.pinPath()));
 
@@ -217,8 +220,8 @@ class RealServersTest {
 
     private CheckResult runCheck(int port, String checkEdn) {
         CheckResult result = site.balancer()
-                .in(() ->
-                        checks.run(new Probe(Endpoint.of("10.80.1.2", port), EdnFixtures.healthCheck(checkEdn + " :timeout-ms 2000"))));
+                .in(() -> checks.run(new Probe(
+                        Endpoint.of("10.80.1.2", port), EdnFixtures.healthCheck(checkEdn + " :timeout-ms 2000"))));
         Measurements.report("{%s} on port %d: %s", checkEdn, port, result.message());
         return result;
     }

@@ -104,14 +104,16 @@ abstract class RebalanceCases {
             assertThat(clients.reconnected.get()).isEqualTo(reportedResets).isLessThanOrEqualTo(count * 35 / 100);
             assertThat(after).allMatch(open -> Math.abs(open - count / 3.0) <= 0.05 * count / 3);
         }
-        Await.until("the servers have closed their sockets", () -> socketCounts().equals(List.of(0L, 0L, 0L)));
+        Await.until(
+                "the servers have closed their sockets", () -> socketCounts().equals(List.of(0L, 0L, 0L)));
     }
 
     private void configure(String proxy, int targets, int port) {
         String targetsEdn = IntStream.rangeClosed(1, targets)
                 .mapToObj(number -> "\"" + SERVER_PREFIX + number + ":" + port + "\"")
                 .collect(Collectors.joining(" "));
-        office.weir.runOrReconfigure(office.configuration("{" + proxy + " :default-target [" + targetsEdn + "]}", API_SETTINGS));
+        office.weir.runOrReconfigure(
+                office.configuration("{" + proxy + " :default-target [" + targetsEdn + "]}", API_SETTINGS));
     }
 
     private List<Long> socketCounts() {
@@ -138,7 +140,8 @@ abstract class RebalanceCases {
 
         EchoClient connect() throws IOException {
             var local = new InetSocketAddress(nextClientPort.getAndIncrement());
-            var connection = (EchoClient.Tcp) EchoClient.tcp(host, local, vip, port, (int) Await.DEFAULT_TIMEOUT.toMillis());
+            var connection =
+                    (EchoClient.Tcp) EchoClient.tcp(host, local, vip, port, (int) Await.DEFAULT_TIMEOUT.toMillis());
             open.put(connection, connection.requestDetails().server());
             Thread.startVirtualThread(() -> reconnectAfterReset(connection));
             return connection;

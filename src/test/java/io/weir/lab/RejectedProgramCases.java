@@ -55,7 +55,8 @@ abstract class RejectedProgramCases {
             assertThat(lb.run(CURL_API + "proxies/web/sni-routes --json '{\"sni-hostname\": \"b.test\","
                             + " \"target\": {\"ip\": \"10.80.1.2\", \"port\": 7001}}'"))
                     .contains("no SNI routes can be added to web", rejectionMessage("weir_hello"));
-            assertThat(EchoConnection.respondingServer(site.client(), Site.VIP_V4, 80, HELLO)).isEqualTo("default");
+            assertThat(EchoConnection.respondingServer(site.client(), Site.VIP_V4, 80, HELLO))
+                    .isEqualTo("default");
             assertThat(site.client().run("nc -z -w 1 " + Site.VIP_V4 + " 443 || echo unanswered"))
                     .contains("unanswered");
             node.stop();
@@ -77,7 +78,8 @@ abstract class RejectedProgramCases {
     }
 
     private static String rejectionMessage(String program) {
-        return "this kernel, " + KERNEL_VERSION + ", refuses the program " + program + " (EACCES): install a newer weir";
+        return "this kernel, " + KERNEL_VERSION + ", refuses the program " + program
+                + " (EACCES): install a newer weir";
     }
 
     /**

@@ -88,9 +88,11 @@ abstract class ReloadCases {
         download.allow(16L << 20);
         download.awaitLimitReached();
         int downloadServer = Integer.parseInt(download.server().substring("web".length()));
-        int[] onlyDownloadServer =
-                IntStream.of(1, 2).map(number -> number == downloadServer ? 100 : 0).toArray();
-        int[] onlyOtherServer = IntStream.of(onlyDownloadServer).map(weight -> 100 - weight).toArray();
+        int[] onlyDownloadServer = IntStream.of(1, 2)
+                .map(number -> number == downloadServer ? 100 : 0)
+                .toArray();
+        int[] onlyOtherServer =
+                IntStream.of(onlyDownloadServer).map(weight -> 100 - weight).toArray();
 
         Program.Exit changed = weir.reload(config(90, 10));
         assertThat(changed.status()).as(changed.toString()).isZero();
@@ -108,7 +110,9 @@ abstract class ReloadCases {
         Program.Exit refused = weir.reload(config(50, 50).replaceFirst(":weight 50", ":weight 70000"));
         assertThat(refused.status()).isEqualTo(2);
         assertThat(refused.errors()).singleElement().asString().contains(".edn:", "default-target", "70000");
-        assertThat(repliesByServer()).containsOnlyKeys("web" + (3 - downloadServer)).containsValue(40);
+        assertThat(repliesByServer())
+                .containsOnlyKeys("web" + (3 - downloadServer))
+                .containsValue(40);
         download.awaitLimitReached();
 
         download.finish(asset);

@@ -60,8 +60,9 @@ abstract class RemovedListenerCases {
     void a_connection_survives_when_its_interface_loses_all_listeners() throws Exception {
         String web = node.config(control.targets(100));
         String moved = web.replace("\"front\"", "\"back1\"");
-        String otherProxy = ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
-                .formatted(control.targets(100));
+        String otherProxy =
+                ":proxies [{:name \"other\" :listen {:interfaces [\"front\"] :port 81} :default-target [%s]}"
+                        .formatted(control.targets(100));
         node.startOrReload(web.replace(":proxies [", otherProxy));
         try (EchoClient connection = control.open()) {
             assertThat(connection.request()).isEqualTo("web1");

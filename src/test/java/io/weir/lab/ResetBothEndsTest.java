@@ -103,17 +103,21 @@ class ResetBothEndsTest {
             lab.autoClose(EchoClient.tcp(client, "2001:db8::80", 8004)).requestDetails();
             EchoClient idle = lab.autoClose(EchoClient.tcp(client, "192.0.2.80", 8005));
             idle.requestDetails();
-            assertThatThrownBy(() -> EchoClient.tcp(client, "192.0.2.80", 8005))
-                    .isInstanceOf(ConnectException.class);
+            assertThatThrownBy(() -> EchoClient.tcp(client, "192.0.2.80", 8005)).isInstanceOf(ConnectException.class);
 
             Await.until("only the active and the kept connection are left", () -> {
                 assertThatCode(active::requestDetails).doesNotThrowAnyException();
-                return client.establishedCount() == 2 && server.establishedCount() == 2 && dsrServer.establishedCount() == 0;
+                return client.establishedCount() == 2
+                        && server.establishedCount() == 2
+                        && dsrServer.establishedCount() == 0;
             });
 
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofSeconds(2));
             assertThatThrownBy(idle::requestDetails).hasMessageContaining("reset");
-            assertThat(List.of(kept.requestDetails().server(), active.requestDetails().server())).containsOnly("web");
+            assertThat(List.of(
+                            kept.requestDetails().server(),
+                            active.requestDetails().server()))
+                    .containsOnly("web");
             try (EchoClient next = EchoClient.tcp(client, "192.0.2.80", 8005)) {
                 assertThat(next.requestDetails().server()).isEqualTo("single");
             }
@@ -167,10 +171,13 @@ class ResetBothEndsTest {
 
         connectToTranslatingProxies();
         lab.autoClose(EchoClient.tcp(client, "198.51.100.80", 8001)).requestDetails();
-        Await.until("the servers have all connections", () -> server.establishedCount() == 4 && dsrServer.establishedCount() == 1);
+        Await.until(
+                "the servers have all connections",
+                () -> server.establishedCount() == 4 && dsrServer.establishedCount() == 1);
         console.put("health/full/192.0.2.21:8001", "{\"status\":\"unhealthy\"}");
         Await.until(
-                "a failed target's connection is reset", () -> server.establishedCount() + client.establishedCount() == 3 + 4);
+                "a failed target's connection is reset",
+                () -> server.establishedCount() + client.establishedCount() == 3 + 4);
         console.delete("connections?protocol=tcp");
         Await.until(
                 "all connections are reset",

@@ -48,15 +48,25 @@ abstract class RestartSurvivalCases {
     @Test
     void large_downloads_survive_reconfiguration_and_restarts_of_the_node() throws Exception {
         Nginx.Asset asset = Nginx.createAsset(site.lab(), FILE, MEGABYTES);
-        List<Download> downloads = List.of(startDownload(Site.VIP_V4, asset.name()), startDownload(Site.VIP_V6, asset.name()));
+        List<Download> downloads =
+                List.of(startDownload(Site.VIP_V4, asset.name()), startDownload(Site.VIP_V6, asset.name()));
         advance(downloads, STEP_BYTES);
         List<String> servers = downloads.stream().map(Download::server).toList();
         List<String> completedSteps = new ArrayList<>();
 
-        assertSurvives(downloads, "a reload with other weights", () -> weir.reconfigure(config(10, 10, 80)), completedSteps);
-        assertSurvives(downloads, "a reload without all other targets", () -> weir.reconfigure(configWithOnly(servers)), completedSteps);
+        assertSurvives(
+                downloads, "a reload with other weights", () -> weir.reconfigure(config(10, 10, 80)), completedSteps);
+        assertSurvives(
+                downloads,
+                "a reload without all other targets",
+                () -> weir.reconfigure(configWithOnly(servers)),
+                completedSteps);
         assertSurvives(downloads, "SIGTERM", this::stopNode, completedSteps);
-        assertSurvives(downloads, "a start without their own targets", () -> node.start(configWithout(servers)), completedSteps);
+        assertSurvives(
+                downloads,
+                "a start without their own targets",
+                () -> node.start(configWithout(servers)),
+                completedSteps);
         assertSurvives(downloads, "kill -9", () -> node.process().kill(), completedSteps);
         assertSurvives(downloads, "a start after kill -9", () -> node.start(config(50, 30, 20)), completedSteps);
 
@@ -64,7 +74,9 @@ abstract class RestartSurvivalCases {
             assertThat(download.isRunning()).isTrue();
             download.finish(asset);
         }
-        Measurements.report("%d MB each over IPv4 and IPv6, checksums correct, survived %s", MEGABYTES, String.join(", ", completedSteps));
+        Measurements.report(
+                "%d MB each over IPv4 and IPv6, checksums correct, survived %s",
+                MEGABYTES, String.join(", ", completedSteps));
     }
 
     private Download startDownload(String vip, String file) {
@@ -78,7 +90,8 @@ abstract class RestartSurvivalCases {
     }
 
     /** Runs a step during the downloads. Then checks that the downloads continue and that new connections work. */
-    private void assertSurvives(List<Download> downloads, String description, Runnable step, List<String> completedSteps) {
+    private void assertSurvives(
+            List<Download> downloads, String description, Runnable step, List<String> completedSteps) {
         downloads.forEach(download -> download.allow(STEP_BYTES));
         step.run();
         for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {

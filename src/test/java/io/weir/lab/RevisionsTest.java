@@ -133,7 +133,9 @@ class RevisionsTest {
                 + " 192.0.2.80; ip -brief address";
         try {
             HOSTS[2].run("ip address add 192.0.2.80/32 dev eth0");
-            Await.until("the master has the new VIP", () -> HOSTS[2].run(syncVipsCommand).contains("192.0.2.81/32"));
+            Await.until(
+                    "the master has the new VIP",
+                    () -> HOSTS[2].run(syncVipsCommand).contains("192.0.2.81/32"));
             assertThat(HOSTS[2].run("ip address del 192.0.2.80/32 dev eth0; " + syncVipsCommand))
                     .contains("192.0.2.2/24")
                     .doesNotContain("/32");
@@ -227,7 +229,9 @@ class RevisionsTest {
         }
         String onBothInterfaces =
                 PROXIES.replace("21:80", "22:80").replace(":port 80", ":port 80 :interfaces [\"eth0\" \"extra0\"]");
-        Await.until("both nodes know the interface", () -> apply(onBothInterfaces, "").contains("active on 2 nodes"));
+        Await.until(
+                "both nodes know the interface",
+                () -> apply(onBothInterfaces, "").contains("active on 2 nodes"));
         assertThat(apply(PROXIES.replace(":port 80", ":port 80 :interfaces [\"eth0\"]"), ""))
                 .contains("active on 2 nodes");
         // Make the rollback fail on node 2, by replacing extra0 with a tun device of the same name. The configuration
@@ -309,7 +313,9 @@ class RevisionsTest {
 
         NODES[1].awaitLine(line -> line.contains("outage config_unsaved"));
         NODES[2].awaitLine(line -> line.contains("outage config_differs"));
-        Await.until("the status reports the mismatch", () -> api(2, "status", "").contains("lb-1 has a different configuration"));
+        Await.until(
+                "the status reports the mismatch",
+                () -> api(2, "status", "").contains("lb-1 has a different configuration"));
         assertThat(HOSTS[2].run("curl -sS http://127.0.0.1:9090/metrics"))
                 .contains("lb_outages{kind=\"config_differs\"} 1");
         assertThat(weir(1, "cluster", "diff")).containsPattern("-> lb-2:\n.*mail.*\n.*-> its own file:\n.*mail");
@@ -379,7 +385,8 @@ class RevisionsTest {
         return api(
                 1,
                 "revisions",
-                "{\"text\": " + new com.fasterxml.jackson.databind.node.TextNode("{" + proxies + "}") + extraJson + "}");
+                "{\"text\": " + new com.fasterxml.jackson.databind.node.TextNode("{" + proxies + "}") + extraJson
+                        + "}");
     }
 
     private static String api(int node, String path, String body) {

@@ -75,8 +75,9 @@ class RunningNodeTest {
     @Order(2) // runs early, because later tests add warnings to the node's log
     void a_second_node_cannot_use_the_pin_path_or_interfaces_of_a_running_node() {
         Weir other = new Weir(site.balancer(), "other");
-        Program.Exit sameInterface =
-                other.launch(config("").replace(pinPath, other.pinPath().toString())).awaitExit();
+        Program.Exit sameInterface = other.launch(
+                        config("").replace(pinPath, other.pinPath().toString()))
+                .awaitExit();
         assertThat(sameInterface.status()).isEqualTo(1);
         assertThat(sameInterface.output()).isEmpty();
         assertThat(sameInterface.errors().stream().filter(line -> !line.contains(" INFO ")))
@@ -85,7 +86,8 @@ class RunningNodeTest {
                 .startsWith("weir: interface front is held by the data path under " + pinPath + ": ");
         assertThat(other.pinPath()).doesNotExist();
 
-        Program.Exit samePinPath = weir.start(List.of(), "run", "-c", configFile).awaitExit();
+        Program.Exit samePinPath =
+                weir.start(List.of(), "run", "-c", configFile).awaitExit();
         BadStartTest.assertRefused(samePinPath, 1, "another weir runs on " + pinPath + " (process ", "stop it first");
 
         assertThat(node.errors()).noneMatch(line -> line.contains("WARN") || line.contains("ERROR"));
@@ -97,7 +99,8 @@ class RunningNodeTest {
     void a_configuration_change_can_be_previewed_and_then_reloaded() throws IOException {
         Path newFile = site.lab().write("weir.edn.new", config("").replace(":port 8080", ":port 9090"));
         String added = "proxies[web].default-target[10.80.1.2:9090]: none -> ";
-        assertThat(weir.commandOutput("check", "--diff", "-c", newFile.toString())).anyMatch(line -> line.contains(added));
+        assertThat(weir.commandOutput("check", "--diff", "-c", newFile.toString()))
+                .anyMatch(line -> line.contains(added));
 
         Files.move(newFile, Path.of(configFile), StandardCopyOption.REPLACE_EXISTING);
         awaitLog(added);
@@ -190,7 +193,8 @@ class RunningNodeTest {
             // "weir detach" may leave it behind.
             detach.assertDetachLeavesNothing(RuntimeFile.ROLES);
 
-            BadStartTest.assertRefused(runCommand("status", "--pin-path", pinPath), 3, "nothing is pinned under " + pinPath);
+            BadStartTest.assertRefused(
+                    runCommand("status", "--pin-path", pinPath), 3, "nothing is pinned under " + pinPath);
             BadStartTest.assertRefused(runCommand("reload", "--pin-path", pinPath), 3, "no weir runs on " + pinPath);
         }
 

@@ -97,21 +97,24 @@ abstract class ScrapeCases {
     @Order(1)
     void counters_match_the_client_traffic_both_under_load_and_after_a_restart() {
         AtomicInteger scrapes = new AtomicInteger();
-        CompletableFuture<SortedMap<String, Integer>> traffic = CompletableFuture.supplyAsync(() -> generateTraffic(scrapes));
+        CompletableFuture<SortedMap<String, Integer>> traffic =
+                CompletableFuture.supplyAsync(() -> generateTraffic(scrapes));
         assertCountersMonotonic(traffic, scrapes);
         SortedMap<String, Integer> replies = traffic.join();
 
         Exposition after = scrape();
         Measurements.report("%d scrapes while servers answered %s", scrapes.get() - SCRAPES, replies);
         for (int server = 1; server <= 2; server++) {
-            assertThat(newConnections(after, server)).isEqualTo((double) replies.getOrDefault(Site.serverName(server), 0));
+            assertThat(newConnections(after, server))
+                    .isEqualTo((double) replies.getOrDefault(Site.serverName(server), 0));
             // Check lower bounds only. Each client sends at least 4 packets: SYN, ACK, the request, and FIN or RST.
             // Each client receives more than 40 bytes, the minimum size of the IP and TCP headers.
             assertThat(after.value("lb_packets_total", directionLabels(server, "forward")))
                     .isGreaterThanOrEqualTo(4 * newConnections(after, server));
             assertThat(after.value("lb_bytes_total", directionLabels(server, "reverse")))
                     .isGreaterThan(40 * newConnections(after, server));
-            assertThat(after.value("lb_backend_health", targetLabels("web", server))).isEqualTo(1);
+            assertThat(after.value("lb_backend_health", targetLabels("web", server)))
+                    .isEqualTo(1);
         }
         assertThat(after.value(
                         "lb_xdp_mode",
@@ -123,8 +126,8 @@ abstract class ScrapeCases {
         assertThat(after.value("lb_table_capacity", "table", "flows")).isEqualTo(200_000);
 
         shared.node().stop();
-        shared.startNode(
-                control.config(control.targets(50, 50), CircuitCases.breakerConfig(1000), METRICS_SETTINGS + " :recovery-step-sec 0"));
+        shared.startNode(control.config(
+                control.targets(50, 50), CircuitCases.breakerConfig(1000), METRICS_SETTINGS + " :recovery-step-sec 0"));
         Exposition restarted = scrape();
         assertThat(newConnections(restarted, 1)).isEqualTo(newConnections(after, 1));
         assertThat(newConnections(restarted, 2)).isEqualTo(newConnections(after, 2));
@@ -144,8 +147,7 @@ abstract class ScrapeCases {
 
         control.requestUntilWeightsAre(50, 50);
 
-        assertThat(control.api().get("circuits").path(1).path("state").asText())
-                .isEqualTo("closed");
+        assertThat(control.api().get("circuits").path(1).path("state").asText()).isEqualTo("closed");
         assertThat(control.request(100)).containsKeys("web1", "web2").doesNotContainKey(ControlSite.NO_RESPONSE);
     }
 }

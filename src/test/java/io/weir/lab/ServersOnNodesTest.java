@@ -51,7 +51,8 @@ class ServersOnNodesTest {
             new Service(VIP, 85, 9085, ":mode :full-nat :cross-family true :source-addresses [\"OWN\"]");
 
     /** A service with a PROXY header. The header shifts TCP sequence numbers, and the shift must survive a failover. */
-    private static final Service WITH_PROXY_HEADER = new Service(VIP, 86, 9086, CROSS_FAMILY.options() + " :proxy-protocol :v1");
+    private static final Service WITH_PROXY_HEADER =
+            new Service(VIP, 86, 9086, CROSS_FAMILY.options() + " :proxy-protocol :v1");
 
     private static final List<Service> SERVICES = List.of(FULL_NAT, HAIRPIN, NAT, DSR, CROSS_FAMILY, WITH_PROXY_HEADER);
 
@@ -154,13 +155,13 @@ class ServersOnNodesTest {
                         {:name "p%d-%d" :listen {:interfaces ["eth0"] :address "%s" :port %1$d} %s
                          :algorithm :round-robin :default-target [{:ip "%s" :port %d} {:ip "%s" :port %6$d}]}
                         """.formatted(
-                                service.port(),
-                                family,
-                                service.vip().forFamily(family),
-                                service.options().replace("OWN", node.addresses().forFamily(targetFamily)),
-                                node.addresses().forFamily(targetFamily),
-                                service.targetPort(),
-                                peer.addresses().forFamily(targetFamily)));
+                        service.port(),
+                        family,
+                        service.vip().forFamily(family),
+                        service.options().replace("OWN", node.addresses().forFamily(targetFamily)),
+                        node.addresses().forFamily(targetFamily),
+                        service.targetPort(),
+                        peer.addresses().forFamily(targetFamily)));
             }
         }
         return node.weir().launch("""
@@ -224,7 +225,8 @@ class ServersOnNodesTest {
                                 .endsWith(" " + stream.local().getPort() + " " + service.port());
                     }
                     servers.add(conversation.requestDetails().server());
-                    openConnections.add(new OpenConnection(description, conversation, servers.getLast(), isTcp ? LARGE_PAYLOAD : "small"));
+                    openConnections.add(new OpenConnection(
+                            description, conversation, servers.getLast(), isTcp ? LARGE_PAYLOAD : "small"));
                 }
                 assertThat(servers).as(description).containsExactlyInAnyOrder("lb1", "lb2");
             }
@@ -248,7 +250,10 @@ class ServersOnNodesTest {
     }
 
     private static int replicaCount(Node node) {
-        return new LabAdminClient(node.host()).get("cluster/nodes").at("/lb1/shadows").asInt();
+        return new LabAdminClient(node.host())
+                .get("cluster/nodes")
+                .at("/lb1/shadows")
+                .asInt();
     }
 
     private static int connectionCount(Node node) {

@@ -43,7 +43,8 @@ class ServiceUserTest {
             site.balancer().run("install -d -o " + UID + " " + runDirectory + " " + weir.pinPath());
             Desired base = site.desired(Settings.DEFAULT, 100);
             Proxy fullNat = base.proxies().getLast().with(ProxyOption.MODE, Mode.FULL_NAT);
-            weir.writeConfig(weir.configText(new Desired(List.of(base.proxies().getFirst(), fullNat), base.settings())));
+            weir.writeConfig(
+                    weir.configText(new Desired(List.of(base.proxies().getFirst(), fullNat), base.settings())));
             String config = site.lab().file("weir.edn").toString();
             for (String expectedLog : List.of("created new maps", "adopted ")) {
                 Program program = weir.start(withRunDirectory(runDirectory, AS_USER), "run", "-c", config);
@@ -66,7 +67,8 @@ class ServiceUserTest {
                     .awaitSuccess();
 
             assertThat(detachOutput).contains("detached tc-ingress@front");
-            assertThat(site.balancer().run("find " + runDirectory + " -type f -size +0")).isEmpty();
+            assertThat(site.balancer().run("find " + runDirectory + " -type f -size +0"))
+                    .isEmpty();
         }
     }
 

@@ -97,7 +97,9 @@ abstract class SharedHostCases {
 
     private void renameAndRestore(XdpMode mode) throws IOException {
         assertThat(weir.attachMode("front")).isEqualToIgnoringCase(mode.name());
-        assertThat(respondingServer(site.client(), Site.VIP_V4)).as("before, in %s", mode).isEqualTo("web1");
+        assertThat(respondingServer(site.client(), Site.VIP_V4))
+                .as("before, in %s", mode)
+                .isEqualTo("web1");
 
         site.balancer().ip("link set front name away");
         Await.until(
@@ -107,8 +109,12 @@ abstract class SharedHostCases {
                 "front is attached again in " + mode,
                 () -> weir.attachMode("front").equalsIgnoreCase(mode.name()));
 
-        assertThat(respondingServer(site.client(), Site.VIP_V4)).as("IPv4 in %s", mode).isEqualTo("web1");
-        assertThat(respondingServer(site.client(), Site.VIP_V6)).as("IPv6 in %s", mode).isEqualTo("web1");
+        assertThat(respondingServer(site.client(), Site.VIP_V4))
+                .as("IPv4 in %s", mode)
+                .isEqualTo("web1");
+        assertThat(respondingServer(site.client(), Site.VIP_V6))
+                .as("IPv6 in %s", mode)
+                .isEqualTo("web1");
     }
 
     private static Desired sideConfig(Site site) {

@@ -95,7 +95,14 @@ final class ShortCommand {
             callOrThrow(ADD_CLOSE_FROM, actions, 3);
             MemorySegment pid = arena.allocate(JAVA_INT);
             MemorySegment program = arena.allocateFrom(argv.getFirst());
-            callOrThrow(SPAWN, pid, program, actions, MemorySegment.NULL, toCStringArray(arena, argv), toCStringArray(arena, ENVIRONMENT));
+            callOrThrow(
+                    SPAWN,
+                    pid,
+                    program,
+                    actions,
+                    MemorySegment.NULL,
+                    toCStringArray(arena, argv),
+                    toCStringArray(arena, ENVIRONMENT));
             return pid.get(JAVA_INT, 0);
         } finally {
             DESTROY.run(actions);

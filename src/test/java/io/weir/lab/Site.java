@@ -172,7 +172,8 @@ final class Site implements AutoCloseable {
         return frames == Frames.NO_OFFLOADS ? link.withoutOffloads() : link;
     }
 
-    private static Link connectToSwitch(Lab lab, Host switchHost, String port, Host host, String device, Frames frames) {
+    private static Link connectToSwitch(
+            Lab lab, Host switchHost, String port, Host host, String device, Frames frames) {
         Link link = lab.link(switchHost, port, host, device);
         if (frames == Frames.NO_OFFLOADS) {
             link.withoutOffloads();

@@ -31,7 +31,8 @@ class SmallHostTest {
         site = Site.twoArm(1, Frames.OFFLOADED);
         weir = new Weir(site.balancer(), "weir");
         weir.writeConfig(config(weir, 1));
-        node = weir.start(LOW_MEMORY_PREFIX, "run", "-c", site.lab().file("weir.edn").toString());
+        node = weir.start(
+                LOW_MEMORY_PREFIX, "run", "-c", site.lab().file("weir.edn").toString());
         node.awaitLine(line -> line.contains(" ready: "));
     }
 
@@ -66,12 +67,14 @@ class SmallHostTest {
 
         Path body = site.lab().write("body.json", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
         String post = "curl -sS --json @" + body + " '" + API_URL + "config?dry-run=true' & ";
-        assertThat(host.run(post.repeat(6) + "wait").split(HEAP_LIMIT_MESSAGE, -1)).hasSize(6 + 1);
+        assertThat(host.run(post.repeat(6) + "wait").split(HEAP_LIMIT_MESSAGE, -1))
+                .hasSize(6 + 1);
 
         weir.writeConfig("{:proxies [" + "{} ".repeat(2_000_000) + "]}");
         assertThat(host.run("curl -sS -X POST " + API_URL + "reload")).contains("values; " + HEAP_LIMIT_MESSAGE);
         weir.writeConfig(config(weir, 400));
-        assertThat(host.run("curl -sS -X POST " + API_URL + "reload")).contains("MiB of heap, and " + HEAP_LIMIT_MESSAGE);
+        assertThat(host.run("curl -sS -X POST " + API_URL + "reload"))
+                .contains("MiB of heap, and " + HEAP_LIMIT_MESSAGE);
 
         Exposition metrics = Exposition.parse(host.run("curl -sSf http://127.0.0.1:9090/metrics"));
         assertThat(metrics.value("lb_heap_limit_bytes"))

@@ -73,8 +73,11 @@ abstract class SniCases {
                 .lines()
                 .toList();
         String client = vip.contains(":") ? Site.CLIENT_V6 : Site.CLIENT_V4;
-        assertThat(responses).hasSize(200).allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
-        Measurements.report("%s: %d handshakes over ten names to %s, none at a wrong server", mode, responses.size(), vip);
+        assertThat(responses)
+                .hasSize(200)
+                .allMatch(line -> line.matches("(t\\d) \\1.example.com \\S*" + client + ".*"));
+        Measurements.report(
+                "%s: %d handshakes over ten names to %s, none at a wrong server", mode, responses.size(), vip);
     }
 
     @ParameterizedTest
@@ -109,7 +112,8 @@ abstract class SniCases {
     void routing_tries_the_exact_name_then_a_wildcard_then_the_default_target(String vip) throws Exception {
         assertThat(sni.respondingServer(vip, clientHello("Exact.A.test.", 0))).isEqualTo("exact");
         assertThat(sni.respondingServer(vip, clientHello("other.a.test", 0))).isEqualTo("any");
-        assertThat(sni.respondingServer(vip, clientHello("two.labels.a.test", 0))).isEqualTo("default");
+        assertThat(sni.respondingServer(vip, clientHello("two.labels.a.test", 0)))
+                .isEqualTo("default");
         assertThat(sni.respondingServer(vip, clientHello("a.test", 0))).isEqualTo("default");
         assertThat(sni.respondingServer(vip, "SSH-2.0-lab\r\n".getBytes(StandardCharsets.US_ASCII)))
                 .isEqualTo("default");
@@ -137,9 +141,11 @@ abstract class SniCases {
     @ValueSource(strings = {Site.VIP_V4, Site.VIP_V6})
     void the_load_balancer_host_can_be_the_target_or_the_client_of_an_sni_connection(String vip) throws Exception {
         for (int padding : List.of(0, 3000)) {
-            assertThat(sni.respondingServer(vip, clientHello("local.test", padding))).isEqualTo("local");
+            assertThat(sni.respondingServer(vip, clientHello("local.test", padding)))
+                    .isEqualTo("local");
             if (mode != XdpMode.NATIVE) { // lo does not support native XDP
-                assertThat(EchoConnection.respondingServer(sni.site.balancer(), vip, SniSite.PORT, clientHello("exact.a.test", padding)))
+                assertThat(EchoConnection.respondingServer(
+                                sni.site.balancer(), vip, SniSite.PORT, clientHello("exact.a.test", padding)))
                         .isEqualTo("exact");
             }
         }
@@ -150,7 +156,8 @@ abstract class SniCases {
     void the_client_gets_a_reset_if_the_target_refuses_the_connection(String vip) throws Exception {
         long resetsBefore = sni.server.counter("TcpOutRsts");
         try (EchoConnection connection = sni.open(vip)) {
-            assertThatThrownBy(() -> connection.sendAndReadName(clientHello("closed.test", 3000))).hasMessageContaining("reset");
+            assertThatThrownBy(() -> connection.sendAndReadName(clientHello("closed.test", 3000)))
+                    .hasMessageContaining("reset");
         }
         assertThat(sni.server.counter("TcpOutRsts")).isGreaterThan(resetsBefore);
     }
@@ -160,7 +167,8 @@ abstract class SniCases {
     void each_connection_is_routed_by_its_own_sni_name_even_if_the_client_port_is_reused(String vip) throws Exception {
         for (String name : List.of("exact", "any", "any", "exact")) {
             try (EchoConnection connection = EchoConnection.open(sni.client, 20_000, vip, SniSite.PORT)) {
-                assertThat(connection.sendAndReadName(clientHello(name + ".a.test", 0))).isEqualTo(name);
+                assertThat(connection.sendAndReadName(clientHello(name + ".a.test", 0)))
+                        .isEqualTo(name);
                 connection.socket().setSoLinger(true, 0);
             }
         }
@@ -208,16 +216,15 @@ abstract class SniCases {
         long discardedBefore = sni.server.counter("TcpExtTCPSACKDiscard");
         hosts.forEach(host -> host.run(LOSSY_LINK_SCRIPT));
         try (EchoConnection connection = sni.open(vip)) {
-            assertThat(connection.sendAndReadName(clientHello("exact.a.test", 1700))).isEqualTo("exact");
+            assertThat(connection.sendAndReadName(clientHello("exact.a.test", 1700)))
+                    .isEqualTo("exact");
             connection.exchange(megabytes);
         } finally {
             hosts.forEach(host -> host.run("nft delete table netdev bad; ip link del slow; ip tcp_metrics flush all"));
             sni.client.run("sysctl -qp " + defaults);
         }
         outOfOrder = sni.client.counter("TcpExtTCPOFOQueue") - outOfOrder;
-        assertThat(outOfOrder)
-                .as("out-of-order segments at the client")
-                .isPositive();
+        assertThat(outOfOrder).as("out-of-order segments at the client").isPositive();
         assertThat(sni.server.counter("TcpExtTCPSACKDiscard") - discardedBefore)
                 .as("invalid SACK blocks")
                 .isZero();
@@ -230,6 +237,7 @@ abstract class SniCases {
     private String curl(String vip, String options, String hostAndPath) {
         return sni.client.run(
                 "curl --no-progress-meter -m 30 --noproxy '*' --cacert %s --capath %s --connect-to '::%s:' %s 'https://%s'"
-                        .formatted(pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, hostAndPath));
+                        .formatted(
+                                pem, pem.getParent(), vip.contains(":") ? "[" + vip + "]" : vip, options, hostAndPath));
     }
 }

@@ -114,9 +114,11 @@ abstract class SniFaultCases {
             for (boolean isOffered : new boolean[] {true, false}) {
                 try (EchoConnection connection = sni.open(Site.VIP_V6)) {
                     assertThat(connection.sendAndReadName(HELLO)).isEqualTo("exact");
-                    String socketInfo =
-                            sni.client.run("ss -Htio sport = :" + connection.socket().getLocalPort());
-                    assertThat(socketInfo.matches("(?s).*\\ssack\\s.*")).as(socketInfo).isEqualTo(isOffered);
+                    String socketInfo = sni.client.run(
+                            "ss -Htio sport = :" + connection.socket().getLocalPort());
+                    assertThat(socketInfo.matches("(?s).*\\ssack\\s.*"))
+                            .as(socketInfo)
+                            .isEqualTo(isOffered);
                 }
             }
         } finally {
@@ -131,7 +133,8 @@ abstract class SniFaultCases {
         try {
             for (int i = 0; i < 2; i++) {
                 try (EchoConnection connection = sni.open(Site.VIP_V6)) {
-                    assertThat(connection.sendAndReadName(clientHello("exact.a.test", 0))).isEqualTo("exact");
+                    assertThat(connection.sendAndReadName(clientHello("exact.a.test", 0)))
+                            .isEqualTo("exact");
                     connection.exchange(1);
                     assertThat(sni.client.run(
                                     "ss -Hti sport = :" + connection.socket().getLocalPort()))

@@ -54,7 +54,8 @@ final class SynFloodCheck {
         for (Mode mode : modes) {
             weir.runOrReconfigure(weir.configText(new Desired(
                     desired.proxies().stream()
-                            .map(proxy -> Site.proxy(proxy.name(), onBothInterfaces(proxy.listen()), proxy.defaultGroup())
+                            .map(proxy -> Site.proxy(
+                                            proxy.name(), onBothInterfaces(proxy.listen()), proxy.defaultGroup())
                                     .with(ProxyOption.MODE, mode))
                             .toList(),
                     desired.settings())));
@@ -82,7 +83,8 @@ final class SynFloodCheck {
             AtomicLong requests = new AtomicLong();
             Semaphore permits = new Semaphore(MAX_PENDING_REQUESTS, true);
             List<Future<?>> busyTasks = busy.stream()
-                    .<Future<?>>map(connection -> clients.submit(() -> sendRequests(connection, permits, stopped, requests)))
+                    .<Future<?>>map(
+                            connection -> clients.submit(() -> sendRequests(connection, permits, stopped, requests)))
                     .toList();
             AtomicLong attempts = new AtomicLong();
             AtomicLong succeeded = new AtomicLong();
@@ -104,7 +106,9 @@ final class SynFloodCheck {
             }
 
             for (int i = 0; i < IDLE_CONNECTIONS; i++) {
-                assertThat(idle.get(i).requestDetails()).as("idle flow %d in %s", i, mode).isEqualTo(firstReplies.get(i));
+                assertThat(idle.get(i).requestDetails())
+                        .as("idle flow %d in %s", i, mode)
+                        .isEqualTo(firstReplies.get(i));
             }
             Measurements.report(
                     "%s, tables for %,d connections: %.0f SYNs a second for %d s, %s; %d idle and %d busy flows survived (%d requests answered); %d of %d new"
@@ -148,8 +152,8 @@ final class SynFloodCheck {
         return ParallelClients.open(count, () -> EchoClient.tcp(site.client(), Site.VIP_V4, Site.PORT));
     }
 
-    private static Void sendRequests(EchoClient connection, Semaphore permits, AtomicBoolean stopped, AtomicLong requests)
-            throws IOException {
+    private static Void sendRequests(
+            EchoClient connection, Semaphore permits, AtomicBoolean stopped, AtomicLong requests) throws IOException {
         EchoClient.EchoReply firstReply = connection.requestDetails();
         while (!stopped.get()) {
             permits.acquireUninterruptibly();

@@ -3,9 +3,9 @@ package io.weir.lab;
 import static io.weir.lab.SynFloodCheck.BUSY_CONNECTIONS;
 import static io.weir.lab.SynFloodCheck.FLOOD_DURATION;
 import static io.weir.lab.SynFloodCheck.IDLE_CONNECTIONS;
-import static io.weir.lab.SynFloodCheck.onBothInterfaces;
-import static io.weir.lab.SynFloodCheck.flood;
 import static io.weir.lab.SynFloodCheck.addFlooder;
+import static io.weir.lab.SynFloodCheck.flood;
+import static io.weir.lab.SynFloodCheck.onBothInterfaces;
 import static io.weir.lab.SynFloodCheck.open;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -49,7 +49,8 @@ class SynFloodTest {
             Weir weir = new Weir(site.balancer(), "weir");
             weir.run(dsrAndNatConfig(site, 50, 50));
             List<EchoClient> idle = new ArrayList<>(open(site, IDLE_CONNECTIONS));
-            idle.addAll(ParallelClients.open(IDLE_CONNECTIONS, () -> EchoClient.tcp(site.client(), Site.VIP_V6, Site.PORT)));
+            idle.addAll(ParallelClients.open(
+                    IDLE_CONNECTIONS, () -> EchoClient.tcp(site.client(), Site.VIP_V6, Site.PORT)));
             List<EchoClient.EchoReply> repliesBefore = new ArrayList<>();
             for (EchoClient connection : idle) {
                 repliesBefore.add(connection.requestDetails());
@@ -57,17 +58,22 @@ class SynFloodTest {
             // The flood must not evict the idle connections from the flow table. With unchanged weights, an eviction
             // would go unnoticed, because the connection's next packet would hash to the same target again. So change
             // the weights first.
-            assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99))).status())
+            assertThat(weir.reload(weir.configText(dsrAndNatConfig(site, 1, 99)))
+                            .status())
                     .isZero();
 
-            SynFlood.Result result = SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD_DURATION, true);
+            SynFlood.Result result =
+                    SynFlood.run(flooder, site.balancer(), "flood", Site.VIP_V4, Site.PORT, FLOOD_DURATION, true);
 
             assertThat(weir.packetCount("table_full")).isPositive();
             for (int i = 0; i < idle.size(); i++) {
                 assertThat(idle.get(i).requestDetails()).as("idle flow %d", i).isEqualTo(repliesBefore.get(i));
             }
             for (String vip : List.of(Site.VIP_V4, Site.VIP_V6)) {
-                assertThat(ParallelClients.countByServer(BUSY_CONNECTIONS, () -> EchoClient.tcp(site.client(), vip, Site.PORT)).values().stream()
+                assertThat(ParallelClients.countByServer(
+                                        BUSY_CONNECTIONS, () -> EchoClient.tcp(site.client(), vip, Site.PORT))
+                                .values()
+                                .stream()
                                 .mapToInt(count -> count)
                                 .sum())
                         .isEqualTo(BUSY_CONNECTIONS);

@@ -148,6 +148,7 @@ abstract class TargetAddressCases {
         assertServedBy(server, Site.VIP_V6, port);
         assertThat(weir.packetCount("link_local")).isGreaterThan(forwarded);
         assertThat(weir.packetCount("link_unreachable")).isEqualTo(unreachable);
-        Measurements.report("%s: %d TCP connections and UDP sockets to %s on %s", mode, CONNECTIONS, LINK_LOCAL, server);
+        Measurements.report(
+                "%s: %d TCP connections and UDP sockets to %s on %s", mode, CONNECTIONS, LINK_LOCAL, server);
     }
 }

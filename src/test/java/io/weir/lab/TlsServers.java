@@ -52,9 +52,11 @@ final class TlsServers {
                 + " -addext 'subjectAltName=DNS:*.example.com' -keyout - 2>/dev/null >" + pem);
         Path nginx = lab.write(
                 "tls-nginx.conf",
-                "user root;" + NGINX_CONFIG.formatted(lab.file(""), pem, serverBlocks(NGINX_SERVER, 0, COUNT / 2, pem)));
+                "user root;"
+                        + NGINX_CONFIG.formatted(lab.file(""), pem, serverBlocks(NGINX_SERVER, 0, COUNT / 2, pem)));
         host.start("nginx", "-c", nginx.toString(), "-e", "stderr");
-        Path haproxy = lab.write("tls-haproxy.cfg", HAPROXY_CONFIG + serverBlocks(HAPROXY_SERVER, COUNT / 2, COUNT, pem));
+        Path haproxy =
+                lab.write("tls-haproxy.cfg", HAPROXY_CONFIG + serverBlocks(HAPROXY_SERVER, COUNT / 2, COUNT, pem));
         host.start("haproxy", "-f", haproxy.toString());
         host.awaitListening(IntStream.range(FIRST_PORT, FIRST_PORT + COUNT).toArray());
         return pem;

@@ -66,7 +66,8 @@ abstract class TopologyCases {
             }
         });
         assertThat(weir.packetCount("fragment_unknown")).isZero();
-        Measurements.report("%s: %d datagrams of 8 KB in fragments, and their replies, through %s", mode, 2 * CONNECTIONS, vip);
+        Measurements.report(
+                "%s: %d datagrams of 8 KB in fragments, and their replies, through %s", mode, 2 * CONNECTIONS, vip);
     }
 
     @ParameterizedTest

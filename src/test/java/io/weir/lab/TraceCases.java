@@ -42,7 +42,8 @@ abstract class TraceCases {
         Program trace = weir.trace("--client", "192.0.2.13", "--target", "10.80.2.2", "-n", "6");
         for (int round = 0; round < 4; round++) {
             site.lab()
-                    .autoClose(EchoClient.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
+                    .autoClose(
+                            EchoClient.tcp(site.client(), InetAddress.ofLiteral("192.0.2.13"), Site.VIP_V4, 86, 5000))
                     .requestDetails();
         }
 

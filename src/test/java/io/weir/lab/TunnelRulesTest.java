@@ -61,7 +61,9 @@ class TunnelRulesTest {
                 "IP6-SENDTO:[fd00:1::2]:41",
                 "UDP6-SENDTO:[fd00:1::2]:6080")) {
             assertThat(isAccepted(node, tunnel)).as("from the node: " + tunnel).isTrue();
-            assertThat(isAccepted(untrustedHost, tunnel)).as("from an untrusted host: " + tunnel).isFalse();
+            assertThat(isAccepted(untrustedHost, tunnel))
+                    .as("from an untrusted host: " + tunnel)
+                    .isFalse();
         }
         assertThat(isAccepted(untrustedHost, "UDP6-SENDTO:[fd00:1::2]:53")).isTrue();
         assertThat(mss("192.0.2.80")).isEqualTo(1500 - 20 - 40);
@@ -94,9 +96,8 @@ class TunnelRulesTest {
     private void installRules(String proxy, String... options) {
         Program.Exit result = runBackendCommand(proxy, options);
         assertThat(result.status()).as("%s", result).isZero();
-        server.run(result.output().stream()
-                .filter(line -> line.startsWith("nft "))
-                .collect(Collectors.joining("\n")));
+        server.run(
+                result.output().stream().filter(line -> line.startsWith("nft ")).collect(Collectors.joining("\n")));
     }
 
     /** Sends one packet, and waits until the server has counted it as passed or dropped. */

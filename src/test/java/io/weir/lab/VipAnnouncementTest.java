@@ -30,8 +30,8 @@ class VipAnnouncementTest {
                     .formatted(runDirectory, Path.of("cluster-config/weir-vips").toAbsolutePath());
 
             for (String announcement : List.of("first", "repeated")) {
-                VIPS.forEach(vip ->
-                        router.run("ip neighbour replace " + vip + " lladdr " + OTHER_MASTER_MAC + " nud stale dev eth0"));
+                VIPS.forEach(vip -> router.run(
+                        "ip neighbour replace " + vip + " lladdr " + OTHER_MASTER_MAC + " nud stale dev eth0"));
                 Await.until("the router has the " + announcement + " announcement", () -> {
                     master.run(script);
                     return VIPS.stream()

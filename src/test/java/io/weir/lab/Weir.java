@@ -144,7 +144,8 @@ final class Weir {
 
     /** How the data path is attached to an interface: native, generic or tc. Empty if it is not attached. */
     String attachMode(String device) {
-        return readPinned(dataPath -> Optional.ofNullable(dataPath.read().hooks().get(device)))
+        return readPinned(
+                        dataPath -> Optional.ofNullable(dataPath.read().hooks().get(device)))
                 .map(hook -> hook.mode().name().toLowerCase(Locale.ROOT))
                 .orElse("");
     }

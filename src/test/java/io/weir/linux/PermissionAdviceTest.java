@@ -25,7 +25,8 @@ class PermissionAdviceTest {
             })
     void a_permission_error_mentions_capabilities_only_if_the_process_lacks_them(
             String description, String effectiveMask, String userNamespace, boolean isCapable) {
-        boolean isDetected = PermissionAdvice.hasCapabilities(List.of("Name:\tjava", "CapEff:\t" + effectiveMask), userNamespace);
+        boolean isDetected =
+                PermissionAdvice.hasCapabilities(List.of("Name:\tjava", "CapEff:\t" + effectiveMask), userNamespace);
 
         assertThat(PermissionAdvice.advice(isDetected))
                 .isEqualTo(isCapable ? PermissionAdvice.REFUSED : PermissionAdvice.MISSING);

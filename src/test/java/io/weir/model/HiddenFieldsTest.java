@@ -66,7 +66,8 @@ class HiddenFieldsTest {
                 .filter(type -> !type.name().equals(record.getName()) && !creators.contains(type.shortName()))
                 .forEach(type -> type.model().methods().stream()
                         .filter(method -> constructs(method, ClassDesc.of(record.getName())))
-                        .forEach(method -> violations.add(type.name() + "." + method.methodName() + " creates " + record))));
+                        .forEach(method ->
+                                violations.add(type.name() + "." + method.methodName() + " creates " + record))));
         return violations;
     }
 
@@ -101,7 +102,9 @@ class HiddenFieldsTest {
     @Test
     void only_approved_classes_construct_records_that_have_hidden_fields() {
         assertThat(PRODUCT_CLASSES).extracting(CompiledClass::name).contains(Probe.class.getName());
-        assertThat(forbiddenConstructions(PRODUCT_CLASSES)).as("use a with method").isEmpty();
+        assertThat(forbiddenConstructions(PRODUCT_CLASSES))
+                .as("use a with method")
+                .isEmpty();
     }
 
     /**
@@ -135,8 +138,8 @@ class HiddenFieldsTest {
     void every_class_that_uses_an_annotated_list_is_registered_in_this_test() {
         String list = AnnotatedList.class.getName();
         assertThat(PRODUCT_CLASSES.stream()
-                        .filter(type ->
-                                type.dependencies().contains(list) && !type.name().equals(list))
+                        .filter(type -> type.dependencies().contains(list)
+                                && !type.name().equals(list))
                         .map(CompiledClass::name))
                 .isNotEmpty()
                 .isSubsetOf(Stream.concat(CREATORS.keySet().stream(), Stream.of(BackupMarks.class))

@@ -42,8 +42,15 @@ class ProxyTest {
     @Test
     void a_proxy_rebuilt_from_its_record_components_keeps_its_options() {
         Proxy copy = switch (retrying) {
-            case Proxy(var name, var listen, var group, var sourceRoutes, var sniRoutes, var sticky, var breaker, var action) ->
-                new Proxy(name, listen, group, sourceRoutes, sniRoutes, sticky, breaker, action);
+            case Proxy(
+                    var name,
+                    var listen,
+                    var group,
+                    var sourceRoutes,
+                    var sniRoutes,
+                    var sticky,
+                    var breaker,
+                    var action) -> new Proxy(name, listen, group, sourceRoutes, sniRoutes, sticky, breaker, action);
         };
         assertThat(copy).isEqualTo(retrying);
     }

@@ -91,7 +91,8 @@ class ServerNameTest {
         String letters = "abcXYZäÖéñжЯλ例え한ก";
         Seed.runCases(500, random -> {
             StringBuilder name = new StringBuilder();
-            random.ints(random.nextInt(1, 13), 0, letters.length()).forEach(index -> name.append(letters.charAt(index)));
+            random.ints(random.nextInt(1, 13), 0, letters.length())
+                    .forEach(index -> name.append(letters.charAt(index)));
             assertThat(SniRoute.normalised(name.toString())).isEqualToIgnoringCase(IDN.toASCII(name.toString()));
         });
     }

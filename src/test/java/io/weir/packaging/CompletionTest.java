@@ -38,7 +38,8 @@ class CompletionTest {
             """)
     void completion_offers_names_from_the_running_node(String line, String completions) throws Exception {
         Files.setPosixFilePermissions(
-                Files.writeString(directory.resolve("weir"), FAKE_WEIR_SCRIPT), PosixFilePermissions.fromString("rwx------"));
+                Files.writeString(directory.resolve("weir"), FAKE_WEIR_SCRIPT),
+                PosixFilePermissions.fromString("rwx------"));
         String script = """
                 _complete_weir() { COMPREPLY=(options); }
                 . packaging/weir.bash

@@ -108,7 +108,10 @@ final class PackageFormatsTest {
     }
 
     private static String queryRpm(String format) throws Exception {
-        return bash("rpm --dbpath \"$1.db\" --query --package \"$1\" --queryformat \"$2\"", firstBuild.resolve(RPM), format);
+        return bash(
+                "rpm --dbpath \"$1.db\" --query --package \"$1\" --queryformat \"$2\"",
+                firstBuild.resolve(RPM),
+                format);
     }
 
     /** Runs a script that must succeed, and returns its output. */

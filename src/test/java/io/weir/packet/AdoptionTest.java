@@ -114,8 +114,10 @@ class AdoptionTest extends PacketNamespaceTest {
     void a_migrated_connection_keeps_its_translation_between_ipv4_and_ipv6(Family family) {
         run(family, script -> {
             CrossFamilyConnection connection = CrossFamilyConnection.start(script);
-            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_DONE);
-            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script))).isEqualTo(FlowCommandAbi.ORDER_KEPT);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script)))
+                    .isEqualTo(FlowCommandAbi.ORDER_DONE);
+            assertThat(adopt(script, TCP, State.ESTABLISHED, crossFamily(script)))
+                    .isEqualTo(FlowCommandAbi.ORDER_KEPT);
             script.path().invalidateCounters();
             connection.sendReply(connection.reply(ACK));
             connection.exchangeData();

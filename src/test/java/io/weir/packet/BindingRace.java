@@ -47,7 +47,10 @@ final class BindingRace {
             connection.deliverAll();
             connection.send(0, acknowledged);
             connection.send(acknowledged, hello.length);
-            connection.deliverAll(SimulatedConnection.Leg.FROM_CLIENT, SimulatedConnection.Leg.TO_CLIENT, SimulatedConnection.Leg.TO_TARGET);
+            connection.deliverAll(
+                    SimulatedConnection.Leg.FROM_CLIENT,
+                    SimulatedConnection.Leg.TO_CLIENT,
+                    SimulatedConnection.Leg.TO_TARGET);
             connections.add(connection);
         }
         for (int from = hello.length; from < stream.length; from += SEGMENTS) {
@@ -57,7 +60,9 @@ final class BindingRace {
             runRound();
         }
         connections.forEach(SimulatedConnection::deliverAll);
-        assertThat(connections.stream().filter(connection -> connection.deliveredBytes() < stream.length).count())
+        assertThat(connections.stream()
+                        .filter(connection -> connection.deliveredBytes() < stream.length)
+                        .count())
                 .as("connections with missing data must not outnumber the counted drops")
                 .isLessThanOrEqualTo(path.counters().since(before).reasons().getOrDefault(HELLO_DROPPED, 0L));
         for (SimulatedConnection connection : connections) {
@@ -75,20 +80,24 @@ final class BindingRace {
 
     private void runRound() {
         AtomicInteger barrier = new AtomicInteger();
-        List<CompletableFuture<List<SimulatedConnection.InFlightPacket>>> senders =
-                List.of(startSender(SimulatedConnection.Leg.FROM_CLIENT, barrier), startSender(SimulatedConnection.Leg.FROM_TARGET, barrier));
+        List<CompletableFuture<List<SimulatedConnection.InFlightPacket>>> senders = List.of(
+                startSender(SimulatedConnection.Leg.FROM_CLIENT, barrier),
+                startSender(SimulatedConnection.Leg.FROM_TARGET, barrier));
         for (CompletableFuture<List<SimulatedConnection.InFlightPacket>> sender : senders) {
             for (SimulatedConnection.InFlightPacket packet : sender.join()) {
                 Tcp segment = Tcp.parse(packet.frame());
-                connections.get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT)
+                connections
+                        .get(Math.max(segment.sourcePort(), segment.destinationPort()) - FIRST_PORT)
                         .inFlight()
                         .add(packet);
             }
         }
-        connections.forEach(connection -> connection.deliverAll(SimulatedConnection.Leg.INJECTED, SimulatedConnection.Leg.TO_TARGET));
+        connections.forEach(connection ->
+                connection.deliverAll(SimulatedConnection.Leg.INJECTED, SimulatedConnection.Leg.TO_TARGET));
     }
 
-    private CompletableFuture<List<SimulatedConnection.InFlightPacket>> startSender(SimulatedConnection.Leg leg, AtomicInteger barrier) {
+    private CompletableFuture<List<SimulatedConnection.InFlightPacket>> startSender(
+            SimulatedConnection.Leg leg, AtomicInteger barrier) {
         List<List<SimulatedConnection.InFlightPacket>> packets =
                 connections.stream().map(connection -> connection.take(leg)).toList();
         return CompletableFuture.supplyAsync(
@@ -105,7 +114,8 @@ final class BindingRace {
                     }
                     path.hellos()
                             .takeInjected()
-                            .forEach(frame -> results.add(new SimulatedConnection.InFlightPacket(SimulatedConnection.Leg.INJECTED, frame)));
+                            .forEach(frame -> results.add(
+                                    new SimulatedConnection.InFlightPacket(SimulatedConnection.Leg.INJECTED, frame)));
                     return results;
                 },
                 task -> new Thread(task).start()); // the new thread inherits the network namespace

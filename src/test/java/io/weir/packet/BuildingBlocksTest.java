@@ -86,8 +86,10 @@ class BuildingBlocksTest {
                 new Transport.Udp(from.port(), to.port(), true, data)
             }) {
                 Packet packet = Packet.between(family, from, to, transport);
-                Packet swapped = packet.withSource(to.address(family), to.port() + 1).withDestination(from);
-                assertThat(TestRun.packet(packet.frame()).run(swapEnds).packet()).isEqualTo(swapped.frame());
+                Packet swapped =
+                        packet.withSource(to.address(family), to.port() + 1).withDestination(from);
+                assertThat(TestRun.packet(packet.frame()).run(swapEnds).packet())
+                        .isEqualTo(swapped.frame());
             }
         }
     }

@@ -123,7 +123,8 @@ class CallDepthTest {
                 .max(order)
                 .orElse(new Chain(List.of()));
         Frame frame = new Frame(function.name(), stackBytes(elf.instructions(function)));
-        return new Chain(Stream.concat(Stream.of(frame), calleeChain.frames().stream()).toList());
+        return new Chain(
+                Stream.concat(Stream.of(frame), calleeChain.frames().stream()).toList());
     }
 
     /**
@@ -145,7 +146,8 @@ class CallDepthTest {
                 minOffset = Math.min(minOffset, instruction.immediate());
             }
             if (!isStore && instructionClass != CLASS_JUMP && instructionClass != CLASS_JUMP32) {
-                isFramePointer[instruction.destination()] = instruction.opcode() == MOVE_REGISTER && isFramePointer[instruction.source()];
+                isFramePointer[instruction.destination()] =
+                        instruction.opcode() == MOVE_REGISTER && isFramePointer[instruction.source()];
             }
         }
         return -minOffset;

@@ -29,7 +29,11 @@ public final class ClientHello {
     /** Builds a ClientHello of the given length. Its last extension is the server name {@link SniFixture#NAME}. */
     static byte[] ofLength(int bytes) {
         int secondHeaderBytes = bytes > MAX_RECORD_BYTES + 5 ? 5 : 0;
-        return records(message(keyShareExtension(bytes - of(SniFixture.NAME).length - 4 - secondHeaderBytes), sniExtension(SniFixture.NAME)), MAX_RECORD_BYTES);
+        return records(
+                message(
+                        keyShareExtension(bytes - of(SniFixture.NAME).length - 4 - secondHeaderBytes),
+                        sniExtension(SniFixture.NAME)),
+                MAX_RECORD_BYTES);
     }
 
     /**
@@ -42,7 +46,9 @@ public final class ClientHello {
                 extension(0x0a0a + 0x1010 * random.nextInt(8), new byte[0]),
                 extension(0xfafa, new byte[1]),
                 extension(43, new byte[] {4, 3, 4, 3, 3}),
-                extension(ENCRYPTED_HELLO, sniExtension(name.equals(SniFixture.NAME) ? "inner.example.com" : SniFixture.NAME)),
+                extension(
+                        ENCRYPTED_HELLO,
+                        sniExtension(name.equals(SniFixture.NAME) ? "inner.example.com" : SniFixture.NAME)),
                 keyShareExtension(keyShareBytes),
                 sniExtension(name)));
         Collections.shuffle(extensions, random);

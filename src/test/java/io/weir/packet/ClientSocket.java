@@ -52,8 +52,9 @@ record ClientSocket(PacketScript script, Mode mode) {
 
     /** Sends a packet, and returns the target that receives it, judging by the destination MAC. Checks no counters. */
     Role send(Packet packet) {
-        byte[] frame =
-                script.path().process(script.hook(), Side.CLIENTS, packet.frame(), 0).frame();
+        byte[] frame = script.path()
+                .process(script.hook(), Side.CLIENTS, packet.frame(), 0)
+                .frame();
         return receiver(frame);
     }
 
@@ -64,7 +65,8 @@ record ClientSocket(PacketScript script, Mode mode) {
 
     void assertRepliesFrom(Role... targets) {
         for (Role target : mode == Mode.DIRECT ? new Role[0] : targets) {
-            script.fromTarget(reply(target)).sent(SnatConnection.defaults(script).returned(reply(target)));
+            script.fromTarget(reply(target))
+                    .sent(SnatConnection.defaults(script).returned(reply(target)));
         }
     }
 

@@ -198,7 +198,8 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
                 assertFlow(script, State.ESTABLISHED, closeFlags == RST ? RESET : CLIENT_FIN | TARGET_FIN);
                 assertThat(script.path().replicas().size()).isZero();
 
-                receivePeerReport(script, dsrFlow(script, Duration.ofSeconds(1)), 0); // a new connection from the same port
+                receivePeerReport(
+                        script, dsrFlow(script, Duration.ofSeconds(1)), 0); // a new connection from the same port
                 assertThat(script.path().replicas().size()).isEqualTo(1);
             });
         }
@@ -241,14 +242,17 @@ class ClosedElsewhereTest extends PacketNamespaceTest {
             assertFlow(script, State.CLOSING, CLIENT_FIN | TARGET_FIN);
             assertThat(script.path().replicas().size()).isZero();
 
-            receivePeerReport(script, PeerFlows.withAge(flow, Duration.ZERO), 0); // a new connection with the same ports
+            receivePeerReport(
+                    script, PeerFlows.withAge(flow, Duration.ZERO), 0); // a new connection with the same ports
             assertThat(script.path().replicas().size()).isEqualTo(1);
         });
     }
 
     private static FlowRecord takeOverFullNatFlow(PacketScript script, int flags) {
         script.setModes(Modes.of(Flag.FULL_NAT));
-        FlowRecord flow = SnatConnection.defaults(script).withSource(VIP, Modes.FIRST_PORT).toReplica();
+        FlowRecord flow = SnatConnection.defaults(script)
+                .withSource(VIP, Modes.FIRST_PORT)
+                .toReplica();
         receivePeerReport(script, flow, flags);
         assertThat(script.path().replicas().claim(PEER, _ -> true)).isEqualTo(1);
         return flow;

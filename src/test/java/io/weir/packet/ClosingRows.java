@@ -121,7 +121,8 @@ final class ClosingRows {
                                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                                     script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                                     Packet synAck = script.synAck(TARGET, CLIENT);
-                                    script.expectSent(script.fromTarget(synAck), script.returned(synAck, OTHER_VIP, CLIENT));
+                                    script.expectSent(
+                                            script.fromTarget(synAck), script.returned(synAck, OTHER_VIP, CLIENT));
                                     script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                                     Packet reset = script.tcp(TARGET, CLIENT, RST);
                                     script.expectSent(
@@ -138,7 +139,8 @@ final class ClosingRows {
                                     script.handshake();
                                     Packet reset = script.tcp(TARGET, CLIENT, RST);
                                     script.expectSent(
-                                            script.fromTarget(reset).counting(Count.EARLY_RESETS), script.returned(reset));
+                                            script.fromTarget(reset).counting(Count.EARLY_RESETS),
+                                            script.returned(reset));
                                     assertStates(script, State.CLOSING, RESET | CLOSED_BY_TARGET);
                                     script.sendReply(script.tcp(TARGET, CLIENT, RST));
                                 })
@@ -177,7 +179,8 @@ final class ClosingRows {
                                     for (int flags : new int[] {RST, FIN | ACK}) {
                                         Packet forged = script.tcp(TARGET, CLIENT, flags);
                                         script.expectSent(
-                                                script.inject(Side.CLIENTS, forged).withReason(Reason.REPLY_UNPROVEN),
+                                                script.inject(Side.CLIENTS, forged)
+                                                        .withReason(Reason.REPLY_UNPROVEN),
                                                 script.returned(forged));
                                     }
                                     assertStates(script, State.ESTABLISHED, FIN_CLIENT);
@@ -236,7 +239,8 @@ final class ClosingRows {
                                         script.sendRequest(script.syn(CLIENT, VIP));
                                         script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                                         script.sendReply(script.tcp(TARGET, CLIENT, ACK));
-                                        assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
+                                        assertThat(script.flow(CLIENT, VIP, TCP))
+                                                .isPresent();
                                     }
                                 })
                         .atAllHooks(),
@@ -324,6 +328,7 @@ final class ClosingRows {
     }
 
     private static void addOtherVip(PacketScript script) {
-        script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
+        script.configure(
+                setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
     }
 }

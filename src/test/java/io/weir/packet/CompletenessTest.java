@@ -65,8 +65,7 @@ class CompletenessTest {
             Map.entry(Reason.NO_TARGET, INGRESS_ONLY),
             Map.entry(Reason.LOOPBACK, INGRESS_ONLY),
             Map.entry(Reason.PROTECTED, INGRESS_ONLY),
-            Map.entry(
-                    Reason.FRAGMENT_EARLY, "local fragments are in order, and forwarded ones were held at ingress"),
+            Map.entry(Reason.FRAGMENT_EARLY, "local fragments are in order, and forwarded ones were held at ingress"),
             Map.entry(Reason.NO_SOURCE_PORT, INGRESS_ONLY),
             Map.entry(Reason.SYN_CHALLENGED, INGRESS_ONLY),
             Map.entry(Reason.BEFORE_HANDSHAKE, INGRESS_ONLY),
@@ -107,8 +106,8 @@ class CompletenessTest {
                 row.families()
                         .forEach(family -> row.hooks().stream()
                                 .filter(hook -> !isPossible(reason, family, hook))
-                                .forEach(
-                                        hook -> impossibleReasons.add(row.description() + ": " + reason + " " + family + " " + hook)));
+                                .forEach(hook -> impossibleReasons.add(
+                                        row.description() + ": " + reason + " " + family + " " + hook)));
             }
         }
         assertThat(impossibleReasons).isEmpty();

@@ -49,7 +49,8 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
      * IPv6 addresses, and IPv6 clients to their IPv4 addresses.
      */
     static void setTargets(PacketScript script, Role... targets) {
-        script.configure(setup -> withCrossFamilyGroup(Pooling.withRotation(setup, targets), script.family(), Setup.GROUP));
+        script.configure(
+                setup -> withCrossFamilyGroup(Pooling.withRotation(setup, targets), script.family(), Setup.GROUP));
     }
 
     /**
@@ -58,7 +59,8 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
      * @param clientFamily the clients' address family; the targets use the other family
      */
     static Setup withCrossFamilyGroup(Setup setup, Family clientFamily, int group) {
-        return setup.withSlots(new Slice(group, clientFamily), setup.slots().get(new Slice(group, otherFamily(clientFamily))));
+        return setup.withSlots(
+                new Slice(group, clientFamily), setup.slots().get(new Slice(group, otherFamily(clientFamily))));
     }
 
     static Family otherFamily(Family family) {
@@ -83,7 +85,10 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
 
     Packet request(Transport transport) {
         return Packet.between(
-                script.family(), CLIENT, VIP, transport.withSourcePort(clientPort).withDestinationPort(VIP.port()));
+                script.family(),
+                CLIENT,
+                VIP,
+                transport.withSourcePort(clientPort).withDestinationPort(VIP.port()));
     }
 
     Packet request(int flags) {
@@ -96,7 +101,10 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
 
     Packet reply(Transport transport) {
         return Packet.between(
-                targetFamily(), target, source, transport.withSourcePort(target.port()).withDestinationPort(sourcePort));
+                targetFamily(),
+                target,
+                source,
+                transport.withSourcePort(target.port()).withDestinationPort(sourcePort));
     }
 
     Packet reply(int flags) {
@@ -111,7 +119,13 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
     /** Returns a TCP header followed by this many bytes of data. */
     static Transport segment(int bytes) {
         return new Transport.Tcp(
-                0, 0, ACK, PacketScript.CLIENT_ISN + 1, PacketScript.TARGET_ISN + 1, new byte[0], ClientHello.randomBytes(bytes));
+                0,
+                0,
+                ACK,
+                PacketScript.CLIENT_ISN + 1,
+                PacketScript.TARGET_ISN + 1,
+                new byte[0],
+                ClientHello.randomBytes(bytes));
     }
 
     /** Returns the end of this connection that uses the given family. */
@@ -149,7 +163,9 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
             Packet opposite = peer().packet(packet.transport());
             Role receiver = isClient ? connection.target : CLIENT;
             Transport transport = isClient
-                    ? packet.transport().withSourcePort(connection.sourcePort).withDestinationPort(connection.target.port())
+                    ? packet.transport()
+                            .withSourcePort(connection.sourcePort)
+                            .withDestinationPort(connection.target.port())
                     : packet.transport().withSourcePort(VIP.port()).withDestinationPort(connection.clientPort);
             Packet result = SnatConnection.replyTo(opposite, transport)
                     .withTtl(packet.ttl())
@@ -241,7 +257,8 @@ record CrossFamilyConnection(PacketScript script, int clientPort, Role target, R
 
     CrossFamilyConnection completeHandshake() {
         sendReply(reply(script.synAck(target, CLIENT).transport()));
-        sendRequest(client().send(request(ACK)).counting(target, Count.HANDSHAKES).confirming(target), request(ACK));
+        sendRequest(
+                client().send(request(ACK)).counting(target, Count.HANDSHAKES).confirming(target), request(ACK));
         return this;
     }
 

@@ -2,16 +2,16 @@
 package io.weir.packet;
 
 import static io.weir.packet.CrossFamilyRows.row;
+import static io.weir.packet.PacketScript.CLIENT_ISN;
 import static io.weir.packet.ProxyProtocolRows.DATA;
-import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.EMPTY;
+import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.TIMESTAMP_OPTION;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.PSH;
 import static io.weir.packet.Transport.RST;
@@ -53,7 +53,8 @@ final class CrossFamilyFeatureRows {
                     String line = script.isV4()
                             ? "PROXY TCP4 192.0.2.10 203.0.113.1 40000 80\r\n"
                             : "PROXY TCP6 2001:db8:c::10 2001:db8:a::1 40000 80\r\n";
-                    connectWithHeader(new ProxiedConnection(script, line.getBytes(US_ASCII)), Flag.PROXY_V1, EMPTY, EMPTY);
+                    connectWithHeader(
+                            new ProxiedConnection(script, line.getBytes(US_ASCII)), Flag.PROXY_V1, EMPTY, EMPTY);
                 }),
                 row(
                         "a PROXY header of version 2 names the client in its own family",
@@ -64,7 +65,8 @@ final class CrossFamilyFeatureRows {
                 }),
                 row(
                         "no data travels with the PROXY header if the segment would exceed 1,280 bytes in IPv6",
-                        script -> connectWithHeader(v2(script), Flag.PROXY_V2, new byte[maxDataBytes(v2(script)) + 1], EMPTY)),
+                        script -> connectWithHeader(
+                                v2(script), Flag.PROXY_V2, new byte[maxDataBytes(v2(script)) + 1], EMPTY)),
                 row("an ICMP error about a SYN before a PROXY header quotes the client's own SYN", script -> {
                     ProxiedConnection proxied = v2(script);
                     CrossFamilyConnection connection = sendSyn(proxied, Flag.PROXY_V2);
@@ -90,8 +92,8 @@ final class CrossFamilyFeatureRows {
 
     private static CrossFamilyConnection sendSyn(ProxiedConnection proxied, Flag version) {
         proxied.script().path().disableChecksumOffload(true);
-        CrossFamilyConnection connection =
-                CrossFamilyConnection.start(proxied.script(), Modes.of(Flag.FULL_NAT, Flag.CROSS_FAMILY, version), TARGET);
+        CrossFamilyConnection connection = CrossFamilyConnection.start(
+                proxied.script(), Modes.of(Flag.FULL_NAT, Flag.CROSS_FAMILY, version), TARGET);
         connection.sendRequest(
                 connection
                         .client()
@@ -136,16 +138,17 @@ final class CrossFamilyFeatureRows {
                     Step synAck = connection
                             .server()
                             .send(connection.reply(sni.synAck().transport()));
-                    sni.expectEstablished(synAck).injecting(sni.replayedSegments(1400)).dropped(Reason.HELLO_TAKEN);
-                    for (Packet request : List.of(sni.replayedSegments(1400).getFirst(), sni.request(), sni.request())) {
+                    sni.expectEstablished(synAck)
+                            .injecting(sni.replayedSegments(1400))
+                            .dropped(Reason.HELLO_TAKEN);
+                    for (Packet request :
+                            List.of(sni.replayedSegments(1400).getFirst(), sni.request(), sni.request())) {
                         connection.sendRequest(connection.client().send(request), sni.forTarget(request));
                         connection.sendReply(
                                 connection
                                         .server()
-                                        .send(connection.reply(
-                                                sni.response().transport())),
-                                connection.reply(
-                                        sni.forClient(sni.response()).transport()));
+                                        .send(connection.reply(sni.response().transport())),
+                                connection.reply(sni.forClient(sni.response()).transport()));
                     }
                     Packet request = sni.request();
                     Packet error = CrossFamilyIcmpRows.tooBig(
@@ -175,8 +178,7 @@ final class CrossFamilyFeatureRows {
                             List<Packet> replay = sni.replayedSegments(script.isV4() ? 1440 : 1460);
                             sni.expectEstablished(connection
                                             .server()
-                                            .send(connection.reply(
-                                                    sni.synAck().transport())))
+                                            .send(connection.reply(sni.synAck().transport())))
                                     .injecting(replay)
                                     .dropped(Reason.HELLO_TAKEN);
                             replay.forEach(segment ->
@@ -187,8 +189,10 @@ final class CrossFamilyFeatureRows {
     /** Sends the ClientHello, and expects a SYN to the target that the SNI route selects. */
     private static CrossFamilyConnection sendHello(PacketScript script, SniConnection sni) {
         script.setModes(CrossFamilyConnection.MODES);
-        script.configure(setup -> CrossFamilyConnection.withCrossFamilyGroup(setup, script.family(), SniFixture.EXACT_GROUP));
-        CrossFamilyConnection connection = new CrossFamilyConnection(script, CLIENT.port(), TARGET, Modes.HOST, Modes.FIRST_PORT);
+        script.configure(
+                setup -> CrossFamilyConnection.withCrossFamilyGroup(setup, script.family(), SniFixture.EXACT_GROUP));
+        CrossFamilyConnection connection =
+                new CrossFamilyConnection(script, CLIENT.port(), TARGET, Modes.HOST, Modes.FIRST_PORT);
         sni.clientHandshake();
         connection.sendRequest(
                 connection
@@ -225,12 +229,19 @@ final class CrossFamilyFeatureRows {
                         .counting(Reason.SYN_REFUSED, Reason.RETRIED),
                 row("a stored client keeps its server", script -> {
                     script.setPooling(Pooling.of(Flag.ROUND_ROBIN.bit()).withPersistence(32, 128));
-                    CrossFamilyConnection first = CrossFamilyConnection.start(script).connect();
+                    CrossFamilyConnection first =
+                            CrossFamilyConnection.start(script).connect();
                     assertThat(PoolRows.persistenceCount(script)).isOne();
                     Pooling.clearExceptPersistence(script.path().objects());
                     CrossFamilyConnection.start(
-                            script, CrossFamilyConnection.MODES.withPorts(2).withShare(1, 2), OTHER_TARGET, OTHER_TARGET, TARGET);
-                    first.fromPort(1).withSource(Modes.HOST, Modes.FIRST_PORT + 1).connect();
+                            script,
+                            CrossFamilyConnection.MODES.withPorts(2).withShare(1, 2),
+                            OTHER_TARGET,
+                            OTHER_TARGET,
+                            TARGET);
+                    first.fromPort(1)
+                            .withSource(Modes.HOST, Modes.FIRST_PORT + 1)
+                            .connect();
                     CrossFamilyConnection.setTargets(script, OTHER_TARGET);
                     first.fromPort(2)
                             .withTarget(OTHER_TARGET)
@@ -243,7 +254,8 @@ final class CrossFamilyFeatureRows {
         script.path().disableChecksumOffload(true);
         script.setPooling(Pooling.NONE.withRetries(1));
         CrossFamilyConnection connection = CrossFamilyConnection.start(script);
-        connection.sendRequest(connection.client().send(RetryRows.syn(script)).counting(Count.SYNS), RetryRows.syn(script));
+        connection.sendRequest(
+                connection.client().send(RetryRows.syn(script)).counting(Count.SYNS), RetryRows.syn(script));
         CrossFamilyConnection.setTargets(script, TARGET, OTHER_TARGET);
         return connection;
     }
@@ -252,17 +264,21 @@ final class CrossFamilyFeatureRows {
         Packet syn = RetryRows.syn(first.script());
         first.server().send(refusal).counting(Count.HANDSHAKE_RESETS).replied(Reason.SYN_REFUSED, syn.frame());
         CrossFamilyConnection second = first.withTarget(OTHER_TARGET);
-        second.sendRequest(second.client().send(syn).withReason(Reason.RETRIED).counting(OTHER_TARGET, Count.SYNS), syn);
+        second.sendRequest(
+                second.client().send(syn).withReason(Reason.RETRIED).counting(OTHER_TARGET, Count.SYNS), syn);
         second.completeHandshake().exchangeData();
     }
 
     private static List<Row> replication() {
         return List.of(
                 row("a replicated connection is taken over, whichever end sends first", script -> {
-                            CrossFamilyConnection first = CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
-                            CrossFamilyConnection second = first.fromPort(1).withSource(SERVER_ROUTER, Modes.FIRST_PORT + 1);
+                            CrossFamilyConnection first =
+                                    CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
+                            CrossFamilyConnection second =
+                                    first.fromPort(1).withSource(SERVER_ROUTER, Modes.FIRST_PORT + 1);
                             replicate(script, first.toReplica(TCP), second.toReplica(TCP));
-                            first.sendRequest(first.client().send(first.request(ACK)).promoting(TARGET), first.request(ACK));
+                            first.sendRequest(
+                                    first.client().send(first.request(ACK)).promoting(TARGET), first.request(ACK));
                             second.sendReply(
                                     second.server().send(second.reply(ACK)).promoting(TARGET), second.reply(ACK));
                             first.exchangeData();
@@ -270,7 +286,8 @@ final class CrossFamilyFeatureRows {
                         })
                         .counting(Reason.PROMOTED),
                 row("a replicated UDP flow is taken over", script -> {
-                            CrossFamilyConnection flow = CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
+                            CrossFamilyConnection flow =
+                                    CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
                             replicate(script, flow.toReplica(UDP));
                             Packet request = flow.request(flow.datagram(100));
                             flow.sendRequest(flow.client().send(request).promoting(TARGET), request);
@@ -278,7 +295,8 @@ final class CrossFamilyFeatureRows {
                         })
                         .counting(Reason.PROMOTED),
                 row("a dead peer's connection is claimed, and is reported to other peers unchanged", script -> {
-                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
+                    CrossFamilyConnection connection =
+                            CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
                     FlowRecord flow = connection.toReplica(TCP);
                     replicate(script, flow);
                     assertThat(script.path()
@@ -291,7 +309,8 @@ final class CrossFamilyFeatureRows {
                     connection.exchangeData();
                 }),
                 row("a replica is removed when its peer reports the close", script -> {
-                            CrossFamilyConnection connection = CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
+                            CrossFamilyConnection connection =
+                                    CrossFamilyConnection.start(script).withSource(VIP, Modes.FIRST_PORT);
                             replicate(script, connection.toReplica(TCP));
                             script.path().replicas().remove(PeerFlows.PEER, List.of(connection.toReplica(TCP)));
                             assertThat(script.path().replicas().size()).isZero();

@@ -50,28 +50,40 @@ final class CrossFamilyHeaderRows {
                     }
                 }),
                 row("the sender of a packet whose TTL expires gets an error in its own family", script -> {
-                            for (End end : CrossFamilyConnection.start(script).connect().ends()) {
+                            for (End end : CrossFamilyConnection.start(script)
+                                    .connect()
+                                    .ends()) {
                                 script.path().disableChecksumOffload(true);
-                                Packet expiring = end.packet(CrossFamilyConnection.segment(3)).withTtl(1);
+                                Packet expiring = end.packet(CrossFamilyConnection.segment(3))
+                                        .withTtl(1);
                                 end.sendUndeliverable(expiring)
                                         .replied(
                                                 Reason.TTL_EXPIRED,
-                                                FullNatRows.icmpErrorFrame(expiring, end.family() == Family.V4 ? 11 : 3, 0, 0));
+                                                FullNatRows.icmpErrorFrame(
+                                                        expiring, end.family() == Family.V4 ? 11 : 3, 0, 0));
                             }
                         })
                         .counting(Reason.TTL_EXPIRED),
                 row("the options of both SYNs pass unchanged, including the MSS", script -> {
                     CrossFamilyConnection connection = CrossFamilyConnection.start(script);
                     byte[] options = SynOptions.DEFAULT.dataPathBytes();
-                    Packet syn = connection.request(new Tcp(0, 0, SYN, PacketScript.CLIENT_ISN, 0, options, new byte[0]));
+                    Packet syn =
+                            connection.request(new Tcp(0, 0, SYN, PacketScript.CLIENT_ISN, 0, options, new byte[0]));
                     connection.sendRequest(connection.client().send(syn).counting(Count.SYNS), syn);
-                    connection.sendReply(connection.reply(
-                            new Tcp(0, 0, SYN | ACK, PacketScript.TARGET_ISN, PacketScript.CLIENT_ISN + 1, options, new byte[0])));
+                    connection.sendReply(connection.reply(new Tcp(
+                            0,
+                            0,
+                            SYN | ACK,
+                            PacketScript.TARGET_ISN,
+                            PacketScript.CLIENT_ISN + 1,
+                            options,
+                            new byte[0])));
                 }),
                 row("IPv4 options are removed", script -> {
                     End end = CrossFamilyConnection.start(script).connect().end(Family.V4);
                     script.path().disableChecksumOffload(true);
-                    end.assertTranslated(end.packet(CrossFamilyConnection.segment(30)).withOptions(new byte[] {7, 7, 4, 0, 0, 0, 0, 1}));
+                    end.assertTranslated(end.packet(CrossFamilyConnection.segment(30))
+                            .withOptions(new byte[] {7, 7, 4, 0, 0, 0, 0, 1}));
                 }),
                 row("IPv6 extension headers are removed", script -> {
                     End end = CrossFamilyConnection.start(script).connect().end(Family.V6);
@@ -82,7 +94,8 @@ final class CrossFamilyHeaderRows {
                             padding(Packet.HOP_BY_HOP),
                             new Extension(Packet.ROUTING, new byte[22]),
                             padding(Packet.DESTINATION)));
-                    end.assertTranslated(packet.withExtensions(new Extension(Packet.FRAGMENT, new byte[] {0, 0, 1, 2, 3, 4})));
+                    end.assertTranslated(
+                            packet.withExtensions(new Extension(Packet.FRAGMENT, new byte[] {0, 0, 1, 2, 3, 4})));
                 }),
                 row("the padding of a short Ethernet frame does not become data", script -> {
                     End end = CrossFamilyConnection.start(script).connect().end(Family.V4);
@@ -139,7 +152,9 @@ final class CrossFamilyHeaderRows {
                 row(
                                 "an IPv4 packet grows by 20 bytes, so the MTU reported to its sender is 20 bytes smaller",
                                 script -> {
-                                    End end = CrossFamilyConnection.start(script).connect().end(Family.V4);
+                                    End end = CrossFamilyConnection.start(script)
+                                            .connect()
+                                            .end(Family.V4);
                                     assertMtu(script, end, 1480);
                                 })
                         .counting(Reason.TOO_BIG),
@@ -151,7 +166,8 @@ final class CrossFamilyHeaderRows {
                         })
                         .counting(Reason.TOO_BIG),
                 row("the MTU applies to the segments of a GSO packet", script -> {
-                            CrossFamilyConnection connection = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOW_MTU_TARGET)
+                            CrossFamilyConnection connection = CrossFamilyConnection.start(
+                                            script, CrossFamilyConnection.MODES, LOW_MTU_TARGET)
                                     .connect();
                             script.path().disableChecksumOffload(true);
                             Packet large = connection.request(CrossFamilyConnection.segment(3000));
@@ -184,13 +200,15 @@ final class CrossFamilyHeaderRows {
         end.assertTranslated(end.packet(CrossFamilyConnection.segment(dataBytes)));
         script.path().disableChecksumOffload(true);
         Packet large = end.packet(CrossFamilyConnection.segment(dataBytes + 1));
-        end.sendUndeliverable(large).replied(Reason.TOO_BIG, FullNatRows.icmpErrorFrame(large, v4 ? 3 : 2, v4 ? 4 : 0, mtu));
+        end.sendUndeliverable(large)
+                .replied(Reason.TOO_BIG, FullNatRows.icmpErrorFrame(large, v4 ? 3 : 2, v4 ? 4 : 0, mtu));
     }
 
     private static List<Row> fragments() {
         return List.of(
                 row("fragments keep their offsets and the low 16 bits of their identification", script -> {
-                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                    CrossFamilyConnection flow =
+                            CrossFamilyConnection.start(script).establishUdp();
                     for (End end : flow.ends()) {
                         script.path().disableChecksumOffload(end.family() == Family.V6);
                         assertFragmentsForwarded(
@@ -208,7 +226,8 @@ final class CrossFamilyHeaderRows {
                     assertFragmentsForwarded(flow.server(), flow.reply(flow.datagram(100)), 64);
                 }),
                 row("a fragment is dropped if an extension header follows its fragment header", script -> {
-                            CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                            CrossFamilyConnection flow =
+                                    CrossFamilyConnection.start(script).establishUdp();
                             End end = flow.end(Family.V6);
                             Packet first = end.packet(flow.datagram(96))
                                     .withExtensions(
@@ -232,7 +251,8 @@ final class CrossFamilyHeaderRows {
     private static List<Row> checksums() {
         return List.of(
                 row("an IPv4 datagram without a checksum gets one", script -> {
-                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                    CrossFamilyConnection flow =
+                            CrossFamilyConnection.start(script).establishUdp();
                     End end = flow.end(Family.V4);
                     for (int bytes : new int[] {0, 100, 101, 507, 1400}) {
                         Packet withChecksum = end.packet(flow.datagram(bytes));
@@ -247,7 +267,8 @@ final class CrossFamilyHeaderRows {
                         })
                         .in(Family.V4),
                 row("a computed UDP checksum of zero is sent as all ones", script -> {
-                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                    CrossFamilyConnection flow =
+                            CrossFamilyConnection.start(script).establishUdp();
                     for (End end : flow.ends()) {
                         byte[] data = new byte[20];
                         byte[] sent = end.translated(end.packet(new Udp(0, 0, true, data)))
@@ -264,7 +285,8 @@ final class CrossFamilyHeaderRows {
                     }
                 }),
                 row("a fragmented IPv4 datagram without a checksum is dropped", script -> {
-                            CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                            CrossFamilyConnection flow =
+                                    CrossFamilyConnection.start(script).establishUdp();
                             End end = flow.end(Family.V4);
                             end.send(withoutChecksum(end.packet(flow.datagram(100)))
                                             .fragments(64)
@@ -274,7 +296,8 @@ final class CrossFamilyHeaderRows {
                         .counting(Reason.UNTRANSLATABLE),
                 row("damaged data keeps a wrong checksum", script -> {
                     for (End end : CrossFamilyConnection.start(script).connect().ends()) {
-                        byte[] frame = end.packet(CrossFamilyConnection.segment(30)).frame();
+                        byte[] frame =
+                                end.packet(CrossFamilyConnection.segment(30)).frame();
                         frame[frame.length - 1] ^= 1;
                         DataPath.Result result = script.path().process(script.hook(), end.side(), frame, 0);
                         assertThat(result.verdict()).isEqualTo(Hook.Verdict.SENT);

@@ -113,7 +113,11 @@ final class CrossFamilyIcmpRows {
                     for (End end : flow.ends()) {
                         Packet original = end.peer().packet(flow.datagram(1400));
                         for (int quotedBytes : new int[] {8, 9, 527, 528, 529, 1184}) {
-                            assertTranslated(end, tooBig(end, end.peer().translated(original), quotedBytes), original, quotedBytes);
+                            assertTranslated(
+                                    end,
+                                    tooBig(end, end.peer().translated(original), quotedBytes),
+                                    original,
+                                    quotedBytes);
                         }
                     }
                 }),
@@ -125,8 +129,8 @@ final class CrossFamilyIcmpRows {
                 }),
                 row("an error about the first packet reaches the client", script -> {
                     CrossFamilyConnection connection = start(script).sendSyn();
-                    Packet error =
-                            tooBig(connection.server(), connection.client().translated(connection.syn()), MAX_QUOTED_BYTES);
+                    Packet error = tooBig(
+                            connection.server(), connection.client().translated(connection.syn()), MAX_QUOTED_BYTES);
                     assertTranslated(connection.server(), error, connection.syn(), MAX_QUOTED_BYTES);
                 }),
                 row("the MTU for an IPv4 sender also allows for a quoted fragment header", script -> {
@@ -145,11 +149,14 @@ final class CrossFamilyIcmpRows {
                             for (End end : start(script).connect().ends()) {
                                 byte[] frame = tooBig(
                                                 end,
-                                                end.peer().translated(end.peer().packet(CrossFamilyConnection.segment(100))),
+                                                end.peer()
+                                                        .translated(
+                                                                end.peer().packet(CrossFamilyConnection.segment(100))),
                                                 100)
                                         .frame();
                                 frame[frame.length - 1] ^= 1;
-                                script.injectAt(script.hook(), end.side(), frame).dropped(Reason.UNTRANSLATABLE);
+                                script.injectAt(script.hook(), end.side(), frame)
+                                        .dropped(Reason.UNTRANSLATABLE);
                             }
                         })
                         .counting(Reason.UNTRANSLATABLE),
@@ -159,7 +166,9 @@ final class CrossFamilyIcmpRows {
                             for (End end : otherConnection.ends()) {
                                 end.send(tooBig(
                                                 end,
-                                                end.peer().translated(end.peer().packet(CrossFamilyConnection.segment(3))),
+                                                end.peer()
+                                                        .translated(
+                                                                end.peer().packet(CrossFamilyConnection.segment(3))),
                                                 100))
                                         .passed(Reason.ICMP_UNMATCHED);
                             }
@@ -213,7 +222,9 @@ final class CrossFamilyIcmpRows {
     /** Returns an error that reports a path MTU of 1,300 bytes. */
     static Packet tooBig(End end, Packet original, int quotedBytes) {
         return error(
-                end, end.family() == Family.V4 ? new Header(3, 4, 1300) : new Header(2, 0, 1300), quote(original, quotedBytes));
+                end,
+                end.family() == Family.V4 ? new Header(3, 4, 1300) : new Header(2, 0, 1300),
+                quote(original, quotedBytes));
     }
 
     /**
@@ -222,7 +233,8 @@ final class CrossFamilyIcmpRows {
      */
     static void assertTranslated(End end, Packet error, Packet original, int quotedBytes) {
         Header header = end.family() == Family.V4 ? new Header(2, 0, 1320) : new Header(3, 4, 1280);
-        end.assertDelivered(end.send(error), error, translated(end, header, original, Math.min(quotedBytes, MAX_QUOTED_BYTES)));
+        end.assertDelivered(
+                end.send(error), error, translated(end, header, original, Math.min(quotedBytes, MAX_QUOTED_BYTES)));
     }
 
     /**
@@ -232,7 +244,11 @@ final class CrossFamilyIcmpRows {
     private static Packet translated(End end, Header header, Packet original, int quotedBytes) {
         Family family = end.peer().family();
         Icmp icmp = new Icmp(
-                family, header.type(), header.code(), header.rest(), quote(original.withIdentification(0), quotedBytes));
+                family,
+                header.type(),
+                header.code(),
+                header.rest(),
+                quote(original.withIdentification(0), quotedBytes));
         return SnatConnection.replyTo(original, icmp).withTrafficClass(family == Family.V4 ? INTERNETWORK_CONTROL : 0);
     }
 }

@@ -2,8 +2,8 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.LOCAL_TARGET;
+import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
@@ -39,7 +39,8 @@ final class CrossFamilyRows {
     static List<Row> all() {
         return List.of(
                 row("a TCP connection is translated from its SYN to its last FIN", script -> {
-                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                    CrossFamilyConnection connection =
+                            CrossFamilyConnection.start(script).connect();
                     connection.exchangeData();
                     connection.sendReply(connection.reply(FIN | ACK));
                     connection.sendRequest(connection.request(FIN | ACK));
@@ -48,19 +49,22 @@ final class CrossFamilyRows {
                             .returns(TARGET.address(connection.targetFamily()), Tables.Flow::address);
                 }),
                 row("datagrams of any length are translated", script -> {
-                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                    CrossFamilyConnection flow =
+                            CrossFamilyConnection.start(script).establishUdp();
                     for (int bytes : new int[] {0, 1, 12, 13, 512, 1400}) {
                         flow.ends().forEach(end -> end.assertTranslated(end.packet(flow.datagram(bytes))));
                     }
                 }),
                 row("a target's refusal reaches the client", script -> {
-                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).sendSyn();
+                    CrossFamilyConnection connection =
+                            CrossFamilyConnection.start(script).sendSyn();
                     Packet reset = connection.reply(
                             new Tcp(0, 0, RST | ACK, 0, PacketScript.CLIENT_ISN + 1, new byte[0], new byte[0]));
                     connection.sendReply(connection.server().send(reset).counting(Count.HANDSHAKE_RESETS), reset);
                 }),
                 row("a target of the other family is not used without :cross-family", script -> {
-                            CrossFamilyConnection connection = CrossFamilyConnection.start(script, FullNatRows.FULL_NAT, TARGET);
+                            CrossFamilyConnection connection =
+                                    CrossFamilyConnection.start(script, FullNatRows.FULL_NAT, TARGET);
                             script.fromClient(connection.syn()).dropped(Reason.NO_TARGET);
                         })
                         .counting(Reason.NO_TARGET),
@@ -69,20 +73,25 @@ final class CrossFamilyRows {
                     SnatConnection.defaults(script).connect().exchangeData();
                 }),
                 row("a connection keeps its translation after the group has changed its family", script -> {
-                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                    CrossFamilyConnection connection =
+                            CrossFamilyConnection.start(script).connect();
                     script.setTargets(TARGET);
                     script.setModes(FullNatRows.FULL_NAT);
-                    SnatConnection plain = SnatConnection.defaults(script).fromPort(7).connect();
+                    SnatConnection plain =
+                            SnatConnection.defaults(script).fromPort(7).connect();
                     connection.exchangeData();
                     plain.exchangeData();
                 }),
                 row(
                         "the source is a listed address, or else a VIP in the target's network, or else the host's",
                         script -> {
-                            CrossFamilyConnection fromHost = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES.withVip(VIP), TARGET)
+                            CrossFamilyConnection fromHost = CrossFamilyConnection.start(
+                                            script, CrossFamilyConnection.MODES.withVip(VIP), TARGET)
                                     .connect();
                             script.setModes(CrossFamilyConnection.MODES.withVip(SERVER_ROUTER));
-                            CrossFamilyConnection fromVip = fromHost.fromPort(1).withTarget(OTHER_TARGET).withSource(SERVER_ROUTER, Modes.FIRST_PORT);
+                            CrossFamilyConnection fromVip = fromHost.fromPort(1)
+                                    .withTarget(OTHER_TARGET)
+                                    .withSource(SERVER_ROUTER, Modes.FIRST_PORT);
                             CrossFamilyConnection.setTargets(script, OTHER_TARGET);
                             fromVip.connect();
                             script.setModes(CrossFamilyConnection.MODES
@@ -96,7 +105,8 @@ final class CrossFamilyRows {
                             List.of(fromHost, fromVip, fromListedSource).forEach(CrossFamilyConnection::exchangeData);
                         }),
                 row("a packet from another host, or for another source address or port, is not translated", script -> {
-                            CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                            CrossFamilyConnection connection =
+                                    CrossFamilyConnection.start(script).connect();
                             connection.exchangeData();
                             Packet reply = connection.reply(ACK);
                             Stream.of(
@@ -114,7 +124,8 @@ final class CrossFamilyRows {
                         })
                         .counting(Reason.NOT_SERVICE),
                 row("a target on this host gets its packets through the loopback interface", script -> {
-                            CrossFamilyConnection connection = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
+                            CrossFamilyConnection connection =
+                                    CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
                             Packet syn = connection.syn();
                             Step step = connection
                                     .client()
@@ -136,7 +147,8 @@ final class CrossFamilyRows {
                 row(
                                 "the reply of a target on this host is left for the ingress hook of the loopback interface",
                                 script -> {
-                                    CrossFamilyConnection connection = CrossFamilyConnection.start(script, CrossFamilyConnection.MODES, LOCAL_TARGET);
+                                    CrossFamilyConnection connection = CrossFamilyConnection.start(
+                                            script, CrossFamilyConnection.MODES, LOCAL_TARGET);
                                     script.path()
                                             .process(
                                                     Hook.INGRESS,

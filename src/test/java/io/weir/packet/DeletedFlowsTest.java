@@ -136,7 +136,10 @@ class DeletedFlowsTest extends PacketNamespaceTest {
         run(family, script -> {
             script.handshake();
             delete(script);
-            script.injectAt(Hook.EGRESS, Side.SERVERS, script.synAck(TARGET, CLIENT).frame())
+            script.injectAt(
+                            Hook.EGRESS,
+                            Side.SERVERS,
+                            script.synAck(TARGET, CLIENT).frame())
                     .passed(Reason.NOT_SERVICE);
         });
     }
@@ -145,7 +148,8 @@ class DeletedFlowsTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void each_end_of_a_deleted_cross_family_flow_gets_an_rst_in_its_own_address_family(Family family) {
         run(family, script -> {
-            CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+            CrossFamilyConnection connection =
+                    CrossFamilyConnection.start(script).connect();
             delete(script);
             for (CrossFamilyConnection.End end : connection.ends()) {
                 Packet data = end.isClient() ? connection.request(ACK) : connection.reply(ACK);
@@ -185,7 +189,9 @@ class DeletedFlowsTest extends PacketNamespaceTest {
             assertThat(script.path().counters().since(before).reasons()).containsEntry(Reason.ENDED, 2L);
             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
             Packet syn = script.syn(CLIENT, VIP);
-            assertThat(script.path().process(Hook.XDP, Side.CLIENTS, syn.frame(), 0).verdict())
+            assertThat(script.path()
+                            .process(Hook.XDP, Side.CLIENTS, syn.frame(), 0)
+                            .verdict())
                     .isEqualTo(Hook.Verdict.SENT);
             assertThat(script.halfOpen(CLIENT, VIP, TCP).orElseThrow().state()).isEqualTo(State.SYN_SENT);
         });
@@ -203,7 +209,10 @@ class DeletedFlowsTest extends PacketNamespaceTest {
                 script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
                 script.sendReply(script.synAck(TARGET, CLIENT));
                 Packet ack = script.tcp(CLIENT, VIP, ACK);
-                script.fromClient(ack).counting(Count.HANDSHAKES).confirming(TARGET).sent(script.forwarded(ack));
+                script.fromClient(ack)
+                        .counting(Count.HANDSHAKES)
+                        .confirming(TARGET)
+                        .sent(script.forwarded(ack));
                 script.advanceTime(2);
                 Counters before = script.path().counters();
                 assertThat(script.path().tables().end(script.key(CLIENT, VIP, TCP)))

@@ -1,8 +1,8 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.LOCAL_TARGET;
+import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -52,7 +52,8 @@ final class DirectConnectionRows {
                             sendDirect(script, emptySegment(script, CLIENT, TARGET, ACK));
                             script.advanceTime(Setup.SYN_SECONDS + 1);
                             Packet syn = sendSynToVip(script);
-                            script.fromTarget(emptySegment(script, TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
+                            script.fromTarget(emptySegment(script, TARGET, CLIENT, ACK))
+                                    .passed(Reason.NOT_SERVICE);
                             script.setTargets(TARGET, OTHER_TARGET);
                             script.fromClient(syn)
                                     .counting(OTHER_TARGET, Count.SYNS)
@@ -95,7 +96,9 @@ final class DirectConnectionRows {
                             script.sendReply(emptySegment(script, TARGET, CLIENT, ACK));
                             script.sendReply(script.synAck(TARGET, CLIENT));
                             FlowRows.assertStates(script, State.ESTABLISHED, 0);
-                            script.fromTarget(directSynAck(script)).ending(TARGET).passed(Reason.NOT_SERVICE);
+                            script.fromTarget(directSynAck(script))
+                                    .ending(TARGET)
+                                    .passed(Reason.NOT_SERVICE);
                             assertThat(script.flow(TARGET, CLIENT, TCP)).isEmpty();
                         })
                         .atAllHooks()

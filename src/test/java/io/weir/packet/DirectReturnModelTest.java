@@ -61,14 +61,17 @@ class DirectReturnModelTest extends PacketNamespaceTest {
                 simulation -> DsrVariant.ALL.stream()
                         .filter(variant -> variant.directReturn().isTunnel())
                         .forEach(variant -> {
-                            boolean hasNoEntropy = variant.directReturn().guePort() == 0 && variant.outerFamily(family) == Family.V4;
+                            boolean hasNoEntropy =
+                                    variant.directReturn().guePort() == 0 && variant.outerFamily(family) == Family.V4;
                             simulation.path.tables().clear();
                             simulation.path.install(
                                     variant.withTarget(Setup.defaults(), family, TARGET),
                                     hasNoEntropy
                                             ? variant.modes().withSources(Role.OTHER_VIP, Role.NON_VIP)
                                             : variant.modes());
-                            int entropyOffset = variant.directReturn().guePort() != 0 ? 6 + variant.overheadBytes(family) : hasNoEntropy ? 26 : 14;
+                            int entropyOffset = variant.directReturn().guePort() != 0
+                                    ? 6 + variant.overheadBytes(family)
+                                    : hasNoEntropy ? 26 : 14;
                             Set<Integer> entropyValues = new HashSet<>();
                             for (int port = 1; port <= 64; port++) {
                                 int first = ByteBuffer.wrap(simulation.send(CLIENT, port, SYN))
@@ -78,7 +81,9 @@ class DirectReturnModelTest extends PacketNamespaceTest {
                                         .isEqualTo(first);
                                 entropyValues.add(first);
                             }
-                            assertThat(entropyValues).as("%s", variant).hasSizeBetween(hasNoEntropy ? 2 : 60, hasNoEntropy ? 2 : 64);
+                            assertThat(entropyValues)
+                                    .as("%s", variant)
+                                    .hasSizeBetween(hasNoEntropy ? 2 : 60, hasNoEntropy ? 2 : 64);
                         }));
     }
 
@@ -110,7 +115,9 @@ class DirectReturnModelTest extends PacketNamespaceTest {
             if (number % 50 == 0) {
                 configured = randomRoute();
                 path.install(
-                        configured.variant().withTarget(Setup.defaults().withBuckets(4), script.family(), configured.target()),
+                        configured
+                                .variant()
+                                .withTarget(Setup.defaults().withBuckets(4), script.family(), configured.target()),
                         configured.variant().modes());
             } else if (random.nextBoolean()) {
                 expect(OTHER_CLIENT, ++forgedCount, random.nextBoolean() ? SYN : ACK, configured);
@@ -122,7 +129,9 @@ class DirectReturnModelTest extends PacketNamespaceTest {
                 connections.put(port, configured);
             } else {
                 Route peerRoute = randomRoute();
-                var flow = peerRoute.variant().applyTo(SnatConnection.defaults(script).fromPort(port).toReplica(), peerRoute.target());
+                var flow = peerRoute
+                        .variant()
+                        .applyTo(SnatConnection.defaults(script).fromPort(port).toReplica(), peerRoute.target());
                 assertThat(path.replicas().put(PeerFlows.PEER, List.of(flow)).stored())
                         .as(failureContext)
                         .isEqualTo(1);
@@ -159,7 +168,8 @@ class DirectReturnModelTest extends PacketNamespaceTest {
             byte[] sent = send(client, port, flags);
             assertThat(sent)
                     .as("%s: %s", failureContext, route)
-                    .isEqualTo(route.variant().expectedFrame(packet(client, port, flags), route.target(), Modes.HOST, sent));
+                    .isEqualTo(route.variant()
+                            .expectedFrame(packet(client, port, flags), route.target(), Modes.HOST, sent));
         }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import static io.weir.packet.PacketScript.CLIENT_ISN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
 import static io.weir.packet.Role.LOW_MTU_TARGET;
@@ -9,7 +10,6 @@ import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -112,7 +112,9 @@ final class DirectReturnRows {
                                 dsr -> {
                                     PacketScript script = dsr.script();
                                     dsr.assertReaches(
-                                            TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.withReason(Reason.PICKED_UP));
+                                            TARGET,
+                                            script.tcp(CLIENT, VIP, ACK),
+                                            step -> step.withReason(Reason.PICKED_UP));
                                     dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK));
                                     script.advanceTime(2);
                                     dsr.assertReaches(
@@ -121,7 +123,8 @@ final class DirectReturnRows {
                         .counting(Reason.PICKED_UP),
                 row(variant, "a connection that is picked up and closed within a second never counts as open", dsr -> {
                             PacketScript script = dsr.script();
-                            dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.withReason(Reason.PICKED_UP));
+                            dsr.assertReaches(
+                                    TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.withReason(Reason.PICKED_UP));
                             dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, FIN | ACK));
                             script.advanceTime(2);
                             dsr.assertReaches(TARGET, script.tcp(CLIENT, VIP, ACK), step -> step.confirming(TARGET));
@@ -188,7 +191,8 @@ final class DirectReturnRows {
                 row(variant, "a replicated connection keeps its mode, whatever the listener's mode is", dsr -> {
                             PacketScript script = dsr.script();
                             dsr.switchToNat();
-                            FlowRecord flow = variant.applyTo(SnatConnection.defaults(script).toReplica(), OTHER_TARGET);
+                            FlowRecord flow = variant.applyTo(
+                                    SnatConnection.defaults(script).toReplica(), OTHER_TARGET);
                             assertThat(script.path()
                                             .replicas()
                                             .put(PeerFlows.PEER, List.of(flow))
@@ -243,7 +247,8 @@ final class DirectReturnRows {
                                     .counting(LOW_MTU_TARGET, Count.BYTES_FORWARD, large.ipBytes().length)
                                     .replied(
                                             Reason.TOO_BIG,
-                                            FullNatRows.icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, mtu));
+                                            FullNatRows.icmpErrorFrame(
+                                                    large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, mtu));
                         })
                         .counting(Reason.TOO_BIG),
                 row(variant, "the sender of an oversized packet gets an ICMP error with the MTU", dsr -> {
@@ -256,7 +261,8 @@ final class DirectReturnRows {
                                     .counting(LOW_MTU_TARGET, Count.BYTES_FORWARD, large.ipBytes().length)
                                     .replied(
                                             Reason.TOO_BIG,
-                                            FullNatRows.icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, mtu));
+                                            FullNatRows.icmpErrorFrame(
+                                                    large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, mtu));
                         })
                         .counting(Reason.TOO_BIG));
     }

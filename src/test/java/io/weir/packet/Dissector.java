@@ -30,7 +30,8 @@ public final class Dissector {
     /** Describes a frame as text, with one line for each header. */
     public static String describe(byte[] frame) {
         Dissector dissector = dissect(frame);
-        return String.join("\n", dissector.lines) + (dissector.badChecksums.isEmpty() ? "" : "\n" + dissector.badChecksums);
+        return String.join("\n", dissector.lines)
+                + (dissector.badChecksums.isEmpty() ? "" : "\n" + dissector.badChecksums);
     }
 
     private static Dissector dissect(byte[] frame) {
@@ -75,10 +76,20 @@ public final class Dissector {
         lines.add(prefix + "ipv4 " + source + " > " + destination + " hops " + u8(start + 8) + " id " + u16(start + 4)
                 + " bytes " + totalBytes + (headerBytes > 20 ? " options" : "")
                 + (fragmentOffset > 0 || hasMoreFragments ? " piece at " + fragmentOffset : ""));
-        if (start + headerBytes <= end && !new Checksum().add(frame, start, start + headerBytes).isValid()) {
+        if (start + headerBytes <= end
+                && !new Checksum().add(frame, start, start + headerBytes).isValid()) {
             badChecksums.add(prefix + "ipv4 checksum");
         }
-        transport(u8(start + 9), start + headerBytes, start + totalBytes, end, source, destination, fragmentOffset > 0, hasMoreFragments, prefix);
+        transport(
+                u8(start + 9),
+                start + headerBytes,
+                start + totalBytes,
+                end,
+                source,
+                destination,
+                fragmentOffset > 0,
+                hasMoreFragments,
+                prefix);
     }
 
     private void ipv6(int start, int end, String prefix) {
@@ -133,7 +144,8 @@ public final class Dissector {
             case 17 -> {
                 lines.add(prefix + "udp " + u16(start) + " > " + u16(start + 2)
                         + (u16(start + 6) == 0 ? " without checksum" : ""));
-                boolean isChecksumOptional = source.family() == IpAddress.Family.V4 || u16(start + 2) == DsrVariant.GUE_PORT;
+                boolean isChecksumOptional =
+                        source.family() == IpAddress.Family.V4 || u16(start + 2) == DsrVariant.GUE_PORT;
                 recordIfInvalid(isValid || u16(start + 6) == 0 && isChecksumOptional, prefix + "udp checksum");
             }
             case 1, 58 -> {

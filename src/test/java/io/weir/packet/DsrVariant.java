@@ -29,7 +29,8 @@ record DsrVariant(DirectReturn directReturn, boolean isCrossFamily) {
             new DsrVariant(DirectReturn.tunnel(GUE_PORT), true));
 
     Modes modes() {
-        return (directReturn.isTunnel() ? Modes.of(Flag.DSR, Flag.TUNNEL) : Modes.of(Flag.DSR)).withGuePort(directReturn.guePort());
+        return (directReturn.isTunnel() ? Modes.of(Flag.DSR, Flag.TUNNEL) : Modes.of(Flag.DSR))
+                .withGuePort(directReturn.guePort());
     }
 
     Family outerFamily(Family inner) {
@@ -37,17 +38,20 @@ record DsrVariant(DirectReturn directReturn, boolean isCrossFamily) {
     }
 
     int overheadBytes(Family inner) {
-        return directReturn.isTunnel() ? (outerFamily(inner) == Family.V4 ? 20 : 40) + (directReturn.guePort() == 0 ? 0 : 8) : 0;
+        return directReturn.isTunnel()
+                ? (outerFamily(inner) == Family.V4 ? 20 : 40) + (directReturn.guePort() == 0 ? 0 : 8)
+                : 0;
     }
 
     Setup withTarget(Setup setup, Family clientFamily, Role target) {
-        return setup.withSlots(new Slice(Setup.GROUP, clientFamily), List.of(Setup.index(target, outerFamily(clientFamily))));
+        return setup.withSlots(
+                new Slice(Setup.GROUP, clientFamily), List.of(Setup.index(target, outerFamily(clientFamily))));
     }
 
     /** Returns a copy of {@code flow} that is forwarded to {@code target} by this variant of direct server return. */
     FlowRecord applyTo(FlowRecord flow, Role target) {
-        Endpoint endpoint =
-                new Endpoint(target.address(outerFamily(flow.vip().address().family())), Optional.empty(), target.port());
+        Endpoint endpoint = new Endpoint(
+                target.address(outerFamily(flow.vip().address().family())), Optional.empty(), target.port());
         return FlowCopies.withDirectReturn(
                 new FlowRecord(
                         flow.protocol(), flow.client(), flow.vip(), endpoint, flow.proxy(), flow.age(), flow.idle()),
@@ -82,7 +86,8 @@ record DsrVariant(DirectReturn directReturn, boolean isCrossFamily) {
         }
         frame.put(source.address(outer).bytes()).put(target.address(outer).bytes());
         if (directReturn.guePort() != 0) {
-            frame.putShort((short) (actual.getShort(frame.position()) | 0xc000)).putShort((short) directReturn.guePort());
+            frame.putShort((short) (actual.getShort(frame.position()) | 0xc000))
+                    .putShort((short) directReturn.guePort());
             frame.putShort((short) (plain.length - 14 + 8)).putShort((short) 0);
         }
         frame.put(plain, 14, plain.length - 14);

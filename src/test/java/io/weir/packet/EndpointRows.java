@@ -3,9 +3,9 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -58,7 +58,10 @@ final class EndpointRows {
                                     .withClient(LOCAL_TARGET)
                                     .withTarget(LOCAL_TARGET)
                                     .withSource(VIP, Modes.FIRST_PORT);
-                            script.injectAt(Hook.INGRESS, Side.LOOPBACK, flow.syn().frame())
+                            script.injectAt(
+                                            Hook.INGRESS,
+                                            Side.LOOPBACK,
+                                            flow.syn().frame())
                                     .counting(LOCAL_TARGET, Count.SYNS)
                                     .rewritten(Reason.LOCAL_TARGET, flow.translated(flow.syn()));
                         })
@@ -88,8 +91,10 @@ final class EndpointRows {
                 Row.of("in NAT, a local server's replies to a peer's flow go to their gateway untranslated", script -> {
                             script.addReplica(FAR_CLIENT, VIP, LOCAL_TARGET, TCP);
                             script.addReplica(FAR_CLIENT, VIP, LOCAL_TARGET, UDP);
-                            script.fromTarget(script.tcp(LOCAL_TARGET, FAR_CLIENT, ACK)).passed(Reason.NOT_SERVICE);
-                            script.fromTarget(script.udp(LOCAL_TARGET, FAR_CLIENT)).passed(Reason.NOT_SERVICE);
+                            script.fromTarget(script.tcp(LOCAL_TARGET, FAR_CLIENT, ACK))
+                                    .passed(Reason.NOT_SERVICE);
+                            script.fromTarget(script.udp(LOCAL_TARGET, FAR_CLIENT))
+                                    .passed(Reason.NOT_SERVICE);
                             assertThat(script.path().replicas().size()).isEqualTo(2);
                         })
                         .at(Hook.EGRESS)
@@ -119,18 +124,20 @@ final class EndpointRows {
     }
 
     private static List<Row> translatedByPeer() {
-        return List.of(Row.of("the node with the VIP forwards a reply that the server's node has translated", script -> {
-                    script.handshake();
-                    Packet reply = script.tcp(TARGET, CLIENT, ACK).withSource(VIP);
-                    script.fromTarget(reply).passed(Reason.NOT_SERVICE);
-                    withLocalVip(script, () -> {
-                        script.fromTarget(reply)
-                                .counting(Count.PACKETS_REPLY)
-                                .counting(TARGET, Count.BYTES_REPLY, reply.ipBytes().length)
-                                .sent(reply.routed(Side.CLIENTS, CLIENT));
-                        script.fromTarget(reply.withDestination(OTHER_CLIENT)).passed(Reason.NOT_SERVICE);
-                    });
-                })
+        return List.of(Row.of(
+                        "the node with the VIP forwards a reply that the server's node has translated", script -> {
+                            script.handshake();
+                            Packet reply = script.tcp(TARGET, CLIENT, ACK).withSource(VIP);
+                            script.fromTarget(reply).passed(Reason.NOT_SERVICE);
+                            withLocalVip(script, () -> {
+                                script.fromTarget(reply)
+                                        .counting(Count.PACKETS_REPLY)
+                                        .counting(TARGET, Count.BYTES_REPLY, reply.ipBytes().length)
+                                        .sent(reply.routed(Side.CLIENTS, CLIENT));
+                                script.fromTarget(reply.withDestination(OTHER_CLIENT))
+                                        .passed(Reason.NOT_SERVICE);
+                            });
+                        })
                 .counting(Reason.NOT_SERVICE));
     }
 
@@ -155,7 +162,8 @@ final class EndpointRows {
                 Row.of("with direct return, an ACK from another server completes no handshake here", script -> {
                             enableDsrWithPeer(script);
                             expectSynForwarded(script, CLIENT);
-                            script.fromClient(fromPeer(script.tcp(CLIENT, VIP, ACK))).passed(Reason.LOCAL_TARGET);
+                            script.fromClient(fromPeer(script.tcp(CLIENT, VIP, ACK)))
+                                    .passed(Reason.LOCAL_TARGET);
                         })
                         .counting(Reason.LOCAL_TARGET),
                 Row.of("with direct return, a SYN from another server ends an earlier flow of its port", script -> {
@@ -177,7 +185,8 @@ final class EndpointRows {
                         .counting(Reason.LOCAL_TARGET),
                 Row.of("with direct return, a client on this host whose address is the VIP stays here", script -> {
                             script.setModes(Modes.of(Flag.DSR));
-                            Packet syn = script.syn(CLIENT, VIP).withSource(VIP.address(script.family()), CLIENT.port());
+                            Packet syn =
+                                    script.syn(CLIENT, VIP).withSource(VIP.address(script.family()), CLIENT.port());
                             script.inject(Side.LOOPBACK, syn).passed(Reason.LOCAL_TARGET);
                         })
                         .at(Hook.INGRESS)
@@ -186,7 +195,8 @@ final class EndpointRows {
 
     private static SnatConnection addFullNatReplica(PacketScript script) {
         script.setModes(Modes.of(Flag.FULL_NAT));
-        SnatConnection flow = SnatConnection.defaults(script).withTarget(LOCAL_TARGET).withSource(VIP, Modes.FIRST_PORT);
+        SnatConnection flow =
+                SnatConnection.defaults(script).withTarget(LOCAL_TARGET).withSource(VIP, Modes.FIRST_PORT);
         script.path().replicas().put(PeerFlows.PEER, List.of(flow.toReplica()));
         return flow;
     }

@@ -1,8 +1,8 @@
 package io.weir.packet;
 
 import static io.weir.packet.ExpiryTimer.await;
-import static io.weir.packet.ExpiryTimer.expiredCount;
 import static io.weir.packet.ExpiryTimer.awaitFullScan;
+import static io.weir.packet.ExpiryTimer.expiredCount;
 import static io.weir.packet.ExpiryTimer.pauseExpiry;
 import static io.weir.packet.ExpiryTimer.sliceCount;
 import static io.weir.packet.Role.CLIENT;
@@ -338,7 +338,9 @@ class ExpiryTest extends PacketNamespaceTest {
             script.fromClient(recentSyn).counting(Count.SYNS).sent(script.forwarded(recentSyn));
             Counters before = script.path().counters();
             script.path().objects().startExpiry();
-            await(script, () -> !script.path().counters().since(before).targets().isEmpty());
+            await(
+                    script,
+                    () -> !script.path().counters().since(before).targets().isEmpty());
             awaitFullScan(script); // another expiry scan must not count the timed-out handshake again
             assertThat(script.path().counters().since(before).targets())
                     .isEqualTo(Map.of(Setup.index(TARGET, family), Map.of(Count.HANDSHAKE_TIMEOUTS, 1L)));
@@ -357,7 +359,9 @@ class ExpiryTest extends PacketNamespaceTest {
             script.advanceTime(Setup.SYN_SECONDS + 1);
             Counters before = script.path().counters();
             script.path().objects().startExpiry();
-            await(script, () -> !script.path().counters().since(before).targets().isEmpty());
+            await(
+                    script,
+                    () -> !script.path().counters().since(before).targets().isEmpty());
             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isPresent();
             script.advanceTime(Setup.ESTABLISHED_SECONDS + 1);
             awaitFullScan(script);

@@ -64,7 +64,9 @@ final class FastPathRows {
                     script.handshake(OTHER_CLIENT, VIP, TARGET);
                     script.setModes(FullNatRows.FULL_NAT);
                     script.sendRequest(script.tcp(OTHER_CLIENT, VIP, ACK));
-                    assertFast(script, () -> SnatConnection.defaults(script).connect().exchangeData());
+                    assertFast(
+                            script,
+                            () -> SnatConnection.defaults(script).connect().exchangeData());
                 }),
                 row("forwards an established UDP flow", script -> {
                     assertFastDatagrams(script, script.udp(CLIENT, VIP), script.udp(TARGET, CLIENT));
@@ -84,7 +86,8 @@ final class FastPathRows {
                     });
                 }),
                 row("translates an established connection between IPv4 and IPv6", script -> {
-                    CrossFamilyConnection connection = CrossFamilyConnection.start(script).connect();
+                    CrossFamilyConnection connection =
+                            CrossFamilyConnection.start(script).connect();
                     connection.exchangeData();
                     assertFast(script, connection::exchangeData);
                 }));
@@ -164,7 +167,8 @@ final class FastPathRows {
         shareNextHops(script.path().objects().map(MapShape.TARGET_COUNTERS));
         byte[] truncated = Arrays.copyOf(valid.frame(), valid.frame().length - 1);
         byte[] expired = valid.withTtl(1).frame();
-        byte[] otherHost = valid.with(new Mac(0x0200_0000_ffffL), valid.sourceMac()).frame();
+        byte[] otherHost =
+                valid.with(new Mac(0x0200_0000_ffffL), valid.sourceMac()).frame();
         byte[] wrongIpVersion = valid.frame();
         wrongIpVersion[14] ^= 0x20;
         for (byte[] frame : List.of(truncated, expired, otherHost, wrongIpVersion)) {

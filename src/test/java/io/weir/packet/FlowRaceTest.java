@@ -77,7 +77,8 @@ class FlowRaceTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void concurrent_handshakes_do_not_evict_each_other_from_a_bucket_with_free_slots(Family family) {
         int synsPerThread = family == Family.V4 ? 15 : 7;
-        assertThat(halfOpenHistogram(family, synsPerThread, synsPerThread)).isEqualTo(Map.of(2L * synsPerThread, ROUNDS));
+        assertThat(halfOpenHistogram(family, synsPerThread, synsPerThread))
+                .isEqualTo(Map.of(2L * synsPerThread, ROUNDS));
     }
 
     @ParameterizedTest
@@ -93,8 +94,8 @@ class FlowRaceTest extends PacketNamespaceTest {
         Packet request = Packet.between(
                 family, Role.CLIENT, Role.VIP, new Transport.Udp(1, Role.VIP.port(), true, new byte[20]));
         List<byte[]> frames = IntStream.rangeClosed(1, 7)
-                .mapToObj(
-                        port -> request.withSource(Role.CLIENT.address(family), port).frame())
+                .mapToObj(port ->
+                        request.withSource(Role.CLIENT.address(family), port).frame())
                 .toList();
         withDataPath(Row.DEFAULT_CAPACITY, path -> {
             try (ExecutorService executor = Executors.newSingleThreadExecutor()) {
@@ -148,8 +149,8 @@ class FlowRaceTest extends PacketNamespaceTest {
                     established += path.tables().count(Tables.State.ESTABLISHED);
                     assertThat(path.tables().read().flows().values())
                             .filteredOn(flow -> !flow.isReply())
-                            .allMatch(
-                                    flow -> flow.flags() == (closeFlags == RST ? CloseFlags.RESET : CloseFlags.CLIENT_FIN));
+                            .allMatch(flow ->
+                                    flow.flags() == (closeFlags == RST ? CloseFlags.RESET : CloseFlags.CLIENT_FIN));
                 }
                 assertThat(established).isPositive();
             }
@@ -179,7 +180,8 @@ class FlowRaceTest extends PacketNamespaceTest {
                     path.tables().clearFlows();
                     AtomicInteger barrier = new AtomicInteger();
                     int port = 1 + round * 2 * synsPerThread;
-                    Future<?> otherSender = executor.submit(() -> sendSyns(path, family, port + portOffset, synsPerThread, barrier));
+                    Future<?> otherSender =
+                            executor.submit(() -> sendSyns(path, family, port + portOffset, synsPerThread, barrier));
                     sendSyns(path, family, port, synsPerThread, barrier);
                     otherSender.get();
                     histogram.merge(path.tables().count(Tables.State.SYN_SENT), 1, Integer::sum);

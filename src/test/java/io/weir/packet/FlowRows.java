@@ -36,25 +36,27 @@ final class FlowRows {
                     script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                     script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                 }),
-                Row.of("the next packet in either direction updates the timestamp after a second of silence", script -> {
-                            script.handshake();
-                            script.advanceTime(0.5);
-                            script.sendRequest(script.tcp(CLIENT, VIP, ACK));
-                            script.advanceTime(1);
-                            assertThat(script.flow(CLIENT, VIP, TCP)
-                                            .orElseThrow()
-                                            .idleSeconds())
-                                    .isEqualTo(1);
-                            script.sendReply(script.tcp(TARGET, CLIENT, ACK));
-                            assertThat(script.flow(CLIENT, VIP, TCP)
-                                            .orElseThrow()
-                                            .idleSeconds())
-                                    .isZero();
-                            assertThat(script.flow(TARGET, CLIENT, TCP)
-                                            .orElseThrow()
-                                            .idleSeconds())
-                                    .isZero();
-                        })
+                Row.of(
+                                "the next packet in either direction updates the timestamp after a second of silence",
+                                script -> {
+                                    script.handshake();
+                                    script.advanceTime(0.5);
+                                    script.sendRequest(script.tcp(CLIENT, VIP, ACK));
+                                    script.advanceTime(1);
+                                    assertThat(script.flow(CLIENT, VIP, TCP)
+                                                    .orElseThrow()
+                                                    .idleSeconds())
+                                            .isEqualTo(1);
+                                    script.sendReply(script.tcp(TARGET, CLIENT, ACK));
+                                    assertThat(script.flow(CLIENT, VIP, TCP)
+                                                    .orElseThrow()
+                                                    .idleSeconds())
+                                            .isZero();
+                                    assertThat(script.flow(TARGET, CLIENT, TCP)
+                                                    .orElseThrow()
+                                                    .idleSeconds())
+                                            .isZero();
+                                })
                         .atAllHooks(),
                 Row.of("a SYN on an established flow changes nothing", script -> {
                     script.handshake();

@@ -1,19 +1,19 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.UNATTACHED_CLIENT;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
-import static io.weir.packet.Role.LOOPBACK_TARGET;
-import static io.weir.packet.Role.UNROUTED_CLIENT;
-import static io.weir.packet.Role.LOW_MTU_TARGET;
 import static io.weir.packet.Role.LOCAL_TARGET;
-import static io.weir.packet.Role.UNREACHABLE_TARGET;
+import static io.weir.packet.Role.LOOPBACK_TARGET;
+import static io.weir.packet.Role.LOW_MTU_TARGET;
 import static io.weir.packet.Role.SILENT_CLIENT;
 import static io.weir.packet.Role.SILENT_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.TUNNELLED_CLIENT;
 import static io.weir.packet.Role.TUNNELLED_TARGET;
+import static io.weir.packet.Role.UNATTACHED_CLIENT;
 import static io.weir.packet.Role.UNLINKED_TARGET;
+import static io.weir.packet.Role.UNREACHABLE_TARGET;
+import static io.weir.packet.Role.UNROUTED_CLIENT;
 import static io.weir.packet.Role.UNROUTED_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -40,8 +40,13 @@ final class ForwardRows {
                     script.fromTarget(data).sent(script.returned(data, VIP, FAR_CLIENT));
                 }),
                 indirectTargetRow(
-                        "packets to an address of this host go to the kernel's stack", LOCAL_TARGET, Reason.LOCAL_TARGET),
-                indirectTargetRow("packets to a loopback address go to the kernel's stack", LOOPBACK_TARGET, Reason.LOCAL_TARGET)
+                        "packets to an address of this host go to the kernel's stack",
+                        LOCAL_TARGET,
+                        Reason.LOCAL_TARGET),
+                indirectTargetRow(
+                                "packets to a loopback address go to the kernel's stack",
+                                LOOPBACK_TARGET,
+                                Reason.LOCAL_TARGET)
                         .in(Family.V4),
                 Row.of("::1 is reached by the loopback interface", script -> {
                             script.setTargets(LOOPBACK_TARGET);
@@ -61,7 +66,9 @@ final class ForwardRows {
                                     .counting(SILENT_TARGET, Count.SYNS)
                                     .withReason(Reason.NO_NEIGHBOUR)
                                     .sent(withUnresolvedMacs(syn.withDestination(SILENT_TARGET)));
-                            script.fromClient(syn).withReason(Reason.NO_NEIGHBOUR).sent(withUnresolvedMacs(syn.withDestination(SILENT_TARGET)));
+                            script.fromClient(syn)
+                                    .withReason(Reason.NO_NEIGHBOUR)
+                                    .sent(withUnresolvedMacs(syn.withDestination(SILENT_TARGET)));
                         })
                         .counting(Reason.NO_NEIGHBOUR),
                 indirectTargetRow(
@@ -72,7 +79,9 @@ final class ForwardRows {
                 Row.of("an interface that does not accept XDP frames is reached through TC", script -> {
                     script.setTargets(UNLINKED_TARGET);
                     Packet syn = script.syn(CLIENT, VIP);
-                    script.fromClient(syn).counting(UNLINKED_TARGET, Count.SYNS).sent(script.forwarded(syn, UNLINKED_TARGET));
+                    script.fromClient(syn)
+                            .counting(UNLINKED_TARGET, Count.SYNS)
+                            .sent(script.forwarded(syn, UNLINKED_TARGET));
                     Packet synAck = script.synAck(UNLINKED_TARGET, CLIENT);
                     script.fromTarget(synAck).sent(script.returned(synAck));
                     Packet ack = script.tcp(CLIENT, VIP, ACK);
@@ -114,13 +123,15 @@ final class ForwardRows {
                                     Packet syn = script.syn(TUNNELLED_CLIENT, VIP);
                                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                                     Packet synAck = script.synAck(TARGET, TUNNELLED_CLIENT);
-                                    script.fromTarget(synAck).rewritten(Reason.NOT_REDIRECTABLE, synAck.withSource(VIP));
+                                    script.fromTarget(synAck)
+                                            .rewritten(Reason.NOT_REDIRECTABLE, synAck.withSource(VIP));
                                 })
                         .counting(Reason.NOT_REDIRECTABLE),
                 Row.of("a reply that leaves by an unattached interface is translated at ingress", script -> {
                             Packet syn = script.syn(UNATTACHED_CLIENT, VIP);
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
-                            Packet synAck = script.synAck(TARGET, UNATTACHED_CLIENT).withOptions(ROUTER_ALERT);
+                            Packet synAck =
+                                    script.synAck(TARGET, UNATTACHED_CLIENT).withOptions(ROUTER_ALERT);
                             script.fromTarget(synAck).rewritten(Reason.IP_OPTIONS, synAck.withSource(VIP));
                         })
                         .in(Family.V4)
@@ -152,10 +163,15 @@ final class ForwardRows {
                         .in(Family.V6),
                 Row.of("other extension headers do not prevent forwarding", script -> {
                             script.handshake();
-                            Packet.Extension finishedRoutingHeader = new Packet.Extension(Packet.ROUTING, new byte[] {4, 0, 0, 0, 0, 0});
+                            Packet.Extension finishedRoutingHeader =
+                                    new Packet.Extension(Packet.ROUTING, new byte[] {4, 0, 0, 0, 0, 0});
                             script.sendRequest(script.tcp(CLIENT, VIP, ACK)
-                                    .withExtensions(padding(Packet.DESTINATION), finishedRoutingHeader, padding(Packet.DESTINATION)));
-                            script.sendReply(script.tcp(TARGET, CLIENT, ACK).withExtensions(padding(Packet.DESTINATION)));
+                                    .withExtensions(
+                                            padding(Packet.DESTINATION),
+                                            finishedRoutingHeader,
+                                            padding(Packet.DESTINATION)));
+                            script.sendReply(
+                                    script.tcp(TARGET, CLIENT, ACK).withExtensions(padding(Packet.DESTINATION)));
                         })
                         .in(Family.V6),
                 Row.of("a client's packet whose TTL expires is translated, and the stack answers", script -> {
@@ -172,20 +188,20 @@ final class ForwardRows {
                                 "a target's packet whose TTL expires is not translated, so that the ICMP error reaches the target",
                                 script -> {
                                     script.handshake();
-                                    Packet data = script.tcp(TARGET, CLIENT, ACK).withTtl(1);
+                                    Packet data =
+                                            script.tcp(TARGET, CLIENT, ACK).withTtl(1);
                                     sendUntranslatedReply(script, data).passed(Reason.REPLY_TTL_EXCEEDED);
                                 })
                         .counting(Reason.REPLY_TTL_EXCEEDED),
-                Row.of(
-                                "a client's packet above the path MTU is translated; the stack answers or fragments",
-                                script -> {
-                                    script.setTargets(LOW_MTU_TARGET);
-                                    script.handshake(CLIENT, VIP, LOW_MTU_TARGET);
-                                    Packet mtuSized = tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu());
-                                    script.fromClient(mtuSized).sent(script.forwarded(mtuSized, LOW_MTU_TARGET));
-                                    Packet large = tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu() + 1);
-                                    script.fromClient(large).rewritten(Reason.MTU_EXCEEDED, large.withDestination(LOW_MTU_TARGET));
-                                })
+                Row.of("a client's packet above the path MTU is translated; the stack answers or fragments", script -> {
+                            script.setTargets(LOW_MTU_TARGET);
+                            script.handshake(CLIENT, VIP, LOW_MTU_TARGET);
+                            Packet mtuSized = tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu());
+                            script.fromClient(mtuSized).sent(script.forwarded(mtuSized, LOW_MTU_TARGET));
+                            Packet large = tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu() + 1);
+                            script.fromClient(large)
+                                    .rewritten(Reason.MTU_EXCEEDED, large.withDestination(LOW_MTU_TARGET));
+                        })
                         .counting(Reason.MTU_EXCEEDED),
                 Row.of(
                                 "a target's oversized packet that must not be fragmented is not translated, so that the ICMP error reaches the target",
@@ -268,7 +284,8 @@ final class ForwardRows {
                     script.handshake();
                     Packet data = change.apply(script.tcp(CLIENT, VIP, ACK));
                     script.fromClient(data).rewritten(reason, data.withDestination(TARGET));
-                    script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK))).passed(Reason.REPLY_BY_STACK);
+                    script.fromTarget(change.apply(script.tcp(TARGET, CLIENT, ACK)))
+                            .passed(Reason.REPLY_BY_STACK);
                     assertThat(script.flow(CLIENT, VIP, Transport.TCP)).isPresent();
                 })
                 .counting(reason, Reason.REPLY_BY_STACK);

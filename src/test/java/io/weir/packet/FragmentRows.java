@@ -44,7 +44,9 @@ final class FragmentRows {
                                 Packet expectedFragment = expected.get(i);
                                 script.expectSent(
                                         script.fromTarget(fragments.get(i)),
-                                        script.hook() == Hook.EGRESS ? expectedFragment : expectedFragment.routed(Side.CLIENTS, CLIENT));
+                                        script.hook() == Hook.EGRESS
+                                                ? expectedFragment
+                                                : expectedFragment.routed(Side.CLIENTS, CLIENT));
                             }
                         })
                         .atAllHooks(),
@@ -53,11 +55,12 @@ final class FragmentRows {
                                 script -> {
                                     script.setTargets(LOW_MTU_TARGET);
                                     Packet datagram = script.udp(CLIENT, VIP, 1600);
-                                    List<Packet> translated =
-                                            datagram.withDestination(LOW_MTU_TARGET).fragments(Side.LOW_MTU.mtu());
+                                    List<Packet> translated = datagram.withDestination(LOW_MTU_TARGET)
+                                            .fragments(Side.LOW_MTU.mtu());
                                     List<Packet> fragments = datagram.fragments(Side.LOW_MTU.mtu());
                                     for (int i = 0; i < fragments.size(); i++) {
-                                        script.fromClient(fragments.get(i)).rewritten(Reason.MTU_EXCEEDED, translated.get(i));
+                                        script.fromClient(fragments.get(i))
+                                                .rewritten(Reason.MTU_EXCEEDED, translated.get(i));
                                     }
                                 })
                         .in(Family.V4)
@@ -67,25 +70,34 @@ final class FragmentRows {
                             script.advanceTime(1.1);
                             Packet datagram = script.udp(TARGET, CLIENT, 1000);
                             Packet first = datagram.fragments(FRAGMENT_BYTES).getFirst();
-                            Packet expectedFragment = datagram.withSource(VIP).fragments(FRAGMENT_BYTES).getFirst();
+                            Packet expectedFragment = datagram.withSource(VIP)
+                                    .fragments(FRAGMENT_BYTES)
+                                    .getFirst();
                             script.expectSent(
                                     script.fromTarget(first).confirming(TARGET),
-                                    script.hook() == Hook.EGRESS ? expectedFragment : expectedFragment.routed(Side.CLIENTS, CLIENT));
+                                    script.hook() == Hook.EGRESS
+                                            ? expectedFragment
+                                            : expectedFragment.routed(Side.CLIENTS, CLIENT));
                         })
                         .atAllHooks(),
                 Row.of("a later fragment whose first one was not seen passes", script -> {
                             Packet datagram = script.udp(CLIENT, VIP, 1400);
-                            script.inject(Side.CLIENTS, datagram.fragments(FRAGMENT_BYTES).get(1))
+                            script.inject(
+                                            Side.CLIENTS,
+                                            datagram.fragments(FRAGMENT_BYTES).get(1))
                                     .passed(Reason.FRAGMENT_UNKNOWN);
-                            script.inject(Side.CLIENTS, datagram.fragments(FRAGMENT_BYTES).getLast())
+                            script.inject(
+                                            Side.CLIENTS,
+                                            datagram.fragments(FRAGMENT_BYTES).getLast())
                                     .passed(Reason.FRAGMENT_UNKNOWN);
                         })
                         .atAllHooks()
                         .counting(Reason.FRAGMENT_UNKNOWN),
                 Row.of("a later fragment that comes before the first one is queued", script -> {
                             script.path().enableFragmentQueue();
-                            Packet early =
-                                    script.udp(CLIENT, VIP, 1400).fragments(FRAGMENT_BYTES).get(1);
+                            Packet early = script.udp(CLIENT, VIP, 1400)
+                                    .fragments(FRAGMENT_BYTES)
+                                    .get(1);
                             script.fromClient(early).queued();
                             Packet reply = script.udp(TARGET, CLIENT, 1400)
                                     .fragments(FRAGMENT_BYTES)
@@ -130,14 +142,16 @@ final class FragmentRows {
                         .counting(Reason.FRAGMENT_UNKNOWN),
                 Row.of("a first fragment is forgotten after a minute", script -> {
                             Packet datagram = script.udp(CLIENT, VIP, 1400);
-                            List<Packet> expected = datagram.withDestination(TARGET).fragments(FRAGMENT_BYTES);
+                            List<Packet> expected =
+                                    datagram.withDestination(TARGET).fragments(FRAGMENT_BYTES);
                             script.fromClient(datagram.fragments(FRAGMENT_BYTES).get(0))
                                     .sent(expected.get(0).routed(Side.SERVERS, TARGET));
                             script.advanceTime(FRAGMENT_TIMEOUT_SECONDS - 1);
                             script.fromClient(datagram.fragments(FRAGMENT_BYTES).get(1))
                                     .sent(expected.get(1).routed(Side.SERVERS, TARGET));
                             script.advanceTime(1.5);
-                            script.fromClient(datagram.fragments(FRAGMENT_BYTES).get(2)).passed(Reason.FRAGMENT_UNKNOWN);
+                            script.fromClient(datagram.fragments(FRAGMENT_BYTES).get(2))
+                                    .passed(Reason.FRAGMENT_UNKNOWN);
                         })
                         .counting(Reason.FRAGMENT_UNKNOWN),
                 Row.of("fragments of protocols that are not balanced pass", script -> {

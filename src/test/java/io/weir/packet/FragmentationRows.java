@@ -37,7 +37,9 @@ final class FragmentationRows {
     static List<Row> all() {
         return Stream.of(
                         fullNat(),
-                        DsrVariant.ALL.stream().map(FragmentationRows::directReturn).toList(),
+                        DsrVariant.ALL.stream()
+                                .map(FragmentationRows::directReturn)
+                                .toList(),
                         crossFamily())
                 .flatMap(List::stream)
                 .toList();
@@ -119,7 +121,8 @@ final class FragmentationRows {
                     Packet reply =
                             flow.reply(script.udp(LOW_MTU_TARGET, CLIENT, 3000)).withoutDontFragment();
                     List<Packet> expected = flow.returned(reply).fragments(1480);
-                    sendOversized(script, Side.LOW_MTU, reply, expected.size(), (step, i) -> step.sent(expected.get(i)));
+                    sendOversized(
+                            script, Side.LOW_MTU, reply, expected.size(), (step, i) -> step.sent(expected.get(i)));
                 }),
                 row("a packet does not circulate forever if another TC program erases its mark", script -> {
                     smallMtuFlow(script);
@@ -174,31 +177,38 @@ final class FragmentationRows {
     }
 
     private static Row directReturn(DsrVariant variant) {
-        return row("direct return, " + variant + ": a datagram without DF is fragmented before it is forwarded", script -> {
-            DsrClient dsr = DsrClient.of(script, variant);
-            dsr.setTarget(LOW_MTU_TARGET);
-            int maxPayloadBytes = 1400 - variant.overheadBytes(Family.V4) - 20;
-            dsr.assertReaches(LOW_MTU_TARGET, script.udp(CLIENT, VIP, maxPayloadBytes - 8).withoutDontFragment());
-            Packet datagram = script.udp(CLIENT, VIP, maxPayloadBytes - 7).withoutDontFragment();
-            List<Packet> fragments = datagram.fragments(maxPayloadBytes / 8 * 8);
-            sendOversized(
-                    script,
-                    Side.CLIENTS,
-                    datagram,
-                    fragments.size(),
-                    (step, i) -> step.withTargetsOf(variant.outerFamily(Family.V4))
-                            .sentTo(
-                                    LOW_MTU_TARGET,
-                                    fragments.get(i),
-                                    variant.expectedFrame(fragments.get(i), LOW_MTU_TARGET, Modes.HOST, step.outputFrame())));
-        });
+        return row(
+                "direct return, " + variant + ": a datagram without DF is fragmented before it is forwarded",
+                script -> {
+                    DsrClient dsr = DsrClient.of(script, variant);
+                    dsr.setTarget(LOW_MTU_TARGET);
+                    int maxPayloadBytes = 1400 - variant.overheadBytes(Family.V4) - 20;
+                    dsr.assertReaches(
+                            LOW_MTU_TARGET,
+                            script.udp(CLIENT, VIP, maxPayloadBytes - 8).withoutDontFragment());
+                    Packet datagram =
+                            script.udp(CLIENT, VIP, maxPayloadBytes - 7).withoutDontFragment();
+                    List<Packet> fragments = datagram.fragments(maxPayloadBytes / 8 * 8);
+                    sendOversized(
+                            script,
+                            Side.CLIENTS,
+                            datagram,
+                            fragments.size(),
+                            (step, i) -> step.withTargetsOf(variant.outerFamily(Family.V4))
+                                    .sentTo(
+                                            LOW_MTU_TARGET,
+                                            fragments.get(i),
+                                            variant.expectedFrame(
+                                                    fragments.get(i), LOW_MTU_TARGET, Modes.HOST, step.outputFrame())));
+                });
     }
 
     private static List<Row> crossFamily() {
         return Stream.of(
                         CrossFamilyRows.row(
                                 "an IPv4 packet without DF is fragmented to fit 1,280 bytes in IPv6", script -> {
-                                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                                    CrossFamilyConnection flow =
+                                            CrossFamilyConnection.start(script).establishUdp();
                                     End end = flow.end(Family.V4);
                                     end.assertTranslated(
                                             end.packet(flow.datagram(1260 - 28)).withoutDontFragment());
@@ -208,19 +218,24 @@ final class FragmentationRows {
                                         assertFragmented(end, datagram, datagram);
                                     }
                                 }),
-                        CrossFamilyRows.row("a datagram without a checksum gets one before it is fragmented", script -> {
-                            CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
-                            End end = flow.end(Family.V4);
-                            Packet datagram = end.packet(flow.datagram(1451)).withoutDontFragment();
-                            assertFragmented(end, CrossFamilyRows.withoutChecksum(datagram), datagram);
-                        }),
+                        CrossFamilyRows.row(
+                                "a datagram without a checksum gets one before it is fragmented", script -> {
+                                    CrossFamilyConnection flow =
+                                            CrossFamilyConnection.start(script).establishUdp();
+                                    End end = flow.end(Family.V4);
+                                    Packet datagram =
+                                            end.packet(flow.datagram(1451)).withoutDontFragment();
+                                    assertFragmented(end, CrossFamilyRows.withoutChecksum(datagram), datagram);
+                                }),
                         CrossFamilyRows.row(
                                 "an IPv4 fragment is fragmented again to fit 1,280 bytes in IPv6", script -> {
-                                    CrossFamilyConnection flow = CrossFamilyConnection.start(script).establishUdp();
+                                    CrossFamilyConnection flow =
+                                            CrossFamilyConnection.start(script).establishUdp();
                                     End end = flow.end(Family.V4);
                                     Packet datagram = end.packet(flow.datagram(2900));
                                     for (int i = 0; i < 2; i++) {
-                                        Packet fragment = datagram.fragments(1480).get(i);
+                                        Packet fragment =
+                                                datagram.fragments(1480).get(i);
                                         List<Packet> expected = refragmented(
                                                 end.translatedFragments(datagram, 1480)
                                                         .get(i),
@@ -232,7 +247,8 @@ final class FragmentationRows {
                                                 2,
                                                 (step, n) -> end.assertDelivered(
                                                         step,
-                                                        fragment.fragments(IPV6_FRAGMENT_BYTES).get(n),
+                                                        fragment.fragments(IPV6_FRAGMENT_BYTES)
+                                                                .get(n),
                                                         expected.get(n)));
                                     }
                                 }))
@@ -263,7 +279,8 @@ final class FragmentationRows {
      * <p>In production, the data path reinjects the packet at ingress once per fragment. That does not work under
      * BPF_PROG_TEST_RUN, so this method runs the program once per fragment and preserves skb->cb between the runs.
      */
-    static void sendOversized(PacketScript script, Side side, Packet packet, int fragmentCount, ObjIntConsumer<Step> check) {
+    static void sendOversized(
+            PacketScript script, Side side, Packet packet, int fragmentCount, ObjIntConsumer<Step> check) {
         DataPath path = script.path();
         path.injected();
         Step first = script.inject(side, packet);

@@ -3,15 +3,15 @@ package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.LOW_MTU_TARGET;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.LOCAL_TARGET;
-import static io.weir.packet.Role.UNREACHABLE_TARGET;
 import static io.weir.packet.Role.ROUTER;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
+import static io.weir.packet.Role.UNREACHABLE_TARGET;
 import static io.weir.packet.Role.UNROUTED_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -52,7 +52,8 @@ final class FullNatRows {
     private static List<Row> forwarding() {
         return List.of(
                 Row.of("in full NAT the target sees this host's address, and its replies reach the client", script -> {
-                    SnatConnection connection = fullNat(script).withClient(FAR_CLIENT).connect();
+                    SnatConnection connection =
+                            fullNat(script).withClient(FAR_CLIENT).connect();
                     connection.exchangeData();
                     connection.exchangeData(); // uses the fast path, because the next hops are cached
                     connection.sendReply(connection.reply(FIN | ACK));
@@ -78,8 +79,10 @@ final class FullNatRows {
                             .withSource(SERVER_ROUTER, Modes.FIRST_PORT)
                             .connect();
                     script.setModes(FULL_NAT.withSources(VIP));
-                    SnatConnection fromVip =
-                            fromListedSource.withClient(OTHER_CLIENT).withSource(VIP, Modes.FIRST_PORT).connect();
+                    SnatConnection fromVip = fromListedSource
+                            .withClient(OTHER_CLIENT)
+                            .withSource(VIP, Modes.FIRST_PORT)
+                            .connect();
                     fromListedSource.exchangeData();
                     fromVip.exchangeData();
                     fromVip.exchangeData();
@@ -101,15 +104,18 @@ final class FullNatRows {
                 Row.of("full NAT works with IP forwarding disabled", script -> {
                     SnatConnection connection = fullNat(script).connect();
                     script.configure(setup -> setup); // reinstalling the setup clears the cached next hops
-                    script.inject(Side.UNATTACHED, connection.request(ACK)).sent(connection.forwarded(connection.request(ACK)));
-                    script.inject(Side.UNATTACHED, connection.reply(ACK)).sent(connection.returned(connection.reply(ACK)));
+                    script.inject(Side.UNATTACHED, connection.request(ACK))
+                            .sent(connection.forwarded(connection.request(ACK)));
+                    script.inject(Side.UNATTACHED, connection.reply(ACK))
+                            .sent(connection.returned(connection.reply(ACK)));
                 }),
                 Row.of(
                                 "a target's packet for the client's own address, or for another port, is not translated",
                                 script -> {
                                     SnatConnection connection = fullNat(script).connect();
                                     connection.exchangeData();
-                                    script.fromTarget(script.tcp(TARGET, CLIENT, ACK)).passed(Reason.NOT_SERVICE);
+                                    script.fromTarget(script.tcp(TARGET, CLIENT, ACK))
+                                            .passed(Reason.NOT_SERVICE);
                                     script.fromTarget(connection
                                                     .withSource(Modes.HOST, Modes.FIRST_PORT + 1)
                                                     .reply(ACK))
@@ -118,7 +124,9 @@ final class FullNatRows {
                                                     .withSource(SERVER_ROUTER, Modes.FIRST_PORT)
                                                     .reply(ACK))
                                             .passed(Reason.NOT_SERVICE);
-                                    script.fromTarget(connection.withTarget(OTHER_TARGET).reply(ACK))
+                                    script.fromTarget(connection
+                                                    .withTarget(OTHER_TARGET)
+                                                    .reply(ACK))
                                             .passed(Reason.NOT_SERVICE);
                                 })
                         .counting(Reason.NOT_SERVICE),
@@ -139,11 +147,13 @@ final class FullNatRows {
                         "a change of the mode leaves connections as they are, and applies to the port's next one",
                         script -> {
                             script.handshake();
-                            SnatConnection newer = fullNat(script).withClient(OTHER_CLIENT).connect();
+                            SnatConnection newer =
+                                    fullNat(script).withClient(OTHER_CLIENT).connect();
                             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                             script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                             script.setModes(FULL_NAT.withPorts(2).withShare(1, 2));
-                            SnatConnection reconnected = SnatConnection.defaults(script).withSource(Modes.HOST, Modes.FIRST_PORT + 1);
+                            SnatConnection reconnected =
+                                    SnatConnection.defaults(script).withSource(Modes.HOST, Modes.FIRST_PORT + 1);
                             reconnected.sendSyn();
                             reconnected.sendReply(reconnected.reply(script.synAck(TARGET, CLIENT)));
                             script.fromClient(reconnected.request(ACK))
@@ -165,7 +175,8 @@ final class FullNatRows {
                             .withSource(VIP, Modes.FIRST_PORT);
                     neighbour.connect().exchangeData();
                     script.setModes(Modes.of(Flag.HAIRPIN));
-                    SnatConnection selfConnection = SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
+                    SnatConnection selfConnection =
+                            SnatConnection.defaults(script).withClient(TARGET).fromPort(40_000);
                     selfConnection.sendSyn();
                     Packet synAck = selfConnection.reply(script.synAck(TARGET, TARGET));
                     // Correct the expected counters, so that this SYN-ACK counts as a reply. The test helper mistakes
@@ -186,14 +197,18 @@ final class FullNatRows {
                     SnatConnection connection = fullNat(script).connect();
                     Packet request = connection.request(ACK);
                     Packet reply = connection.reply(ACK);
-                    script.inject(Side.SERVERS, error(script, SERVER_ROUTER, Modes.HOST, connection.translated(request)))
+                    script.inject(
+                                    Side.SERVERS,
+                                    error(script, SERVER_ROUTER, Modes.HOST, connection.translated(request)))
                             .sent(error(script, VIP, CLIENT, request).routed(Side.CLIENTS, CLIENT));
-                    script.fromClient(error(script, ROUTER, VIP, reply.withSource(VIP).withDestination(CLIENT)))
+                    script.fromClient(error(
+                                    script, ROUTER, VIP, reply.withSource(VIP).withDestination(CLIENT)))
                             .sent(error(script, Modes.HOST, TARGET, reply).routed(Side.SERVERS, TARGET));
                 }),
                 Row.of("no path MTU below 1,280 is reported to a target, because all clients share it", script -> {
                             SnatConnection connection = fullNat(script).connect();
-                            Packet quoted = connection.reply(ACK).withSource(VIP).withDestination(CLIENT);
+                            Packet quoted =
+                                    connection.reply(ACK).withSource(VIP).withDestination(CLIENT);
                             for (int mtu : new int[] {0, 552, 1279}) {
                                 script.fromClient(tooBig(script, ROUTER, VIP, quoted, mtu))
                                         .dropped(Reason.TOO_BIG);
@@ -222,7 +237,8 @@ final class FullNatRows {
                             script.fromClient(syn)
                                     .counting(Count.SYNS)
                                     .sent(SnatConnection.defaults(script).forwarded(syn));
-                            script.fromClient(tooBig(script, SERVER_ROUTER, VIP, script.synAck(VIP, SERVER_ROUTER), 552))
+                            script.fromClient(
+                                            tooBig(script, SERVER_ROUTER, VIP, script.synAck(VIP, SERVER_ROUTER), 552))
                                     .dropped(Reason.TOO_BIG);
                         })
                         .counting(Reason.TOO_BIG),
@@ -232,13 +248,16 @@ final class FullNatRows {
                             Packet large = script.udp(CLIENT, VIP, 1440);
                             sendCounted(script, large, LOW_MTU_TARGET)
                                     .replied(
-                                            Reason.TOO_BIG, icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, 1400));
+                                            Reason.TOO_BIG,
+                                            icmpErrorFrame(large, script.isV4() ? 3 : 2, script.isV4() ? 4 : 0, 1400));
                         })
                         .counting(Reason.TOO_BIG),
                 Row.of("the sender of a packet whose TTL expires gets an ICMP error from the data path", script -> {
                             fullNat(script);
                             Packet expiring = script.udp(CLIENT, VIP).withTtl(1);
-                            sendCounted(script, expiring, TARGET).replied(Reason.TTL_EXPIRED, icmpErrorFrame(expiring, script.isV4() ? 11 : 3, 0, 0));
+                            sendCounted(script, expiring, TARGET)
+                                    .replied(
+                                            Reason.TTL_EXPIRED, icmpErrorFrame(expiring, script.isV4() ? 11 : 3, 0, 0));
                         })
                         .counting(Reason.TTL_EXPIRED),
                 Row.of("without a route that the data path can use, the packet is dropped", script -> {
@@ -246,7 +265,8 @@ final class FullNatRows {
                             script.setTargets(UNROUTED_TARGET);
                             script.fromClient(script.udp(CLIENT, VIP)).dropped(Reason.UNROUTABLE);
                             script.setTargets(UNREACHABLE_TARGET);
-                            sendCounted(script, script.udp(CLIENT, VIP), UNREACHABLE_TARGET).dropped(Reason.UNROUTABLE);
+                            sendCounted(script, script.udp(CLIENT, VIP), UNREACHABLE_TARGET)
+                                    .dropped(Reason.UNROUTABLE);
                         })
                         .counting(Reason.UNROUTABLE));
     }
@@ -257,15 +277,16 @@ final class FullNatRows {
                                 "a replicated connection keeps its source address and port, whichever end sends first",
                                 script -> {
                                     SnatConnection first = fullNat(script);
-                                    SnatConnection second = first.withClient(OTHER_CLIENT).withSource(VIP, Modes.FIRST_PORT);
+                                    SnatConnection second =
+                                            first.withClient(OTHER_CLIENT).withSource(VIP, Modes.FIRST_PORT);
                                     assertThat(script.path()
                                                     .replicas()
-                                                    .put(
-                                                            PeerFlows.PEER,
-                                                            List.of(first.toReplica(), second.toReplica()))
+                                                    .put(PeerFlows.PEER, List.of(first.toReplica(), second.toReplica()))
                                                     .stored())
                                             .isEqualTo(2);
-                                    script.fromClient(first.withClient(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
+                                    script.fromClient(
+                                                    first.withClient(FAR_CLIENT).syn())
+                                            .dropped(Reason.NO_SOURCE_PORT);
                                     script.fromClient(first.request(ACK))
                                             .promoting(TARGET)
                                             .sent(first.forwarded(first.request(ACK)));

@@ -28,7 +28,9 @@ final class FullTableRows {
                             Packet ack = handshakeWithFullTable(script);
                             script.fromClient(ack).withReason(Reason.TABLE_FULL).sent(script.forwarded(ack));
                             Packet data = script.tcp(TARGET, OTHER_CLIENT, ACK);
-                            script.fromTarget(data).withReason(Reason.TABLE_FULL).sent(script.returned(data, VIP, OTHER_CLIENT));
+                            script.fromTarget(data)
+                                    .withReason(Reason.TABLE_FULL)
+                                    .sent(script.returned(data, VIP, OTHER_CLIENT));
                             assertThat(script.halfOpen(OTHER_CLIENT, VIP, TCP)
                                             .orElseThrow()
                                             .state())
@@ -47,7 +49,9 @@ final class FullTableRows {
                                     Packet ack = handshakeWithFullTable(script);
                                     script.setTargets(OTHER_TARGET);
                                     script.advanceTime(Setup.ESTABLISHED_SECONDS - 1);
-                                    script.fromClient(ack).withReason(Reason.TABLE_FULL).sent(script.forwarded(ack));
+                                    script.fromClient(ack)
+                                            .withReason(Reason.TABLE_FULL)
+                                            .sent(script.forwarded(ack));
                                     Packet fin = script.tcp(TARGET, OTHER_CLIENT, FIN | ACK);
                                     script.fromTarget(fin).sent(script.returned(fin, VIP, OTHER_CLIENT));
                                     script.fromClient(ack).sent(script.forwarded(ack));
@@ -62,7 +66,9 @@ final class FullTableRows {
                             script.handshake();
                             Packet ack = handshakeWithFullTable(script);
                             Packet data = script.tcp(TARGET, OTHER_CLIENT, ACK);
-                            script.fromTarget(data).withReason(Reason.TABLE_FULL).sent(script.returned(data, VIP, OTHER_CLIENT));
+                            script.fromTarget(data)
+                                    .withReason(Reason.TABLE_FULL)
+                                    .sent(script.returned(data, VIP, OTHER_CLIENT));
                             script.configure(setup -> setup.withMaxFlows(2));
                             script.fromClient(ack).confirming(TARGET).sent(script.forwarded(ack));
                         })
@@ -74,9 +80,11 @@ final class FullTableRows {
                             int capacity = HandshakeRows.bucketCapacity(script);
                             for (int i = 2; i < capacity + 6; i++) {
                                 script.advanceTime(0.5);
-                                Packet floodSyn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
+                                Packet floodSyn =
+                                        script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
                                 Step step = script.fromClient(floodSyn).counting(Count.SYNS);
-                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED)).sent(script.forwarded(floodSyn));
+                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED))
+                                        .sent(script.forwarded(floodSyn));
                             }
                             assertThat(script.halfOpen(OTHER_CLIENT, VIP, TCP)).isPresent();
                         })
@@ -103,7 +111,10 @@ final class FullTableRows {
         Packet synAck = script.synAck(TARGET, OTHER_CLIENT);
         script.fromTarget(synAck).sent(script.returned(synAck, VIP, OTHER_CLIENT));
         Packet ack = script.tcp(OTHER_CLIENT, VIP, ACK);
-        script.fromClient(ack).withReason(Reason.TABLE_FULL).counting(Count.HANDSHAKES).sent(script.forwarded(ack));
+        script.fromClient(ack)
+                .withReason(Reason.TABLE_FULL)
+                .counting(Count.HANDSHAKES)
+                .sent(script.forwarded(ack));
         return ack;
     }
 }

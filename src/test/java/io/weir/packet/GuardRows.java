@@ -1,12 +1,12 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.LOOPBACK_TARGET;
 import static io.weir.packet.Role.CLIENT_LINK_TARGET;
+import static io.weir.packet.Role.LOCAL_TARGET;
+import static io.weir.packet.Role.LOOPBACK_TARGET;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -37,7 +37,8 @@ final class GuardRows {
                 Row.of("an external packet with a loopback address is dropped", script -> {
                             Packet apiSyn = toPort(script.syn(CLIENT, LOOPBACK_TARGET), 8081);
                             script.fromClient(apiSyn).dropped(Reason.LOOPBACK);
-                            script.fromClient(script.udp(CLIENT, LOOPBACK_TARGET)).dropped(Reason.LOOPBACK);
+                            script.fromClient(script.udp(CLIENT, LOOPBACK_TARGET))
+                                    .dropped(Reason.LOOPBACK);
                             script.fromClient(ping(script, apiSyn)).dropped(Reason.LOOPBACK);
                             // A packet to a loopback address is dropped even if a wildcard listener uses its port.
                             script.fromClient(toPort(script.syn(CLIENT, LOOPBACK_TARGET), NON_VIP.port()))
@@ -63,7 +64,8 @@ final class GuardRows {
                         })
                         .counting(Reason.NOT_SERVICE),
                 Row.of("clients reach other ports of a target by way of this host", script -> {
-                            script.fromClient(toPort(script.syn(CLIENT, TARGET), SSH_PORT)).passed(Reason.NOT_SERVICE);
+                            script.fromClient(toPort(script.syn(CLIENT, TARGET), SSH_PORT))
+                                    .passed(Reason.NOT_SERVICE);
                         })
                         .counting(Reason.NOT_SERVICE),
                 Row.of("clients can connect to protected targets only through a listener", script -> {
@@ -71,8 +73,10 @@ final class GuardRows {
                             Packet ssh = toPort(script.syn(CLIENT, TARGET), SSH_PORT);
                             script.fromClient(ssh).dropped(Reason.PROTECTED);
                             script.fromClient(script.syn(CLIENT, OTHER_TARGET)).dropped(Reason.PROTECTED);
-                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | FIN)).dropped(Reason.PROTECTED);
-                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | RST)).dropped(Reason.PROTECTED);
+                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | FIN))
+                                    .dropped(Reason.PROTECTED);
+                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | RST))
+                                    .dropped(Reason.PROTECTED);
                             script.fromClient(script.udp(CLIENT, TARGET)).dropped(Reason.PROTECTED);
                             script.fromClient(ping(script, ssh)).dropped(Reason.PROTECTED);
                             script.fromClient(ssh.with(new Transport.Raw(GRE, new byte[30])))
@@ -83,7 +87,8 @@ final class GuardRows {
                         .counting(Reason.PROTECTED),
                 Row.of("connections that a protected target has opened continue", script -> {
                             protectTargets(script);
-                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | ACK)).passed(Reason.NOT_SERVICE);
+                            script.fromClient(script.tcp(CLIENT, TARGET, SYN | ACK))
+                                    .passed(Reason.NOT_SERVICE);
                             script.fromClient(script.tcp(CLIENT, TARGET, ACK)).passed(Reason.NOT_SERVICE);
                             Packet request = script.udp(TARGET, CLIENT);
                             Packet reply = script.udp(CLIENT, TARGET);
@@ -103,7 +108,8 @@ final class GuardRows {
                                                     Side.CLIENTS,
                                                     script.udp(TARGET, CLIENT).frame())
                                             .passed(Reason.NOT_SERVICE);
-                                    script.fromClient(script.udp(CLIENT, TARGET)).dropped(Reason.PROTECTED);
+                                    script.fromClient(script.udp(CLIENT, TARGET))
+                                            .dropped(Reason.PROTECTED);
                                 })
                         .counting(Reason.PROTECTED),
                 Row.of("other hosts reach protected targets, and clients reach this host", script -> {
@@ -130,7 +136,8 @@ final class GuardRows {
                             script.configure(setup -> setup.withLimits(
                                     new RateLimits(Optional.of(burstOfTwo), Optional.of(new Rate(100, 100)))));
                             for (int port = 5000; port < 5008; port++) {
-                                Packet forged = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), port);
+                                Packet forged =
+                                        script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), port);
                                 script.fromClient(forged).counting(Count.SYNS).sent(script.forwarded(forged));
                             }
                             script.handshake();

@@ -96,13 +96,25 @@ class HandshakeRaceTest extends PacketNamespaceTest {
 
     private static byte[] request(Family family, int port, int flags) {
         Transport.Tcp segment = new Transport.Tcp(
-                port, Role.VIP.port(), flags, PacketScript.CLIENT_ISN, PacketScript.TARGET_ISN + 1, new byte[0], new byte[20]);
+                port,
+                Role.VIP.port(),
+                flags,
+                PacketScript.CLIENT_ISN,
+                PacketScript.TARGET_ISN + 1,
+                new byte[0],
+                new byte[20]);
         return Packet.between(family, Role.CLIENT, Role.VIP, segment).frame();
     }
 
     private static byte[] synAck(Family family, int port) {
         Transport.Tcp segment = new Transport.Tcp(
-                Role.TARGET.port(), port, SYN | ACK, PacketScript.TARGET_ISN, PacketScript.CLIENT_ISN + 1, new byte[0], new byte[20]);
+                Role.TARGET.port(),
+                port,
+                SYN | ACK,
+                PacketScript.TARGET_ISN,
+                PacketScript.CLIENT_ISN + 1,
+                new byte[0],
+                new byte[20]);
         return Packet.between(family, Role.TARGET, Role.CLIENT, segment).frame();
     }
 }

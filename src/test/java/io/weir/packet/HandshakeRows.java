@@ -1,8 +1,8 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.LOW_MTU_TARGET;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
@@ -101,7 +101,8 @@ final class HandshakeRows {
                 }),
                 Row.of("an ACK of data that the target never sent establishes no flow", script -> {
                     startHandshake(script);
-                    for (int wrongAck : new int[] {PacketScript.TARGET_ISN, 0, PacketScript.TARGET_ISN + 1 + ACK_WINDOW_BYTES}) {
+                    for (int wrongAck :
+                            new int[] {PacketScript.TARGET_ISN, 0, PacketScript.TARGET_ISN + 1 + ACK_WINDOW_BYTES}) {
                         Packet ack = script.tcp(CLIENT, VIP, ACK, PacketScript.CLIENT_ISN + 1, wrongAck);
                         script.fromClient(ack).sent(script.forwarded(ack));
                     }
@@ -110,7 +111,8 @@ final class HandshakeRows {
                 }),
                 Row.of("an ACK of data sent with the SYN-ACK establishes the flow", script -> {
                     startHandshake(script);
-                    Packet ack = script.tcp(CLIENT, VIP, ACK, PacketScript.CLIENT_ISN + 1, PacketScript.TARGET_ISN + ACK_WINDOW_BYTES);
+                    Packet ack = script.tcp(
+                            CLIENT, VIP, ACK, PacketScript.CLIENT_ISN + 1, PacketScript.TARGET_ISN + ACK_WINDOW_BYTES);
                     script.fromClient(ack)
                             .counting(Count.HANDSHAKES)
                             .confirming(TARGET)
@@ -128,7 +130,8 @@ final class HandshakeRows {
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                             Packet refusal = script.tcp(TARGET, CLIENT, RST | ACK);
                             script.expectSent(
-                                    script.fromTarget(refusal).counting(Count.HANDSHAKE_RESETS), script.returned(refusal));
+                                    script.fromTarget(refusal).counting(Count.HANDSHAKE_RESETS),
+                                    script.returned(refusal));
                             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
                         .atAllHooks(),
@@ -142,9 +145,11 @@ final class HandshakeRows {
                             script.configure(setup -> setup.withBuckets(1));
                             int capacity = bucketCapacity(script);
                             for (int i = 0; i <= capacity; i++) {
-                                Packet syn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
+                                Packet syn =
+                                        script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
                                 Step step = script.fromClient(syn).counting(Count.SYNS);
-                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED)).sent(script.forwarded(syn));
+                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED))
+                                        .sent(script.forwarded(syn));
                                 script.advanceTime(0.5);
                             }
                             assertThat(script.path().tables().read().halfOpen().keySet())
@@ -199,18 +204,21 @@ final class HandshakeRows {
                         })
                         .atAllHooks()
                         .counting(Reason.REPLY_UNPROVEN),
-                Row.of("a VLAN tag does not make forged replies valid if the route to the target has no tag", script -> {
-                            startHandshake(script);
-                            for (int flags : new int[] {SYN | ACK, RST | ACK}) {
-                                Packet forged =
-                                        script.tcp(TARGET, CLIENT, flags, 77, 1).tagged(7);
-                                script.inject(Side.CLIENTS, forged)
-                                        .withReason(Reason.REPLY_UNPROVEN)
-                                        .passed(Reason.REPLY_BY_STACK);
-                            }
-                            assertThat(script.halfOpen(CLIENT, VIP, TCP))
-                                    .contains(halfOpen(script, State.SYN_RECEIVED, PacketScript.TARGET_ISN + 1));
-                        })
+                Row.of(
+                                "a VLAN tag does not make forged replies valid if the route to the target has no tag",
+                                script -> {
+                                    startHandshake(script);
+                                    for (int flags : new int[] {SYN | ACK, RST | ACK}) {
+                                        Packet forged = script.tcp(TARGET, CLIENT, flags, 77, 1)
+                                                .tagged(7);
+                                        script.inject(Side.CLIENTS, forged)
+                                                .withReason(Reason.REPLY_UNPROVEN)
+                                                .passed(Reason.REPLY_BY_STACK);
+                                    }
+                                    assertThat(script.halfOpen(CLIENT, VIP, TCP))
+                                            .contains(
+                                                    halfOpen(script, State.SYN_RECEIVED, PacketScript.TARGET_ISN + 1));
+                                })
                         .counting(Reason.REPLY_UNPROVEN, Reason.REPLY_BY_STACK),
                 Row.of("a VLAN tag is trusted if the route to the target leads to a VLAN device", script -> {
                             script.setTargets(UNLINKED_TARGET);
@@ -263,9 +271,11 @@ final class HandshakeRows {
                             int capacity = bucketCapacity(script);
                             for (int i = 1; i <= capacity; i++) {
                                 script.advanceTime(0.5);
-                                Packet syn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
+                                Packet syn =
+                                        script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), 5000 + i);
                                 Step step = script.fromClient(syn).counting(Count.SYNS);
-                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED)).sent(script.forwarded(syn));
+                                (i < capacity ? step : step.withReason(Reason.HALF_OPEN_EVICTED))
+                                        .sent(script.forwarded(syn));
                             }
                             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                         })
@@ -274,7 +284,9 @@ final class HandshakeRows {
                                 "a connection to a VIP that began elsewhere is adopted, and confirmed by the target's reply",
                                 script -> {
                                     Packet data = script.tcp(CLIENT, VIP, ACK);
-                                    script.fromClient(data).withReason(Reason.PICKED_UP).sent(script.forwarded(data));
+                                    script.fromClient(data)
+                                            .withReason(Reason.PICKED_UP)
+                                            .sent(script.forwarded(data));
                                     assertThat(script.halfOpen(CLIENT, VIP, TCP))
                                             .contains(halfOpen(script, State.PICKED_UP, 0));
                                     script.fromClient(data).sent(script.forwarded(data));
@@ -304,7 +316,8 @@ final class HandshakeRows {
                         .counting(Reason.PICKED_UP),
                 Row.of("an interface listener adopts no connection, because the packet may be in transit", script -> {
                             script.fromClient(script.tcp(CLIENT, NON_VIP, ACK)).passed(Reason.NO_FLOW);
-                            script.fromClient(script.tcp(CLIENT, NON_VIP, SYN | ACK)).passed(Reason.NO_FLOW);
+                            script.fromClient(script.tcp(CLIENT, NON_VIP, SYN | ACK))
+                                    .passed(Reason.NO_FLOW);
                         })
                         .counting(Reason.NO_FLOW));
     }
@@ -322,7 +335,8 @@ final class HandshakeRows {
         Packet syn = script.syn(CLIENT, VIP);
         script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
         Packet synAck = script.synAck(TARGET, CLIENT);
-        script.expectSent(script.inject(Side.CLIENTS, synAck).withReason(Reason.REPLY_UNPROVEN), script.returned(synAck));
+        script.expectSent(
+                script.inject(Side.CLIENTS, synAck).withReason(Reason.REPLY_UNPROVEN), script.returned(synAck));
     }
 
     private static Tables.HalfOpen halfOpen(PacketScript script, State state, int acknowledgment) {

@@ -25,8 +25,8 @@ final class HelloEdgeCaseRows {
     static List<Row> all() {
         return List.of(
                 SniFixture.row("neither ECN nor data with the SYN are accepted", (script, connection) -> {
-                    connection.requestCookie(
-                            connection.clientPacket(SYN | ECN_SETUP, -1, 0, 1000, connection.options.unalignedBytes(), connection.stream));
+                    connection.requestCookie(connection.clientPacket(
+                            SYN | ECN_SETUP, -1, 0, 1000, connection.options.unalignedBytes(), connection.stream));
                     connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
                     connection.completeTargetHandshake();
                 }),
@@ -36,18 +36,21 @@ final class HelloEdgeCaseRows {
                                 {9, 0, 4, 2}, {9, 1, 4, 2}, {0, 3, 3, 7}, {1, 1, 3, 3}, {3, 4, 7, 7}, {1, 2, 4, 5}
                             }) {
                                 connection.port++;
-                                connection.requestCookie(connection.clientPacket(SYN, -1, 0, 1000, malformedOptions, new byte[] {7}));
+                                connection.requestCookie(
+                                        connection.clientPacket(SYN, -1, 0, 1000, malformedOptions, new byte[] {7}));
                                 connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
                             }
                         })
                         .counting(SYN_ANSWERED),
                 SniFixture.row(
-                        "a hello is read behind IP options, and without the padding of its frame", (script, connection) -> {
+                        "a hello is read behind IP options, and without the padding of its frame",
+                        (script, connection) -> {
                             connection.requestCookie(RejectRows.withIpOptions(connection.syn()));
                             script.injectAt(
                                             script.hook(),
                                             Side.CLIENTS,
-                                            ClientHello.join(connection.dataSegment(0, 0).frame(), new byte[6]))
+                                            ClientHello.join(
+                                                    connection.dataSegment(0, 0).frame(), new byte[6]))
                                     .dropped(HELLO_TAKEN);
                             connection.expectSynToTarget(RejectRows.withIpOptions(connection.hello()), Outcome.ROUTED);
                             connection.completeTargetHandshake();
@@ -69,7 +72,8 @@ final class HelloEdgeCaseRows {
                 SniFixture.row(
                                 "a hello in a GRO packet is read at once, and replayed with the target's MSS",
                                 (script, connection) -> {
-                                    connection.withStream(ClientHello.ofLength(3333), TARGET)
+                                    connection
+                                            .withStream(ClientHello.ofLength(3333), TARGET)
                                             .clientHandshake();
                                     connection.expectSynToTarget(script.injectAt(
                                                     Hook.INGRESS,
@@ -84,12 +88,16 @@ final class HelloEdgeCaseRows {
                         "the first fragment of a hello is acknowledged, so that the rest is retransmitted",
                         (script, connection) -> {
                             connection.clientHandshake();
-                            List<Packet> fragments = connection.segment(ACK | FIN, 0, connection.stream.length)
+                            List<Packet> fragments = connection
+                                    .segment(ACK | FIN, 0, connection.stream.length)
                                     .fragments(80);
                             connection.assertAcknowledged(fragments.getFirst(), 60);
                             script.fromClient(fragments.getLast()).dropped(CONNECTION_UNKNOWN);
-                            connection.expectSynToTarget(connection.dataSegment(60, connection.stream.length), Outcome.ROUTED);
-                            connection.expectReplay(script.fromTarget(connection.synAck()), connection.replayedSegments(connection.offeredMss));
+                            connection.expectSynToTarget(
+                                    connection.dataSegment(60, connection.stream.length), Outcome.ROUTED);
+                            connection.expectReplay(
+                                    script.fromTarget(connection.synAck()),
+                                    connection.replayedSegments(connection.offeredMss));
                             connection.acknowledgeReplay();
                         },
                         CONNECTION_UNKNOWN),
@@ -112,14 +120,17 @@ final class HelloEdgeCaseRows {
                                     .countingHello(Outcome.ROUTED)
                                     .counting(Count.SYNS)
                                     .rewritten(
-                                            Reason.VLAN, connection.synToTarget().tagged(8).withDestination(TARGET));
+                                            Reason.VLAN,
+                                            connection.synToTarget().tagged(8).withDestination(TARGET));
                             assertReplayIsTagged(script, connection, 7, 8);
                         },
                         Reason.VLAN),
                 SniFixture.row(
                                 "a SYN from a broadcast or multicast address gets no cookie",
-                                (script, connection) -> script.fromClient(connection.syn()
-                                                .withSource(IpAddress.parse(script.isV4() ? "224.0.0.1" : "ff02::1"), 1))
+                                (script, connection) -> script.fromClient(connection
+                                                .syn()
+                                                .withSource(
+                                                        IpAddress.parse(script.isV4() ? "224.0.0.1" : "ff02::1"), 1))
                                         .dropped(HELLO_DROPPED))
                         .counting(HELLO_DROPPED));
     }
@@ -127,7 +138,8 @@ final class HelloEdgeCaseRows {
     private static void assertReplayIsTagged(PacketScript script, SniConnection connection, Integer... tags) {
         int length = connection.stream.length;
         script.runTimerAfter(1, connection.replayedSegment(length, length).tagged(tags));
-        connection.expectEstablished(script.fromTarget(connection.synAck()))
+        connection
+                .expectEstablished(script.fromTarget(connection.synAck()))
                 .injecting(List.of(connection.replayedSegment(0, length).tagged(tags)))
                 .dropped(HELLO_TAKEN);
     }

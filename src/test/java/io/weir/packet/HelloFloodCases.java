@@ -52,9 +52,13 @@ abstract class HelloFloodCases extends HelloFixture {
             openIdleConnections(10_000, idleCount);
             assertThat(path.hellos().pending()).hasSize(SniTables.CAPACITY);
             SniConnection connection = new SniConnection(script);
-            assertThat(path.hellos().takeOutcomes()).hasSize(idleCount - SniTables.CAPACITY).containsOnly(Outcome.EVICTED);
+            assertThat(path.hellos().takeOutcomes())
+                    .hasSize(idleCount - SniTables.CAPACITY)
+                    .containsOnly(Outcome.EVICTED);
             connection.requestCookie();
-            connection.expectSynToTarget(script.fromClient(connection.hello()).countingHello(Outcome.ROUTED).countingHello(Outcome.EVICTED));
+            connection.expectSynToTarget(script.fromClient(connection.hello())
+                    .countingHello(Outcome.ROUTED)
+                    .countingHello(Outcome.EVICTED));
             openIdleConnections(30_000, 500);
             assertThat(path.hellos().takeOutcomes()).hasSize(500);
             connection.completeTargetHandshake();
@@ -63,7 +67,9 @@ abstract class HelloFloodCases extends HelloFixture {
             List<Integer> wokenPorts = new ArrayList<>();
             for (int tick = 0; tick < 20; tick++) {
                 path.hellos().tick();
-                path.hellos().takeInjected().forEach(frame -> wokenPorts.add(Tcp.parse(frame).sourcePort()));
+                path.hellos()
+                        .takeInjected()
+                        .forEach(frame -> wokenPorts.add(Tcp.parse(frame).sourcePort()));
             }
             assertThat(Set.copyOf(wokenPorts))
                     .as("ports woken by one second of timer ticks")
@@ -86,13 +92,17 @@ abstract class HelloFloodCases extends HelloFixture {
             openAndEvict(partial, 50, () -> {});
             script.fromClient(partial.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, partial.reset());
 
-            openAndEvict(connecting, 50, () -> connecting.expectSynToTarget(connecting.dataSegment(50, end), Outcome.ROUTED));
+            openAndEvict(
+                    connecting,
+                    50,
+                    () -> connecting.expectSynToTarget(connecting.dataSegment(50, end), Outcome.ROUTED));
             script.fromClient(connecting.dataSegment(50, end)).replied(Reason.CONNECTION_UNKNOWN, connecting.reset());
             assertThat(path.tables().read().halfOpen()).isEmpty();
 
             openAndEvict(retransmitting, 50, () -> {});
-            retransmitting.expectSynToTarget(
-                    script.fromClient(retransmitting.hello()).countingHello(Outcome.ROUTED).countingHello(Outcome.EVICTED));
+            retransmitting.expectSynToTarget(script.fromClient(retransmitting.hello())
+                    .countingHello(Outcome.ROUTED)
+                    .countingHello(Outcome.EVICTED));
             retransmitting.completeTargetHandshake();
         });
     }

@@ -33,7 +33,9 @@ final class HelloModel {
         BitSet merged = (BitSet) buffered.clone();
         merged.set(Math.min(from, SniTables.BUFFER_BYTES), Math.min(from + length, SniTables.BUFFER_BYTES));
         int gaps = 0;
-        for (int offset = merged.nextSetBit(merged.nextClearBit(0)); offset >= 0; offset = merged.nextSetBit(merged.nextClearBit(offset))) {
+        for (int offset = merged.nextSetBit(merged.nextClearBit(0));
+                offset >= 0;
+                offset = merged.nextSetBit(merged.nextClearBit(offset))) {
             gaps++;
         }
         if (gaps <= MAX_GAPS) {

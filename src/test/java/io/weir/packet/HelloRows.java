@@ -78,9 +78,13 @@ final class HelloRows {
                         "a name of maximum length is distinguished from one that differs in its last letter",
                         (script, connection) -> {
                             String prefix = ("a".repeat(62) + ".").repeat(4);
-                            script.configure(setup -> setup.withSniRoutes(SniFixture.route(prefix + "x", SniFixture.EXACT_GROUP)));
-                            connection.withStream(ClientHello.of(prefix + "x."), TARGET).connect();
-                            connection.next()
+                            script.configure(setup ->
+                                    setup.withSniRoutes(SniFixture.route(prefix + "x", SniFixture.EXACT_GROUP)));
+                            connection
+                                    .withStream(ClientHello.of(prefix + "x."), TARGET)
+                                    .connect();
+                            connection
+                                    .next()
                                     .withStream(ClientHello.of(prefix + "y"), OTHER_TARGET)
                                     .connect(Outcome.UNKNOWN_NAME);
                         }));
@@ -121,20 +125,24 @@ final class HelloRows {
                         "a silent client gets the default target after three seconds, which may speak first",
                         (script, connection) -> {
                             connection.withStream(new byte[0], OTHER_TARGET).clientHandshake();
-                            connection.expectSynToTarget(connection.fireTimerAfter(3).countingHello(Outcome.SILENT));
+                            connection.expectSynToTarget(
+                                    connection.fireTimerAfter(3).countingHello(Outcome.SILENT));
                             connection.completeTargetHandshake();
                             script.runTimerAfter(60);
                         }),
                 SniFixture.row(
                         "an incomplete hello gets the default target after ten seconds, however slowly it arrives",
                         (script, connection) -> {
-                            connection.withStream(Arrays.copyOf(connection.stream, 60), OTHER_TARGET)
+                            connection
+                                    .withStream(Arrays.copyOf(connection.stream, 60), OTHER_TARGET)
                                     .clientHandshake();
                             connection.assertAcknowledged(connection.dataSegment(0, 30), 30);
                             script.runTimerAfter(6);
                             connection.assertAcknowledged(connection.dataSegment(30, 60), 60);
-                            connection.expectSynToTarget(connection.fireTimerAfter(4).countingHello(Outcome.INCOMPLETE));
-                            connection.expectReplay(script.fromTarget(connection.synAck()), connection.replayedSegments(60));
+                            connection.expectSynToTarget(
+                                    connection.fireTimerAfter(4).countingHello(Outcome.INCOMPLETE));
+                            connection.expectReplay(
+                                    script.fromTarget(connection.synAck()), connection.replayedSegments(60));
                             connection.acknowledgeReplay();
                         }),
                 finRow(
@@ -155,16 +163,17 @@ final class HelloRows {
                             script.runTimerAfter(60);
                         },
                         CONNECTION_UNKNOWN),
-                SniFixture.row("a pending hello is dropped when its listener gets no more packets", (script, connection) -> {
-                    connection.clientHandshake();
-                    for (int i = 0; i < 5; i++) {
-                        script.runTimerAfter(3, connection.replayedSegment(0, 0));
-                        script.runTimerAfter(0.5);
-                    }
-                    script.runTimerAfter(1);
-                    assertThat(script.path().hellos().takeOutcomes()).containsExactly(Outcome.ABANDONED);
-                    assertThat(script.path().hellos().pending()).isEmpty();
-                }));
+                SniFixture.row(
+                        "a pending hello is dropped when its listener gets no more packets", (script, connection) -> {
+                            connection.clientHandshake();
+                            for (int i = 0; i < 5; i++) {
+                                script.runTimerAfter(3, connection.replayedSegment(0, 0));
+                                script.runTimerAfter(0.5);
+                            }
+                            script.runTimerAfter(1);
+                            assertThat(script.path().hellos().takeOutcomes()).containsExactly(Outcome.ABANDONED);
+                            assertThat(script.path().hellos().pending()).isEmpty();
+                        }));
     }
 
     private static List<Row> proxyHeaders() {
@@ -210,24 +219,29 @@ final class HelloRows {
                                     SniFixture.WILDCARD_GROUP,
                                     false)));
                             connection.connect();
-                            connection.next()
+                            connection
+                                    .next()
                                     .withStream(ClientHello.of("example.net"), THIRD_TARGET)
                                     .connect(Outcome.UNKNOWN_NAME);
                         }),
-                SniFixture.row("an SNI route spreads a client's connections, unless it is persistent", (script, connection) -> {
-                    script.configure(setup -> setup.withTargets(SniFixture.EXACT_GROUP, TARGET, THIRD_TARGET));
-                    assertThat(selectedPorts(script, connection)).containsExactlyInAnyOrder(TARGET.port(), THIRD_TARGET.port());
-                    script.configure(setup ->
-                            setup.withSniRoutes(new Setup.SniRoute(Setup.PROXY, SniFixture.NAME, SniFixture.EXACT_GROUP, true)));
-                    assertThat(selectedPorts(script, connection)).hasSize(1);
-                }),
+                SniFixture.row(
+                        "an SNI route spreads a client's connections, unless it is persistent",
+                        (script, connection) -> {
+                            script.configure(setup -> setup.withTargets(SniFixture.EXACT_GROUP, TARGET, THIRD_TARGET));
+                            assertThat(selectedPorts(script, connection))
+                                    .containsExactlyInAnyOrder(TARGET.port(), THIRD_TARGET.port());
+                            script.configure(setup -> setup.withSniRoutes(
+                                    new Setup.SniRoute(Setup.PROXY, SniFixture.NAME, SniFixture.EXACT_GROUP, true)));
+                            assertThat(selectedPorts(script, connection)).hasSize(1);
+                        }),
                 SniFixture.row("a listener without an address reads names too", (script, connection) -> {
                     connection.vip = Role.NON_VIP;
                     connection.connect();
                 }),
                 SniFixture.row("a hello uses the routes that exist when its name is read", (script, connection) -> {
                     connection.clientHandshake();
-                    script.configure(setup -> setup.withSniRoutes(SniFixture.route(SniFixture.NAME, SniFixture.WILDCARD_GROUP)));
+                    script.configure(
+                            setup -> setup.withSniRoutes(SniFixture.route(SniFixture.NAME, SniFixture.WILDCARD_GROUP)));
                     connection.target = THIRD_TARGET;
                     connection.expectSynToTarget(connection.hello(), Outcome.ROUTED);
                     connection.completeTargetHandshake();
@@ -258,7 +272,8 @@ final class HelloRows {
                         .atAllHooks(),
                 Row.of("SNI routing ignores datagrams, and connections of another proxy", script -> {
                     script.enableSni();
-                    script.configure(setup -> setup.withSniRoutes(SniFixture.route(SniFixture.NAME, SniFixture.EXACT_GROUP))
+                    script.configure(setup -> setup.withSniRoutes(
+                                    SniFixture.route(SniFixture.NAME, SniFixture.EXACT_GROUP))
                             .with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
                     Packet datagram = script.udp(CLIENT, VIP)
                             .with(new Transport.Udp(CLIENT.port(), VIP.port(), true, ClientHello.of(SniFixture.NAME)));
@@ -275,7 +290,11 @@ final class HelloRows {
             connection.port++;
             connection.clientHandshake();
             ports.add(Tcp.parse(script.path()
-                            .process(script.hook(), Side.CLIENTS, connection.hello().frame(), 0)
+                            .process(
+                                    script.hook(),
+                                    Side.CLIENTS,
+                                    connection.hello().frame(),
+                                    0)
                             .frame())
                     .destinationPort());
             assertThat(script.path().hellos().takeOutcomes()).containsExactly(Outcome.ROUTED);
@@ -289,7 +308,9 @@ final class HelloRows {
             connection.clientHandshake();
             Packet fin = connection.segment(ACK | FIN | (bytes > 0 ? PSH : 0), 0, bytes);
             connection.expectSynToTarget(fin, outcome);
-            connection.expectReplay(connection.expectEstablished(script.fromTarget(connection.synAck())), List.of(fin.withIdentification(0)));
+            connection.expectReplay(
+                    connection.expectEstablished(script.fromTarget(connection.synAck())),
+                    List.of(fin.withIdentification(0)));
             connection.sendReply(connection.targetPacket(ACK | FIN, 0, bytes + 1, 0));
             assertThat(script.path().tables().count(Tables.State.CLOSING)).isOne();
         });
@@ -303,7 +324,10 @@ final class HelloRows {
 
     private static Row serverNameRow(String description, Outcome outcome, Role target, String... names) {
         return firstBytesRow(
-                description, outcome, target, Stream.of(names).map(ClientHello::of).toList());
+                description,
+                outcome,
+                target,
+                Stream.of(names).map(ClientHello::of).toList());
     }
 
     private static Row firstBytesRow(String description, Outcome outcome, Role target, List<byte[]> streams) {

@@ -6,8 +6,8 @@ import static io.weir.packet.RandomHellos.shuffled;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.weir.packet.SniTables.Outcome;
 import io.weir.packet.RandomHellos.Part;
+import io.weir.packet.SniTables.Outcome;
 import io.weir.testing.KernelTest;
 import java.util.Collections;
 import java.util.HashSet;
@@ -31,9 +31,15 @@ class HelloTest extends HelloFloodCases {
                     ClientHello.ofLength(1800),
                     ClientHello.records(ClientHello.ofBrowser(SniFixture.NAME, 32, random), 7))) {
                 for (int splitOffset = 1; splitOffset < hello.length; splitOffset++) {
-                    assertThat(sendInParts(random, hello, List.of(new Part(0, splitOffset), new Part(splitOffset, hello.length))))
+                    assertThat(sendInParts(
+                                    random,
+                                    hello,
+                                    List.of(new Part(0, splitOffset), new Part(splitOffset, hello.length))))
                             .isEqualTo(Outcome.ROUTED);
-                    assertThat(sendInParts(random, hello, List.of(new Part(splitOffset, hello.length), new Part(0, splitOffset))))
+                    assertThat(sendInParts(
+                                    random,
+                                    hello,
+                                    List.of(new Part(splitOffset, hello.length), new Part(0, splitOffset))))
                             .isEqualTo(Outcome.ROUTED);
                 }
             }
@@ -66,7 +72,8 @@ class HelloTest extends HelloFloodCases {
     @Test
     void tls_records_can_have_any_size() {
         runCases(1, random -> {
-            byte[] message = ClientHello.message(ClientHello.keyShareExtension(40), ClientHello.sniExtension("a.example.com"));
+            byte[] message =
+                    ClientHello.message(ClientHello.keyShareExtension(40), ClientHello.sniExtension("a.example.com"));
             for (int size = 1; size <= message.length; size++) {
                 byte[] hello = ClientHello.records(message, size);
                 assertThat(sendInParts(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
@@ -82,13 +89,18 @@ class HelloTest extends HelloFloodCases {
                 ClientHello.ofLength(ClientHello.MAX_RECORD_BYTES + 5),
                 ClientHello.ofLength(SniTables.BUFFER_BYTES),
                 ClientHello.records(
-                        ClientHello.message(emptyExtensions, ClientHello.sniExtension(SniFixture.NAME)), ClientHello.MAX_RECORD_BYTES),
-                ClientHello.records(ClientHello.message(ClientHello.keyShareExtension(2780), ClientHello.sniExtension(SniFixture.NAME)), 1));
+                        ClientHello.message(emptyExtensions, ClientHello.sniExtension(SniFixture.NAME)),
+                        ClientHello.MAX_RECORD_BYTES),
+                ClientHello.records(
+                        ClientHello.message(
+                                ClientHello.keyShareExtension(2780), ClientHello.sniExtension(SniFixture.NAME)),
+                        1));
         runCases(4, random -> {
             for (byte[] hello : hellos) {
                 assertThat(sendInParts(random, hello, shuffled(random, hello))).isEqualTo(Outcome.ROUTED);
             }
-            assertThat(closeAndVerify(open(random, ClientHello.ofLength(SniTables.BUFFER_BYTES + 1)), SniTables.BUFFER_BYTES + 1))
+            assertThat(closeAndVerify(
+                            open(random, ClientHello.ofLength(SniTables.BUFFER_BYTES + 1)), SniTables.BUFFER_BYTES + 1))
                     .isEqualTo(Outcome.UNREADABLE);
         });
     }
@@ -148,7 +160,8 @@ class HelloTest extends HelloFloodCases {
             for (int steps = random.nextInt(150); steps > 0; steps--) {
                 if (!inFlight.isEmpty() && random.nextInt(8) > 0) {
                     int index = random.nextInt(inFlight.size());
-                    SimulatedConnection.InFlightPacket packet = random.nextInt(6) == 0 ? inFlight.get(index) : inFlight.remove(index);
+                    SimulatedConnection.InFlightPacket packet =
+                            random.nextInt(6) == 0 ? inFlight.get(index) : inFlight.remove(index);
                     if (random.nextDouble() > lossRate) {
                         connection.deliver(packet);
                     }

@@ -36,13 +36,19 @@ final class IcmpRows {
                                 script -> {
                                     script.handshake();
                                     Packet data = script.tcp(CLIENT, VIP, ACK);
-                                    assertErrorReachesClient(script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
+                                    assertErrorReachesClient(
+                                            script,
+                                            SERVER_ROUTER,
+                                            data.withDestination(TARGET),
+                                            data,
+                                            Integer.MAX_VALUE);
                                 })
                         .atAllHooks(),
                 Row.of("a target's own error comes from the VIP", script -> {
                             script.handshake();
                             Packet data = script.tcp(CLIENT, VIP, ACK);
-                            assertErrorReachesClient(script, TARGET, data.withDestination(TARGET), data, Integer.MAX_VALUE);
+                            assertErrorReachesClient(
+                                    script, TARGET, data.withDestination(TARGET), data, Integer.MAX_VALUE);
                         })
                         .atAllHooks(),
                 Row.of("an error about a packet to a client reaches the target with the original quote", script -> {
@@ -64,10 +70,12 @@ final class IcmpRows {
                 Row.of("an error about a SYN is translated from the half-open table, both ways", script -> {
                             Packet syn = script.syn(CLIENT, VIP);
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
-                            assertErrorReachesClient(script, SERVER_ROUTER, syn.withDestination(TARGET), syn, Integer.MAX_VALUE);
+                            assertErrorReachesClient(
+                                    script, SERVER_ROUTER, syn.withDestination(TARGET), syn, Integer.MAX_VALUE);
                             if (script.hook() != Hook.EGRESS) {
                                 Packet synAck = script.synAck(TARGET, CLIENT);
-                                assertErrorReachesTarget(script, ROUTER, synAck.withSource(VIP), synAck, Integer.MAX_VALUE);
+                                assertErrorReachesTarget(
+                                        script, ROUTER, synAck.withSource(VIP), synAck, Integer.MAX_VALUE);
                             }
                             assertThat(script.halfOpen(CLIENT, VIP, TCP)
                                             .orElseThrow()
@@ -78,12 +86,18 @@ final class IcmpRows {
                 Row.of("errors about datagrams are translated, with and without a checksum", script -> {
                             Packet datagram = script.udp(CLIENT, VIP, 40);
                             script.sendRequest(datagram);
-                            assertErrorReachesClient(script, TARGET, datagram.withDestination(TARGET), datagram, Integer.MAX_VALUE);
+                            assertErrorReachesClient(
+                                    script, TARGET, datagram.withDestination(TARGET), datagram, Integer.MAX_VALUE);
                             if (script.isV4()) {
                                 Transport.Udp udp = (Transport.Udp) datagram.transport();
                                 Packet noChecksum = datagram.with(
                                         new Transport.Udp(udp.sourcePort(), udp.destinationPort(), false, udp.data()));
-                                assertErrorReachesClient(script, TARGET, noChecksum.withDestination(TARGET), noChecksum, Integer.MAX_VALUE);
+                                assertErrorReachesClient(
+                                        script,
+                                        TARGET,
+                                        noChecksum.withDestination(TARGET),
+                                        noChecksum,
+                                        Integer.MAX_VALUE);
                             }
                         })
                         .atAllHooks(),
@@ -93,7 +107,8 @@ final class IcmpRows {
                     script.sendReply(script.tcp(TARGET, CLIENT, RST));
                     script.advanceTime(5);
                     Packet data = script.tcp(CLIENT, VIP, ACK);
-                    assertErrorReachesClient(script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
+                    assertErrorReachesClient(
+                            script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
                     assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().state())
                             .isEqualTo(State.CLOSING);
                     assertThat(script.flow(CLIENT, VIP, TCP).orElseThrow().idleSeconds())
@@ -114,7 +129,8 @@ final class IcmpRows {
                     Packet syn = script.syn(CLIENT, VIP);
                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                     script.advanceTime(5);
-                    assertErrorReachesClient(script, SERVER_ROUTER, syn.withDestination(TARGET), syn, Integer.MAX_VALUE);
+                    assertErrorReachesClient(
+                            script, SERVER_ROUTER, syn.withDestination(TARGET), syn, Integer.MAX_VALUE);
                     Packet synAck = script.synAck(TARGET, CLIENT);
                     assertErrorReachesTarget(script, ROUTER, synAck.withSource(VIP), synAck, Integer.MAX_VALUE);
                     assertThat(script.halfOpen(CLIENT, VIP, TCP).orElseThrow().idleSeconds())
@@ -144,10 +160,13 @@ final class IcmpRows {
                                     .withExtensions(
                                             ForwardRows.padding(Packet.HOP_BY_HOP),
                                             ForwardRows.padding(Packet.DESTINATION));
-                            assertErrorReachesClient(script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
+                            assertErrorReachesClient(
+                                    script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
                             script.sendRequest(script.udp(CLIENT, VIP));
                             Packet datagram = script.udp(CLIENT, VIP, 1400);
-                            Packet sent = datagram.withDestination(TARGET).fragments(600).getFirst();
+                            Packet sent = datagram.withDestination(TARGET)
+                                    .fragments(600)
+                                    .getFirst();
                             assertErrorReachesClient(
                                     script,
                                     SERVER_ROUTER,
@@ -159,8 +178,9 @@ final class IcmpRows {
                         .atAllHooks(),
                 Row.of("an error that quotes a later fragment behind a fragment header passes", script -> {
                             script.handshake();
-                            Packet fragment =
-                                    script.udp(CLIENT, TARGET, 1400).fragments(600).getLast();
+                            Packet fragment = script.udp(CLIENT, TARGET, 1400)
+                                    .fragments(600)
+                                    .getLast();
                             script.inject(Side.SERVERS, error(script, SERVER_ROUTER, CLIENT, fragment, 60))
                                     .passed(Reason.ICMP_UNMATCHED);
                         })
@@ -171,8 +191,8 @@ final class IcmpRows {
                             Packet unknownFlow = script.tcp(OTHER_CLIENT, TARGET, ACK);
                             script.inject(Side.SERVERS, error(script, SERVER_ROUTER, OTHER_CLIENT, unknownFlow, 100))
                                     .passed(Reason.ICMP_UNMATCHED);
-                            Packet otherPort =
-                                    script.tcp(OTHER_CLIENT, TARGET, ACK).withDestination(TARGET.address(script.family()), 22);
+                            Packet otherPort = script.tcp(OTHER_CLIENT, TARGET, ACK)
+                                    .withDestination(TARGET.address(script.family()), 22);
                             script.inject(Side.SERVERS, error(script, SERVER_ROUTER, OTHER_CLIENT, otherPort, 100))
                                     .passed(Reason.ICMP_UNMATCHED);
                             Packet ping = unknownFlow.with(
@@ -222,7 +242,8 @@ final class IcmpRows {
                                 script -> {
                                     script.handshake();
                                     Packet data = script.tcp(CLIENT, VIP, ACK);
-                                    Packet error = error(script, SERVER_ROUTER, CLIENT, data.withDestination(TARGET), 100)
+                                    Packet error = error(
+                                                    script, SERVER_ROUTER, CLIENT, data.withDestination(TARGET), 100)
                                             .tagged(7);
                                     script.fromTarget(error).passed(Reason.REPLY_BY_STACK);
                                 })
@@ -235,14 +256,16 @@ final class IcmpRows {
      * @param translated the packet that the error quotes when it enters the data path
      * @param original the packet that the error must quote when it reaches the client
      */
-    static void assertErrorReachesClient(PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
+    static void assertErrorReachesClient(
+            PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
         Packet error = error(script, sender, CLIENT, translated, quotedBytes);
         Packet expected = error(script, sender, CLIENT, original, quotedBytes);
         if (sender == TARGET) {
             expected = expected.withSource(VIP);
         }
         script.expectSent(
-                script.fromTarget(error), script.hook() == Hook.EGRESS ? expected : expected.routed(Side.CLIENTS, CLIENT));
+                script.fromTarget(error),
+                script.hook() == Hook.EGRESS ? expected : expected.routed(Side.CLIENTS, CLIENT));
     }
 
     /**
@@ -251,9 +274,11 @@ final class IcmpRows {
      * @param translated the packet that the error quotes when it enters the data path
      * @param original the packet that the error must quote when it reaches the target
      */
-    static void assertErrorReachesTarget(PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
+    static void assertErrorReachesTarget(
+            PacketScript script, Role sender, Packet translated, Packet original, int quotedBytes) {
         Packet expected = error(script, sender, TARGET, original, quotedBytes).routed(Side.SERVERS, TARGET);
-        script.fromClient(error(script, sender, VIP, translated, quotedBytes)).sent(expected.with(TARGET.mac(), Side.SERVERS.mac()));
+        script.fromClient(error(script, sender, VIP, translated, quotedBytes))
+                .sent(expected.with(TARGET.mac(), Side.SERVERS.mac()));
     }
 
     /**

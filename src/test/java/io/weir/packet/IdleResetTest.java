@@ -101,7 +101,8 @@ class IdleResetTest extends PacketNamespaceTest {
     @Test
     void the_idle_reset_option_does_not_affect_udp_flows_or_other_proxies() {
         run(Family.V4, script -> {
-            script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
+            script.configure(
+                    setup -> setup.with(Setup.vipListener(OTHER_VIP, Family.V4, Setup.OTHER_PROXY, Setup.GROUP)));
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
             keepIdleConnections(script, Setup.OTHER_PROXY);
             script.handshake();
@@ -179,13 +180,15 @@ class IdleResetTest extends PacketNamespaceTest {
             script.setPooling(resetOnIdle(TIMEOUT_SECONDS));
             script.addReplica(TCP);
             expireAfter(script, 2 * TIMEOUT_SECONDS);
-            assertThat(script.path().replicas().claim(PeerFlows.PEER, _ -> true)).isOne();
+            assertThat(script.path().replicas().claim(PeerFlows.PEER, _ -> true))
+                    .isOne();
             // This node has taken over the flow, but has seen none of its packets. They may still pass through the
             // peer, so the flow must not be reset as idle.
             expireAfter(script, 2 * TIMEOUT_SECONDS);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
             script.path()
-                    .process(Hook.XDP, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK).frame(), 0);
+                    .process(
+                            Hook.XDP, Side.CLIENTS, script.tcp(CLIENT, VIP, ACK).frame(), 0);
             expireAfter(script, TIMEOUT_SECONDS - 1);
             assertThat(isReset(script, CLIENT, VIP)).isFalse();
             expireAfter(script, 2.1);
@@ -232,7 +235,9 @@ class IdleResetTest extends PacketNamespaceTest {
         FlowRecord flow =
                 PeerFlows.withIdle(PeerFlows.flow(script.family(), CLIENT, VIP, TARGET, TCP), Duration.ofMillis((long)
                         (idleSeconds * 1000)));
-        script.path().replicas().remove(PeerFlows.PEER, List.of(flow.withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
+        script.path()
+                .replicas()
+                .remove(PeerFlows.PEER, List.of(flow.withCloseFlags(new CloseFlags(CloseFlags.DELETED))));
     }
 
     private static void assertIsResetByPeer(PacketScript script) {

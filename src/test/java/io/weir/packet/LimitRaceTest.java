@@ -55,7 +55,8 @@ class LimitRaceTest extends PacketNamespaceTest {
             TestRun singleRun = TestRun.skb(frame, ifindex, ifindex);
             // The race needs a clock tick while both CPUs are in the BPF program. To make that likely, let each system
             // call run the program many times.
-            TestRun repeatedRun = new TestRun(frame, singleRun.context(), singleRun.outputBytes(), REPEATS, singleRun.flags());
+            TestRun repeatedRun =
+                    new TestRun(frame, singleRun.context(), singleRun.outputBytes(), REPEATS, singleRun.flags());
             while (Arrays.equals(repeatedRun.run(program).packet(), frame)) {
                 if (System.nanoTime() - deadline > 0) {
                     throw new AssertionError("the SYN of port " + port + " is never let through");

@@ -1,8 +1,8 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.LINK_LOCAL_TARGET;
 import static io.weir.packet.Role.CLIENT_LINK_TARGET;
+import static io.weir.packet.Role.LINK_LOCAL_TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
 
@@ -24,7 +24,9 @@ final class LinkLocalRows {
                                 script.setTargets(target);
                                 handshake(script, target);
                                 Packet data = script.tcp(CLIENT, VIP, ACK);
-                                script.fromClient(data).withReason(Reason.LINK_LOCAL).sent(forwardedTo(data, target));
+                                script.fromClient(data)
+                                        .withReason(Reason.LINK_LOCAL)
+                                        .sent(forwardedTo(data, target));
                                 Packet reply = script.tcp(target, CLIENT, ACK);
                                 script.fromTarget(reply).sent(script.returned(reply));
                             }
@@ -41,11 +43,14 @@ final class LinkLocalRows {
                                     new Packet.Extension(Packet.HOP_BY_HOP, new byte[] {1, 4, 0, 0, 0, 0}));
                             expectCounted(script.fromClient(extended), extended).dropped(Reason.LINK_UNREACHABLE);
                             Packet mtuSized = ForwardRows.tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu());
-                            script.fromClient(mtuSized).withReason(Reason.LINK_LOCAL).sent(forwardedTo(mtuSized, LINK_LOCAL_TARGET));
+                            script.fromClient(mtuSized)
+                                    .withReason(Reason.LINK_LOCAL)
+                                    .sent(forwardedTo(mtuSized, LINK_LOCAL_TARGET));
                             Packet large = ForwardRows.tcpOfSize(script, CLIENT, VIP, Side.LOW_MTU.mtu() + 1);
                             expectCounted(script.fromClient(large), large).dropped(Reason.LINK_UNREACHABLE);
                             Packet expiring = data.withTtl(1);
-                            script.fromClient(expiring).rewritten(Reason.TTL_EXCEEDED, expiring.withDestination(LINK_LOCAL_TARGET));
+                            script.fromClient(expiring)
+                                    .rewritten(Reason.TTL_EXCEEDED, expiring.withDestination(LINK_LOCAL_TARGET));
                         })
                         .in(Family.V6)
                         .counting(Reason.LINK_LOCAL, Reason.LINK_UNREACHABLE, Reason.TTL_EXCEEDED));
@@ -53,7 +58,10 @@ final class LinkLocalRows {
 
     private static void handshake(PacketScript script, Role target) {
         Packet syn = script.syn(CLIENT, VIP);
-        script.fromClient(syn).counting(target, Count.SYNS).withReason(Reason.LINK_LOCAL).sent(forwardedTo(syn, target));
+        script.fromClient(syn)
+                .counting(target, Count.SYNS)
+                .withReason(Reason.LINK_LOCAL)
+                .sent(forwardedTo(syn, target));
         Packet synAck = script.synAck(target, CLIENT);
         script.fromTarget(synAck).sent(script.returned(synAck));
         Packet ack = script.tcp(CLIENT, VIP, ACK);

@@ -98,7 +98,9 @@ final class MidStreamRows {
                         .atAllHooks(),
                 Row.of("an RST without a connection leaves no lasting state", script -> {
                             Packet reset = script.tcp(CLIENT, VIP, RST);
-                            script.fromClient(reset).withReason(Reason.PICKED_UP).sent(script.forwarded(reset));
+                            script.fromClient(reset)
+                                    .withReason(Reason.PICKED_UP)
+                                    .sent(script.forwarded(reset));
                             script.fromClient(reset).sent(script.forwarded(reset));
                             assertThat(script.flow(CLIENT, VIP, TCP)).isEmpty();
                             script.advanceTime(Setup.SYN_SECONDS + 1);

@@ -32,7 +32,8 @@ import java.util.Set;
  * @param portCount the number of NAT source ports, starting at {@link #FIRST_PORT}
  * @param vips the VIP to use as the NAT source address when translating between IPv4 and IPv6; may be empty
  */
-public record Modes(int flags, List<Role> sources, int portCount, int shareIndex, int shareCount, int guePort, List<Role> vips) {
+public record Modes(
+        int flags, List<Role> sources, int portCount, int shareIndex, int shareCount, int guePort, List<Role> vips) {
 
     public static final Modes NONE = new Modes(0, List.of(), 0, 0, 0, 0, List.of());
     public static final int FIRST_PORT = 61_000;
@@ -93,7 +94,8 @@ public record Modes(int flags, List<Role> sources, int portCount, int shareIndex
             for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
                 settings.writeInt(0, NodeAbi.Settings.NO_VIPS.offset() + 4L * word, 0);
             }
-            List.of(MapShape.SERVICES, MapShape.RANGES).forEach(name -> updateListeners(objects.map(name), sourceTable, arena));
+            List.of(MapShape.SERVICES, MapShape.RANGES)
+                    .forEach(name -> updateListeners(objects.map(name), sourceTable, arena));
             updateTargets(objects.map(MapShape.TARGETS), sourceTable, arena);
         }
     }
@@ -108,8 +110,8 @@ public record Modes(int flags, List<Role> sources, int portCount, int shareIndex
             ServiceAbi.Service.GUE_PORT.set(service, guePort);
             for (Family family : Family.values()) {
                 ServiceAbi.Service.SOURCE_COUNTS.set(service, family.ordinal(), sources.size());
-                vips.forEach(vip ->
-                        ServiceAbi.Service.VIPS.set(service, family.ordinal(), sourceTable.number(vip.address(family))));
+                vips.forEach(vip -> ServiceAbi.Service.VIPS.set(
+                        service, family.ordinal(), sourceTable.number(vip.address(family))));
                 for (int i = 0; i < sources.size(); i++) {
                     ServiceAbi.Service.SOURCES.set(
                             service,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_VIP;
 import static io.weir.packet.Role.TARGET;
@@ -180,7 +180,9 @@ class OpenConnectionsTest extends PacketNamespaceTest {
         assertThat(counts.targets(Set.of(TARGET_INDEX)).get(TARGET_INDEX).active())
                 .as("target counter")
                 .isEqualTo(expected);
-        assertThat(counts.connections().get(COUNTER_KEY).active()).as("proxy counter").isEqualTo(expected);
+        assertThat(counts.connections().get(COUNTER_KEY).active())
+                .as("proxy counter")
+                .isEqualTo(expected);
         assertThat(counts.trafficByProxy(Set.of(TARGET_INDEX)).get(COUNTER_KEY).active())
                 .as("status count")
                 .isEqualTo(expected);

@@ -40,7 +40,9 @@ final class PacketEncoder {
     private static byte[] ipv4(Packet packet, byte[] payload) {
         int headerBytes = 20 + packet.options().length;
         ByteBuffer out = ByteBuffer.allocate(headerBytes + payload.length);
-        out.put((byte) (0x40 | headerBytes / 4)).put((byte) packet.trafficClass()).putShort((short) out.capacity());
+        out.put((byte) (0x40 | headerBytes / 4))
+                .put((byte) packet.trafficClass())
+                .putShort((short) out.capacity());
         out.putShort((short) packet.identification());
         int fragmentField = packet.fragment()
                 .map(fragment -> fragment.offset() / 8 | (fragment.hasMore() ? 0x2000 : 0))
@@ -83,7 +85,8 @@ final class PacketEncoder {
 
     private static Extension fragmentHeader(Fragment fragment, int identification) {
         ByteBuffer body = ByteBuffer.allocate(6);
-        body.putShort((short) (fragment.offset() | (fragment.hasMore() ? 1 : 0))).putInt(identification);
+        body.putShort((short) (fragment.offset() | (fragment.hasMore() ? 1 : 0)))
+                .putInt(identification);
         return new Extension(Packet.FRAGMENT, body.array());
     }
 }

@@ -79,7 +79,9 @@ public final class PacketNamespace implements AutoCloseable {
             if (failure.getCause() instanceof AssertionError assertion) {
                 throw assertion;
             }
-            throw failure.getCause() instanceof RuntimeException unchecked ? unchecked : new CompletionException(failure);
+            throw failure.getCause() instanceof RuntimeException unchecked
+                    ? unchecked
+                    : new CompletionException(failure);
         } catch (InterruptedException interrupted) {
             throw new IllegalStateException(interrupted);
         }

@@ -9,8 +9,8 @@ import io.weir.model.Flow;
 import io.weir.model.IpAddress.Family;
 import io.weir.model.Protocol;
 import io.weir.stats.Reason;
-import io.weir.stats.diagnosis.Prediction;
 import io.weir.stats.diagnosis.ExplainQuery;
+import io.weir.stats.diagnosis.Prediction;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
@@ -186,7 +186,11 @@ public final class PacketScript {
             seenReasons.addAll(outcome.changed().reasons().keySet());
         }
         uncheckedStep = new Step(
-                family, frame, outcome, usesSni ? path.hellos().takeEffects() : SniTables.Effects.NONE, () -> uncheckedStep = null);
+                family,
+                frame,
+                outcome,
+                usesSni ? path.hellos().takeEffects() : SniTables.Effects.NONE,
+                () -> uncheckedStep = null);
         return uncheckedStep;
     }
 

@@ -100,14 +100,19 @@ final class PerDatagramFeatureRows {
 
     private static List<Row> otherFeatures() {
         return List.of(
-                row(Mode.NAT, "one socket gets the replies of 40 targets", PerDatagramFeatureRows::assertManyTargetsReply),
+                row(
+                        Mode.NAT,
+                        "one socket gets the replies of 40 targets",
+                        PerDatagramFeatureRows::assertManyTargetsReply),
                 row(Mode.NAT, "replies come from the VIP that the socket used last", socket -> {
                     PacketScript script = socket.script();
-                    script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.PROXY, Setup.GROUP)));
+                    script.configure(setup ->
+                            setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.PROXY, Setup.GROUP)));
                     socket.setPool(ROUND_ROBIN, TARGET);
                     for (Role vip : List.of(VIP, OTHER_VIP, VIP)) {
                         script.sendRequest(script.udp(CLIENT, vip, 100));
-                        script.fromTarget(socket.reply(TARGET)).sent(script.returned(socket.reply(TARGET), vip, CLIENT));
+                        script.fromTarget(socket.reply(TARGET))
+                                .sent(script.returned(socket.reply(TARGET), vip, CLIENT));
                     }
                     socket.assertRecordCount(1);
                 }),
@@ -157,8 +162,8 @@ final class PerDatagramFeatureRows {
                             script.configure(setup -> setup.withLimits(RateLimitRows.perSourceLimit(1, 1)));
                             socket.setPool(ROUND_ROBIN, LOW_MTU_TARGET);
                             Packet large = script.udp(CLIENT, VIP, 1450).withoutDontFragment();
-                            List<Packet> expected =
-                                    socket.forwarded(large, LOW_MTU_TARGET).fragments(FragmentationRows.SMALL_MTU_FRAGMENT_BYTES);
+                            List<Packet> expected = socket.forwarded(large, LOW_MTU_TARGET)
+                                    .fragments(FragmentationRows.SMALL_MTU_FRAGMENT_BYTES);
                             FragmentationRows.sendOversized(
                                     script, Side.CLIENTS, large, 2, (step, i) -> step.sent(expected.get(i)));
                             script.fromClient(socket.datagram()).dropped(Reason.SOURCE_LIMITED);
@@ -193,7 +198,8 @@ final class PerDatagramFeatureRows {
                 }),
                 row(Mode.FULL_NAT, "targets of the other family rotate, and their replies return", socket -> {
                     socket.script().setPooling(ROUND_ROBIN);
-                    CrossFamilyConnection first = CrossFamilyConnection.start(socket.script(), CrossFamilyConnection.MODES, TARGET, OTHER_TARGET);
+                    CrossFamilyConnection first = CrossFamilyConnection.start(
+                            socket.script(), CrossFamilyConnection.MODES, TARGET, OTHER_TARGET);
                     List<CrossFamilyConnection> flows = List.of(first, first.withTarget(OTHER_TARGET));
                     for (int round = 0; round < 2; round++) {
                         flows.forEach(flow -> flow.sendRequest(socket.datagram()));
@@ -210,8 +216,9 @@ final class PerDatagramFeatureRows {
                 .mapToObj(slot -> FIRST_UNUSED_INDEX + slot % MANY_TARGETS)
                 .toList();
         script.configure(setup -> setup.withSlots(new Slice(Setup.GROUP, script.family()), slots));
-        List<IpAddress> targets =
-                IntStream.range(0, MANY_TARGETS).mapToObj(n -> addTarget(script, n)).toList();
+        List<IpAddress> targets = IntStream.range(0, MANY_TARGETS)
+                .mapToObj(n -> addTarget(script, n))
+                .toList();
         for (IpAddress target : targets) {
             byte[] frame = script.path()
                     .process(script.hook(), Side.CLIENTS, socket.datagram().frame(), 0)

@@ -98,7 +98,9 @@ final class PerDatagramRows {
                                             .process(
                                                     socket.script().hook(),
                                                     Side.CLIENTS,
-                                                    datagram.fragments(40).get(i).frame(),
+                                                    datagram.fragments(40)
+                                                            .get(i)
+                                                            .frame(),
                                                     0)
                                             .frame())
                                     .isEqualTo(socket.forwarded(datagram, target)
@@ -156,7 +158,11 @@ final class PerDatagramRows {
                         .counting(Reason.SOURCE_LIMITED),
                 row(mode, "datagrams do not count against :max-connections", socket -> {
                     socket.setPool(
-                            ROUND_ROBIN.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1)), TARGET, TARGET, TARGET, OTHER_TARGET);
+                            ROUND_ROBIN.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1)),
+                            TARGET,
+                            TARGET,
+                            TARGET,
+                            OTHER_TARGET);
                     socket.assertReaches(TARGET, TARGET, TARGET, OTHER_TARGET);
                     assertThat(socket.send(socket.script().syn(CLIENT, VIP))).isEqualTo(TARGET);
                 }));
@@ -174,9 +180,13 @@ final class PerDatagramRows {
                             Cidr denied = new Cidr(
                                     OTHER_CLIENT.address(script.family()),
                                     script.family().bits());
-                            socket.setPool(ROUND_ROBIN.withAccess(Map.of(allClients, true, denied, false)), TARGET, OTHER_TARGET);
+                            socket.setPool(
+                                    ROUND_ROBIN.withAccess(Map.of(allClients, true, denied, false)),
+                                    TARGET,
+                                    OTHER_TARGET);
                             socket.assertReaches(TARGET, OTHER_TARGET);
-                            script.fromClient(script.udp(OTHER_CLIENT, VIP, 100)).dropped(Reason.DENIED);
+                            script.fromClient(script.udp(OTHER_CLIENT, VIP, 100))
+                                    .dropped(Reason.DENIED);
                             socket.assertReaches(TARGET, OTHER_TARGET);
                             socket.assertRecordCount(2);
                         })
@@ -188,7 +198,8 @@ final class PerDatagramRows {
                                     script.family().bits());
                             socket.setPool(ROUND_ROBIN.withAccess(Map.of(allowed, true)), TARGET);
                             socket.assertReaches(TARGET, TARGET);
-                            script.fromClient(script.udp(OTHER_CLIENT, VIP, 100)).dropped(Reason.DENIED);
+                            script.fromClient(script.udp(OTHER_CLIENT, VIP, 100))
+                                    .dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
                 row(mode, "a source route sends its client's datagrams to its own targets", socket -> {

@@ -60,7 +60,8 @@ class PersistentRetryTest extends PacketNamespaceTest {
                     .process(
                             Hook.XDP,
                             Side.CLIENTS,
-                            PoolRows.fromPort(script, port, script.syn(CLIENT, VIP)).frame(),
+                            PoolRows.fromPort(script, port, script.syn(CLIENT, VIP))
+                                    .frame(),
                             0);
         }
         return script.path().tables().read().halfOpen().values().stream()

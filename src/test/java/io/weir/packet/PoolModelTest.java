@@ -61,8 +61,8 @@ class PoolModelTest extends PacketNamespaceTest {
 
         Simulation(DataPath path, Random random) {
             this.random = random;
-            this.script =
-                    new PacketScript(Family.values()[random.nextInt(2)], random.nextBoolean() ? Hook.XDP : Hook.INGRESS, path);
+            this.script = new PacketScript(
+                    Family.values()[random.nextInt(2)], random.nextBoolean() ? Hook.XDP : Hook.INGRESS, path);
             this.algorithm =
                     List.of(0, Flag.ROUND_ROBIN.bit(), Flag.LEAST.bit()).get(random.nextInt(3));
             this.isPersistent = random.nextInt(3) == 0;
@@ -79,7 +79,8 @@ class PoolModelTest extends PacketNamespaceTest {
                 access.put(new Cidr(randomClient(), script.family().bits() - random.nextInt(4)), random.nextBoolean());
             }
             Pooling pooling = Pooling.of(algorithm).withLimits(limits).withAccess(access);
-            PoolRows.setPool(script, isPersistent ? pooling.withPersistence(32, 128) : pooling, rotation.toArray(Role[]::new));
+            PoolRows.setPool(
+                    script, isPersistent ? pooling.withPersistence(32, 128) : pooling, rotation.toArray(Role[]::new));
         }
 
         private IpAddress randomClient() {

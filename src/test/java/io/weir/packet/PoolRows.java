@@ -95,7 +95,11 @@ final class PoolRows {
                     }
                 }),
                 Row.of("a proxy's own timeout for UDP ends a flow that was not answered", script -> {
-                    setPool(script, ROUND_ROBIN.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)), TARGET, OTHER_TARGET);
+                    setPool(
+                            script,
+                            ROUND_ROBIN.withOptions(new ProxyOptions(0, 5, 0, 0, 0, 0, false)),
+                            TARGET,
+                            OTHER_TARGET);
                     Packet datagram = script.udp(CLIENT, VIP);
                     script.sendRequest(datagram);
 
@@ -107,15 +111,18 @@ final class PoolRows {
     private static List<Row> limits() {
         Pooling limitOfOne = Pooling.NONE.withLimits(Map.of(TARGET, 1, OTHER_TARGET, 1));
         return List.of(
-                Row.of("a full target gets no new connection until one has ended, and others take its share", script -> {
-                            setPool(script, limitOfOne, TARGET);
-                            connect(script, 1, TARGET);
-                            setPool(script, limitOfOne, TARGET, TARGET, TARGET, OTHER_TARGET);
-                            connect(script, 2, OTHER_TARGET);
-                            script.fromClient(fromPort(script, 3, script.syn(CLIENT, VIP))).dropped(Reason.TARGET_FULL);
-                            resetFromTarget(script, 1, TARGET);
-                            connect(script, 3, TARGET);
-                        })
+                Row.of(
+                                "a full target gets no new connection until one has ended, and others take its share",
+                                script -> {
+                                    setPool(script, limitOfOne, TARGET);
+                                    connect(script, 1, TARGET);
+                                    setPool(script, limitOfOne, TARGET, TARGET, TARGET, OTHER_TARGET);
+                                    connect(script, 2, OTHER_TARGET);
+                                    script.fromClient(fromPort(script, 3, script.syn(CLIENT, VIP)))
+                                            .dropped(Reason.TARGET_FULL);
+                                    resetFromTarget(script, 1, TARGET);
+                                    connect(script, 3, TARGET);
+                                })
                         .counting(Reason.TARGET_FULL),
                 Row.of("of a burst of handshakes, only as many complete as the target has room for", script -> {
                             setPool(script, limitOfOne, TARGET);
@@ -149,7 +156,8 @@ final class PoolRows {
                             setPool(script, limitOfOne, TARGET);
                             connect(script, 1, TARGET);
                             Packet syn = script.syn(CLIENT, VIP);
-                            script.fromClient(syn).rejected(RejectRows.reset(syn, RST | ACK, 0, PacketScript.CLIENT_ISN + 1 + 3));
+                            script.fromClient(syn)
+                                    .rejected(RejectRows.reset(syn, RST | ACK, 0, PacketScript.CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED));
     }
@@ -168,7 +176,8 @@ final class PoolRows {
                             script.handshake();
                             script.fromClient(script.syn(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
                             script.fromClient(script.udp(OTHER_CLIENT, VIP)).dropped(Reason.DENIED);
-                            script.fromClient(script.tcp(OTHER_CLIENT, VIP, ACK)).dropped(Reason.DENIED);
+                            script.fromClient(script.tcp(OTHER_CLIENT, VIP, ACK))
+                                    .dropped(Reason.DENIED);
                             script.fromClient(script.syn(FAR_CLIENT, VIP)).dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
@@ -178,7 +187,8 @@ final class PoolRows {
                             script.setPooling(Pooling.NONE.withAccess(
                                     Map.of(new Cidr(CLIENT.address(script.family()), 0), false)));
                             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
-                            script.fromClient(fromPort(script, 1, script.syn(CLIENT, VIP))).dropped(Reason.DENIED);
+                            script.fromClient(fromPort(script, 1, script.syn(CLIENT, VIP)))
+                                    .dropped(Reason.DENIED);
                         })
                         .counting(Reason.DENIED),
                 Row.of("a denied client of a proxy with SNI routes gets no answer", script -> {
@@ -245,8 +255,8 @@ final class PoolRows {
                             sendSyn(script, 2, OTHER_TARGET);
                         }),
                 Row.of("clients of one prefix and proxies of one group share a server", script -> {
-                    script.configure(
-                            setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
+                    script.configure(setup ->
+                            setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.GROUP)));
                     setPool(script, ROUND_ROBIN.withPersistence(24, 64), TARGET);
                     connect(script, 1, TARGET);
                     Pooling.clearExceptPersistence(script.path().objects());
@@ -290,7 +300,10 @@ final class PoolRows {
 
     static void sendAck(PacketScript script, int port, Role target) {
         Packet ack = fromPort(script, port, script.tcp(CLIENT, VIP, ACK));
-        script.fromClient(ack).counting(target, Count.HANDSHAKES).confirming(target).sent(script.forwarded(ack, target));
+        script.fromClient(ack)
+                .counting(target, Count.HANDSHAKES)
+                .confirming(target)
+                .sent(script.forwarded(ack, target));
     }
 
     static void connect(PacketScript script, int port, Role target) {

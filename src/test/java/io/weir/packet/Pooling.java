@@ -125,7 +125,8 @@ record Pooling(int flags, int retries, Map<Cidr, Boolean> access, Map<Role, Inte
         access.forEach((prefix, isAllowed) -> {
             MemorySegment key = PoolAbi.AccessKey.LAYOUT.allocate(arena);
             PoolAbi.AccessKey.PREFIX_LENGTH.set(key, 96 + prefix.prefixLength());
-            PoolAbi.AccessKey.FAMILY.set(key, Addresses.familyCode(prefix.address().family()));
+            PoolAbi.AccessKey.FAMILY.set(
+                    key, Addresses.familyCode(prefix.address().family()));
             Addresses.put(PoolAbi.AccessKey.CLIENT, key, prefix.address());
             map.update(key, SetupWriter.intSegment(isAllowed ? 1 : 0, arena));
         });

@@ -54,7 +54,8 @@ final class ProgramRunner {
         int ifindex = hook == Hook.EGRESS ? namespace.index(Side.CLIENTS) : ingressIfindex;
         TestRun run = hook == Hook.XDP
                 ? TestRun.xdp(frame, ingressIfindex)
-                : TestRun.skb(frame, ifindex, ingressIfindex).withFlags(hasChecksumComplete && !isOffloadDisabled ? CHECKSUM_COMPLETE : 0);
+                : TestRun.skb(frame, ifindex, ingressIfindex)
+                        .withFlags(hasChecksumComplete && !isOffloadDisabled ? CHECKSUM_COMPLETE : 0);
         if (gsoSize > 0) {
             MemorySegment context = MemorySegment.ofArray(run.context());
             context.set(JAVA_INT.withByteAlignment(1), SKB_GSO_SIZE, gsoSize);
@@ -68,7 +69,8 @@ final class ProgramRunner {
             case INGRESS -> BpfObjects.INGRESS;
             case EGRESS -> BpfObjects.EGRESS;
         };
-        TestRun.Result result = new TestRun(frame, run.context(), Math.max(run.outputBytes(), MIN_OUTPUT_BYTES), 1, run.flags())
+        TestRun.Result result = new TestRun(
+                        frame, run.context(), Math.max(run.outputBytes(), MIN_OUTPUT_BYTES), 1, run.flags())
                 .run(objects.program(program));
         lastContext = result.context();
         return result;

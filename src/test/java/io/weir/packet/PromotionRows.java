@@ -124,10 +124,12 @@ final class PromotionRows {
                 Row.of("errors about a replicated flow are translated and do not promote it", script -> {
                             addReplica(script, TCP);
                             Packet data = script.tcp(CLIENT, VIP, ACK);
-                            IcmpRows.assertErrorReachesClient(script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
+                            IcmpRows.assertErrorReachesClient(
+                                    script, SERVER_ROUTER, data.withDestination(TARGET), data, Integer.MAX_VALUE);
                             if (script.hook() != Hook.EGRESS) {
                                 Packet reply = script.tcp(TARGET, CLIENT, ACK);
-                                IcmpRows.assertErrorReachesTarget(script, ROUTER, reply.withSource(VIP), reply, Integer.MAX_VALUE);
+                                IcmpRows.assertErrorReachesTarget(
+                                        script, ROUTER, reply.withSource(VIP), reply, Integer.MAX_VALUE);
                             }
                             assertThat(script.path().replicas().size()).isEqualTo(1);
                         })
@@ -197,7 +199,9 @@ final class PromotionRows {
                 Row.of("a connection that was picked up by hash moves to the target that a peer reports", script -> {
                             script.setTargets(OTHER_TARGET);
                             Packet data = script.tcp(CLIENT, VIP, ACK);
-                            script.fromClient(data).withReason(Reason.PICKED_UP).sent(script.forwarded(data, OTHER_TARGET));
+                            script.fromClient(data)
+                                    .withReason(Reason.PICKED_UP)
+                                    .sent(script.forwarded(data, OTHER_TARGET));
                             script.addReplica(TCP);
                             assertThat(script.halfOpen(CLIENT, VIP, TCP)).isEmpty();
                             assertThat(script.flow(CLIENT, VIP, TCP)).isPresent();
@@ -251,8 +255,11 @@ final class PromotionRows {
                             Packet data = script.tcp(CLIENT, VIP, ACK);
                             Packet reply = script.tcp(TARGET, CLIENT, ACK);
                             for (int i = 0; i < 2; i++) {
-                                script.fromClient(data).withReason(Reason.TABLE_FULL).sent(script.forwarded(data));
-                                script.expectSent(script.fromTarget(reply).withReason(Reason.TABLE_FULL), script.returned(reply));
+                                script.fromClient(data)
+                                        .withReason(Reason.TABLE_FULL)
+                                        .sent(script.forwarded(data));
+                                script.expectSent(
+                                        script.fromTarget(reply).withReason(Reason.TABLE_FULL), script.returned(reply));
                             }
                             assertThat(script.path().replicas().size()).isEqualTo(1);
                             assertThat(script.flow(CLIENT, VIP, TCP)).isEmpty();
@@ -278,7 +285,8 @@ final class PromotionRows {
                                                         .unknown())
                                                 .containsExactly(unknownTargetFlow);
                                     }
-                                    script.fromClient(script.tcp(CLIENT, VIP, ACK)).dropped(Reason.NO_TARGET);
+                                    script.fromClient(script.tcp(CLIENT, VIP, ACK))
+                                            .dropped(Reason.NO_TARGET);
                                     Packet datagram = script.udp(CLIENT, VIP);
                                     script.fromClient(datagram).sent(script.forwarded(datagram, OTHER_TARGET));
                                 })

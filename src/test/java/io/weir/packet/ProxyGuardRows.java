@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.ProxyProtocolRows.DATA;
-import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.EMPTY;
+import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.TIMESTAMP_OPTION;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
@@ -58,7 +58,9 @@ final class ProxyGuardRows {
                             script.sendReply(ack);
                             expectGuardProbe(script, data(script));
                             script.advanceTime(1.1);
-                            script.fromClient(ack).withReason(Reason.REPLY_UNPROVEN).sent(script.returned(ack));
+                            script.fromClient(ack)
+                                    .withReason(Reason.REPLY_UNPROVEN)
+                                    .sent(script.returned(ack));
                             expectGuardProbe(script, data(script));
                             script.sendReply(ack);
                             script.sendRequest(data(script));
@@ -78,7 +80,8 @@ final class ProxyGuardRows {
                     expectGuardProbe(script, request(script, ACK, 8, DATA));
                 }),
                 row("the SYN-ACK of a SYN that was replaced ends the port's earlier flow", script -> {
-                    ProxiedConnection proxied = ProxiedConnection.v2(connect(script)).sendSyn();
+                    ProxiedConnection proxied =
+                            ProxiedConnection.v2(connect(script)).sendSyn();
                     int length = proxied.header().length;
                     script.fromTarget(reply(script, SYN | ACK, 8))
                             .ending(TARGET)

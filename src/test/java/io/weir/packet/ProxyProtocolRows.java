@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
-import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.PSH;
@@ -75,17 +75,20 @@ final class ProxyProtocolRows {
 
         ProxiedConnection sendSynAck() {
             script.expectSent(
-                    script.fromTarget(reply(SYN | ACK, FIRST_SEQ - header.length)), script.returned(reply(SYN | ACK, FIRST_SEQ)));
+                    script.fromTarget(reply(SYN | ACK, FIRST_SEQ - header.length)),
+                    script.returned(reply(SYN | ACK, FIRST_SEQ)));
             return this;
         }
 
         Packet headerSegment() {
-            return request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, header).withIdentification(0);
+            return request(PSH | ACK, FIRST_SEQ - header.length, TIMESTAMP_OPTION, header)
+                    .withIdentification(0);
         }
 
         /** Expects that the client's packet is replaced with the PROXY header. */
         ProxiedConnection expectHeader(int flags, byte[] data) {
-            script.fromClient(request(flags, FIRST_SEQ, TIMESTAMP_OPTION, data)).sent(script.forwarded(headerSegment()));
+            script.fromClient(request(flags, FIRST_SEQ, TIMESTAMP_OPTION, data))
+                    .sent(script.forwarded(headerSegment()));
             return this;
         }
 
@@ -103,7 +106,9 @@ final class ProxyProtocolRows {
 
         void acknowledgeHeader() {
             script.expectSent(
-                    script.fromTarget(reply(ACK, FIRST_SEQ)).counting(Count.HANDSHAKES).confirming(TARGET),
+                    script.fromTarget(reply(ACK, FIRST_SEQ))
+                            .counting(Count.HANDSHAKES)
+                            .confirming(TARGET),
                     script.returned(reply(ACK, FIRST_SEQ)));
         }
 
@@ -168,8 +173,10 @@ final class ProxyProtocolRows {
                     snat.exchangeData();
                 }),
                 Row.of("the header is repeated until it is acknowledged, but not for each packet", script -> {
-                            ProxiedConnection proxied =
-                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK | PSH | FIN, DATA);
+                            ProxiedConnection proxied = ProxiedConnection.v2(script)
+                                    .sendSyn()
+                                    .sendSynAck()
+                                    .expectHeader(ACK | PSH | FIN, DATA);
                             script.fromClient(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, EMPTY))
                                     .dropped(Reason.HEADER_PENDING);
                             script.fromTarget(proxied.reply(ACK, FIRST_SEQ - proxied.header().length))
@@ -184,8 +191,10 @@ final class ProxyProtocolRows {
                 Row.of(
                         "the client's first bytes travel with the header each time, if they fit in 1,280 bytes",
                         script -> {
-                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn().sendSynAck();
-                            byte[] largest = new byte[1280 - proxied.headerSegment().ipBytes().length];
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn().sendSynAck();
+                            byte[] largest =
+                                    new byte[1280 - proxied.headerSegment().ipBytes().length];
                             Arrays.fill(largest, (byte) 7);
                             proxied.expectHeaderWith(DATA)
                                     .expectHeaderWith(new byte[] {1, 2, 3})
@@ -194,9 +203,12 @@ final class ProxyProtocolRows {
                             script.sendRequest(proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA));
                         }),
                 Row.of("no other byte and no FIN passes before the header is acknowledged", script -> {
-                            ProxiedConnection proxied =
-                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
-                            byte[] tooLarge = new byte[1281 - proxied.headerSegment().ipBytes().length];
+                            ProxiedConnection proxied = ProxiedConnection.v2(script)
+                                    .sendSyn()
+                                    .sendSynAck()
+                                    .expectHeader(ACK, EMPTY);
+                            byte[] tooLarge =
+                                    new byte[1281 - proxied.headerSegment().ipBytes().length];
                             List<Packet> early = List.of(
                                     proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, tooLarge),
                                     proxied.request(ACK, FIRST_SEQ + DATA.length, TIMESTAMP_OPTION, DATA),
@@ -207,10 +219,12 @@ final class ProxyProtocolRows {
                         })
                         .counting(Reason.HEADER_PENDING),
                 Row.of("damaged bytes do not get a new checksum with the header", script -> {
-                            ProxiedConnection proxied =
-                                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
-                            byte[] frame =
-                                    proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA).frame();
+                            ProxiedConnection proxied = ProxiedConnection.v2(script)
+                                    .sendSyn()
+                                    .sendSynAck()
+                                    .expectHeader(ACK, EMPTY);
+                            byte[] frame = proxied.request(ACK, FIRST_SEQ, TIMESTAMP_OPTION, DATA)
+                                    .frame();
                             frame[frame.length - 1]++;
                             script.injectAt(script.hook(), Side.CLIENTS, frame).dropped(Reason.HEADER_PENDING);
                         })
@@ -219,8 +233,7 @@ final class ProxyProtocolRows {
                     ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
                     Packet shifted = proxied.request(SYN, CLIENT_ISN - proxied.header().length, EMPTY, EMPTY);
                     script.fromTarget(FullNatRows.error(script, TARGET, CLIENT, shifted.withDestination(TARGET)))
-                            .sent(FullNatRows.error(
-                                            script, VIP, CLIENT, proxied.request(SYN, CLIENT_ISN, EMPTY, EMPTY))
+                            .sent(FullNatRows.error(script, VIP, CLIENT, proxied.request(SYN, CLIENT_ISN, EMPTY, EMPTY))
                                     .routed(Side.CLIENTS, CLIENT));
                     script.fromTarget(proxied.reply(RST | ACK, FIRST_SEQ - proxied.header().length))
                             .counting(Count.HANDSHAKE_RESETS)
@@ -244,8 +257,10 @@ final class ProxyProtocolRows {
                         })
                         .counting(Reason.HEADER_PENDING),
                 Row.of("client data never replaces the header", script -> {
-                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
-                            Packet forged = proxied.request(ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA);
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn();
+                            Packet forged =
+                                    proxied.request(ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA);
                             script.fromClient(forged).dropped(Reason.HEADER_PENDING);
                             proxied.sendSynAck();
                             script.fromClient(script.tcp(CLIENT, VIP, ACK, FIRST_SEQ, TARGET_ISN + 2))
@@ -257,18 +272,22 @@ final class ProxyProtocolRows {
                 Row.of(
                                 "a SYN with another sequence number restarts the handshake, and the earlier SYN-ACK is ignored",
                                 script -> {
-                                    ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn().sendSynAck();
+                                    ProxiedConnection proxied = ProxiedConnection.v2(script)
+                                            .sendSyn()
+                                            .sendSynAck();
                                     proxied.syn(7)
                                             .sent(script.forwarded(
                                                     proxied.request(SYN, 7 - proxied.header().length, EMPTY, EMPTY)));
                                     proxied.sendSynAck();
-                                    script.fromClient(proxied.request(ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA))
+                                    script.fromClient(proxied.request(
+                                                    ACK, FIRST_SEQ - proxied.header().length, TIMESTAMP_OPTION, DATA))
                                             .dropped(Reason.HEADER_PENDING);
                                 })
                         .counting(Reason.HEADER_PENDING),
                 Row.of("the next connection of a port gets a header too, also if the first one had none", script -> {
                             script.handshake();
-                            ProxiedConnection proxied = ProxiedConnection.v2(script).sendSyn();
+                            ProxiedConnection proxied =
+                                    ProxiedConnection.v2(script).sendSyn();
                             script.expectSent(
                                     script.fromTarget(proxied.reply(SYN | ACK, FIRST_SEQ - proxied.header().length))
                                             .ending(TARGET),

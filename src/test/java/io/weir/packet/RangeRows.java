@@ -1,11 +1,11 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
-import static io.weir.packet.Role.PORTLESS_TARGET;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
+import static io.weir.packet.Role.PORTLESS_TARGET;
 import static io.weir.packet.Role.SERVER_ROUTER;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
@@ -73,25 +73,23 @@ final class RangeRows {
                             .sent(reply.withSource(OTHER_VIP.address(script.family()), LAST_PORT)
                                     .routed(Side.CLIENTS, OTHER_CLIENT));
                 }),
-                Row.of(
-                                "datagrams from one client port to two ports of a range form separate flows",
-                                script -> {
-                                    range(script, PORTLESS_TARGET);
-                                    Packet first = toPort(FIRST_PORT, script.udp(CLIENT, OTHER_VIP));
-                                    Packet second = toPort(FIRST_PORT + 1, script.udp(CLIENT, OTHER_VIP));
-                                    script.fromClient(first).sent(forwarded(script, first, FIRST_PORT));
-                                    script.fromClient(second).sent(forwarded(script, second, FIRST_PORT + 1));
-                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
-                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
-                                    script.fromClient(second)
-                                            .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
-                                            .sent(forwarded(script, second, FIRST_PORT + 1));
-                                    script.fromClient(first)
-                                            .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
-                                            .sent(forwarded(script, first, FIRST_PORT));
-                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
-                                    expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
-                                })
+                Row.of("datagrams from one client port to two ports of a range form separate flows", script -> {
+                            range(script, PORTLESS_TARGET);
+                            Packet first = toPort(FIRST_PORT, script.udp(CLIENT, OTHER_VIP));
+                            Packet second = toPort(FIRST_PORT + 1, script.udp(CLIENT, OTHER_VIP));
+                            script.fromClient(first).sent(forwarded(script, first, FIRST_PORT));
+                            script.fromClient(second).sent(forwarded(script, second, FIRST_PORT + 1));
+                            expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
+                            expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
+                            script.fromClient(second)
+                                    .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                                    .sent(forwarded(script, second, FIRST_PORT + 1));
+                            script.fromClient(first)
+                                    .confirming(PORTLESS_TARGET, Setup.OTHER_PROXY)
+                                    .sent(forwarded(script, first, FIRST_PORT));
+                            expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT + 1);
+                            expectReply(script, script.udp(PORTLESS_TARGET, CLIENT), FIRST_PORT);
+                        })
                         .atAllHooks(),
                 Row.of("only 16 flows from one client port to the ports of a range are confirmed", script -> {
                             range(script, PORTLESS_TARGET);
@@ -137,7 +135,9 @@ final class RangeRows {
                     Packet toSinglePort = toPort(FIRST_PORT + 5, script.syn(CLIENT, OTHER_VIP));
                     script.fromClient(toSinglePort).counting(Count.SYNS).sent(script.forwarded(toSinglePort));
                     Packet toNextPort = toPort(FIRST_PORT + 6, script.syn(CLIENT, OTHER_VIP));
-                    script.fromClient(toNextPort).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, toNextPort, FIRST_PORT + 6));
+                    script.fromClient(toNextPort)
+                            .counting(PORTLESS_TARGET, Count.SYNS)
+                            .sent(forwarded(script, toNextPort, FIRST_PORT + 6));
                 }),
                 Row.of("a VIP's range has priority over an interface listener", script -> {
                     range(script, PORTLESS_TARGET);
@@ -151,7 +151,9 @@ final class RangeRows {
                             false,
                             false)));
                     Packet toVip = toPort(FIRST_PORT + 5, script.syn(CLIENT, OTHER_VIP));
-                    script.fromClient(toVip).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, toVip, FIRST_PORT + 5));
+                    script.fromClient(toVip)
+                            .counting(PORTLESS_TARGET, Count.SYNS)
+                            .sent(forwarded(script, toVip, FIRST_PORT + 5));
                     Packet toWildcard = toPort(FIRST_PORT + 5, script.syn(CLIENT, NON_VIP));
                     script.fromClient(toWildcard).counting(Count.SYNS).sent(script.forwarded(toWildcard));
                 }),
@@ -168,7 +170,9 @@ final class RangeRows {
                                     .withLastPort(LAST_PORT))
                             .withTargets(Setup.OTHER_GROUP, PORTLESS_TARGET));
                     Packet syn = toPort(FIRST_PORT + 9, script.syn(CLIENT, NON_VIP));
-                    script.fromClient(syn).counting(PORTLESS_TARGET, Count.SYNS).sent(forwarded(script, syn, FIRST_PORT + 9));
+                    script.fromClient(syn)
+                            .counting(PORTLESS_TARGET, Count.SYNS)
+                            .sent(forwarded(script, syn, FIRST_PORT + 9));
                 }),
                 Row.of("an error about a datagram to a target without a port reaches the client", script -> {
                             range(script, PORTLESS_TARGET);
@@ -187,7 +191,9 @@ final class RangeRows {
                             addReplica(script, FIRST_PORT + 3, TCP);
                             addReplica(script, FIRST_PORT + 4, UDP);
                             Packet data = toPort(FIRST_PORT + 3, script.tcp(CLIENT, OTHER_VIP, ACK));
-                            script.fromClient(data).promoting(PORTLESS_TARGET).sent(forwarded(script, data, FIRST_PORT + 3));
+                            script.fromClient(data)
+                                    .promoting(PORTLESS_TARGET)
+                                    .sent(forwarded(script, data, FIRST_PORT + 3));
                             Packet reply = script.udp(PORTLESS_TARGET, CLIENT)
                                     .withSource(PORTLESS_TARGET.address(script.family()), FIRST_PORT + 4);
                             script.fromTarget(reply)
@@ -197,18 +203,20 @@ final class RangeRows {
                             assertThat(script.path().replicas().size()).isZero();
                         })
                         .counting(Reason.PROMOTED),
-                Row.of("a fixed-port target does not take the flows of a portless target at the same address", script -> {
-                            range(script, PORTLESS_TARGET);
-                            try (FixedPortTarget _ = new FixedPortTarget(script, FIRST_PORT + 3)) {
-                                handshake(script, FIRST_PORT + 3);
-                                script.path().tables().clear();
-                                addReplica(script, FIRST_PORT + 3, UDP);
-                                Packet datagram = toPort(FIRST_PORT + 3, script.udp(CLIENT, OTHER_VIP));
-                                script.fromClient(datagram)
-                                        .promoting(PORTLESS_TARGET)
-                                        .sent(forwarded(script, datagram, FIRST_PORT + 3));
-                            }
-                        })
+                Row.of(
+                                "a fixed-port target does not take the flows of a portless target at the same address",
+                                script -> {
+                                    range(script, PORTLESS_TARGET);
+                                    try (FixedPortTarget _ = new FixedPortTarget(script, FIRST_PORT + 3)) {
+                                        handshake(script, FIRST_PORT + 3);
+                                        script.path().tables().clear();
+                                        addReplica(script, FIRST_PORT + 3, UDP);
+                                        Packet datagram = toPort(FIRST_PORT + 3, script.udp(CLIENT, OTHER_VIP));
+                                        script.fromClient(datagram)
+                                                .promoting(PORTLESS_TARGET)
+                                                .sent(forwarded(script, datagram, FIRST_PORT + 3));
+                                    }
+                                })
                         .counting(Reason.PROMOTED));
     }
 
@@ -264,7 +272,8 @@ final class RangeRows {
     }
 
     private static Packet forwarded(PacketScript script, Packet packet, int port) {
-        return packet.withDestination(PORTLESS_TARGET.address(script.family()), port).routed(PORTLESS_TARGET.side(), PORTLESS_TARGET);
+        return packet.withDestination(PORTLESS_TARGET.address(script.family()), port)
+                .routed(PORTLESS_TARGET.side(), PORTLESS_TARGET);
     }
 
     /**
@@ -301,7 +310,10 @@ final class RangeRows {
                 flow.proxy(),
                 flow.age(),
                 flow.idle());
-        assertThat(script.path().replicas().put(PeerFlows.PEER, List.of(replica)).stored())
+        assertThat(script.path()
+                        .replicas()
+                        .put(PeerFlows.PEER, List.of(replica))
+                        .stored())
                 .isEqualTo(1);
     }
 }

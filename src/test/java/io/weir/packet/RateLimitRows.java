@@ -56,8 +56,11 @@ final class RateLimitRows {
                                 script.fromClient(other).dropped(Reason.SOURCE_LIMITED);
                             }
                             String otherAddress = script.isV4() ? "192.0.2.12" : "2001:db8:c:1::10";
-                            Packet otherSourceSyn = script.syn(CLIENT, VIP).withSource(IpAddress.parse(otherAddress), 40000);
-                            script.fromClient(otherSourceSyn).counting(Count.SYNS).sent(script.forwarded(otherSourceSyn));
+                            Packet otherSourceSyn =
+                                    script.syn(CLIENT, VIP).withSource(IpAddress.parse(otherAddress), 40000);
+                            script.fromClient(otherSourceSyn)
+                                    .counting(Count.SYNS)
+                                    .sent(script.forwarded(otherSourceSyn));
                         })
                         .counting(Reason.SOURCE_LIMITED),
                 Row.of("an existing connection is not counted again, and never refused", script -> {
@@ -106,13 +109,14 @@ final class RateLimitRows {
                         .counting(Reason.TARGET_LIMITED),
                 Row.of("a client over its limit does not use up the target's limit", script -> {
                             Rate onePerSecond = new Rate(1, 1);
-                            script.configure(setup ->
-                                    setup.withLimits(new RateLimits(Optional.of(onePerSecond), Optional.of(new Rate(1, 2)))));
+                            script.configure(setup -> setup.withLimits(
+                                    new RateLimits(Optional.of(onePerSecond), Optional.of(new Rate(1, 2)))));
                             assertAccepted(script, 0);
                             script.fromClient(nthSyn(script, 1)).dropped(Reason.SOURCE_LIMITED);
                             script.fromClient(nthSyn(script, 2)).dropped(Reason.SOURCE_LIMITED);
                             Packet other = script.syn(OTHER_CLIENT, VIP)
-                                    .withSource(IpAddress.parse(script.isV4() ? "192.0.2.12" : "2001:db8:c:1::10"), 40000);
+                                    .withSource(
+                                            IpAddress.parse(script.isV4() ? "192.0.2.12" : "2001:db8:c:1::10"), 40000);
                             script.fromClient(other).counting(Count.SYNS).sent(script.forwarded(other));
                         })
                         .counting(Reason.SOURCE_LIMITED),

@@ -81,8 +81,8 @@ final class RecordRows {
                             .confirming(TARGET, Setup.PROXY)
                             .sent(script.forwarded(ack));
                     assertThat(script.path().tables().read().totals())
-                            .containsOnly(
-                                    Map.entry(script.key(CLIENT, VIP, TCP), new Tables.Totals(1, ack.ipBytes().length)));
+                            .containsOnly(Map.entry(
+                                    script.key(CLIENT, VIP, TCP), new Tables.Totals(1, ack.ipBytes().length)));
                 }),
                 Row.of("a packet is forwarded even without memory for totals", script -> {
                             script.configure(Setup::withTotals);
@@ -118,18 +118,23 @@ final class RecordRows {
                         .withCapacityOne(),
                 Row.of("the start and the end of a flow are reported with its addresses and totals", script -> {
                     script.configure(setup -> setup.withEvents().withTotals());
-                    try (RingBuffer ring = new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
+                    try (RingBuffer ring =
+                            new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
                         ring.consume(old -> {}, Integer.MAX_VALUE);
                         script.handshake();
                         Packet reset = script.tcp(TARGET, CLIENT, RST);
                         script.fromTarget(reset).counting(Count.EARLY_RESETS).sent(script.returned(reset));
                         Packet syn = script.syn(CLIENT, VIP);
-                        script.fromClient(syn).ending(TARGET).counting(Count.SYNS).sent(script.forwarded(syn));
+                        script.fromClient(syn)
+                                .ending(TARGET)
+                                .counting(Count.SYNS)
+                                .sent(script.forwarded(syn));
                         List<String> events = new ArrayList<>();
                         ring.consume(event -> events.add(formatEvent(script, event)), Integer.MAX_VALUE);
                         int bytes = reset.ipBytes().length;
-                        String flow = " " + CLIENT.address(script.family()) + ":40000 to " + VIP.address(script.family())
-                                + ":80 at " + Setup.index(TARGET, script.family()) + " for 5 protocol 6";
+                        String flow =
+                                " " + CLIENT.address(script.family()) + ":40000 to " + VIP.address(script.family())
+                                        + ":80 at " + Setup.index(TARGET, script.family()) + " for 5 protocol 6";
                         assertThat(events)
                                 .containsExactly(
                                         "1" + flow + " flags 0 packets 0/0 bytes 0/0",
@@ -138,7 +143,8 @@ final class RecordRows {
                 }),
                 Row.of("the time of a handshake is reported, unless its SYN was retransmitted", script -> {
                     script.configure(Setup::withEvents);
-                    try (RingBuffer ring = new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
+                    try (RingBuffer ring =
+                            new RingBuffer(script.path().objects().map(MapShape.EVENTS))) {
                         ring.consume(old -> {}, Integer.MAX_VALUE);
                         List<Long> micros = new ArrayList<>();
                         script.handshake();

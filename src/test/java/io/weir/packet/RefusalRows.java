@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_VIP;
 import static io.weir.packet.Role.TARGET;
@@ -38,7 +38,8 @@ final class RefusalRows {
                                     .passed(Reason.NOT_IP);
                             byte[] threeTags =
                                     script.syn(CLIENT, VIP).tagged(1, 2, 3).frame();
-                            script.injectAt(script.hook(), Side.CLIENTS, threeTags).passed(Reason.NOT_IP);
+                            script.injectAt(script.hook(), Side.CLIENTS, threeTags)
+                                    .passed(Reason.NOT_IP);
                         })
                         .atAllHooks()
                         .counting(Reason.NOT_IP),
@@ -57,10 +58,13 @@ final class RefusalRows {
                 Row.of("a packet without a listener or a flow passes", script -> {
                             script.inject(Side.CLIENTS, script.syn(CLIENT, OTHER_VIP))
                                     .passed(Reason.NOT_SERVICE);
-                            script.inject(Side.CLIENTS, script.udp(TARGET, CLIENT)).passed(Reason.NOT_SERVICE);
+                            script.inject(Side.CLIENTS, script.udp(TARGET, CLIENT))
+                                    .passed(Reason.NOT_SERVICE);
                             script.inject(Side.SERVERS, script.tcp(TARGET, CLIENT, ACK))
                                     .passed(Reason.NOT_SERVICE);
-                            script.inject(Side.CLIENTS, script.syn(CLIENT, VIP).withDestination(VIP.address(script.family()), 81))
+                            script.inject(
+                                            Side.CLIENTS,
+                                            script.syn(CLIENT, VIP).withDestination(VIP.address(script.family()), 81))
                                     .passed(Reason.NOT_SERVICE);
                         })
                         .atAllHooks()
@@ -89,7 +93,8 @@ final class RefusalRows {
                 Row.of("an interface listener ignores broadcast and multicast packets", script -> {
                             Packet datagram = script.udp(CLIENT, NON_VIP);
                             Mac broadcast = new Mac(0xffff_ffff_ffffL);
-                            script.fromClient(datagram.with(broadcast, CLIENT.mac())).passed(Reason.NOT_UNICAST);
+                            script.fromClient(datagram.with(broadcast, CLIENT.mac()))
+                                    .passed(Reason.NOT_UNICAST);
                             for (String address :
                                     script.isV4() ? List.of("224.0.0.251", "255.255.255.255") : List.of("ff02::fb")) {
                                 script.fromClient(datagram.withDestination(IpAddress.parse(address), NON_VIP.port()))
@@ -165,10 +170,12 @@ final class RefusalRows {
                             Packet syn = script.syn(CLIENT, VIP);
                             int network = 14;
                             int transport = network + (script.isV4() ? 20 : 40);
-                            expectTruncated(script, patched(syn, network, script.isV4() ? 0x65 : 0x40)); // the wrong IP version
+                            expectTruncated(
+                                    script, patched(syn, network, script.isV4() ? 0x65 : 0x40)); // the wrong IP version
                             expectTruncated(script, patched(syn, transport + 12, 0x40)); // a TCP header of 16 bytes
                             expectTruncated(
-                                    script, patched(script.udp(CLIENT, VIP), transport + 5, 7)); // a datagram of 7 bytes
+                                    script,
+                                    patched(script.udp(CLIENT, VIP), transport + 5, 7)); // a datagram of 7 bytes
                             expectTruncated(
                                     script,
                                     patched(syn, network + (script.isV4() ? 2 : 4), 1)); // IP length beyond the frame
@@ -193,7 +200,8 @@ final class RefusalRows {
                             Extension[] tooManyHeaders = new Extension[7];
                             Arrays.fill(tooManyHeaders, ForwardRows.padding(Packet.DESTINATION));
                             expectExtensionPassed(script, syn.withExtensions(tooManyHeaders));
-                            expectExtensionPassed(script, syn.withExtensions(new Extension(Packet.AUTHENTICATION, new byte[22])));
+                            expectExtensionPassed(
+                                    script, syn.withExtensions(new Extension(Packet.AUTHENTICATION, new byte[22])));
                             expectExtensionPassed(
                                     script,
                                     syn.withExtensions(new Extension(Packet.ROUTING, new byte[] {4, 1, 0, 0, 0, 0})));
@@ -208,9 +216,10 @@ final class RefusalRows {
                                     expectExtensionPassed(
                                             script,
                                             syn.withExtensions(new Extension(Packet.AUTHENTICATION, new byte[22])));
-                                    expectExtensionPassed(script, syn.withExtensions(new Extension(Packet.ROUTING, new byte[] {
-                                        4, 1, 0, 0, 0, 0
-                                    })));
+                                    expectExtensionPassed(
+                                            script,
+                                            syn.withExtensions(
+                                                    new Extension(Packet.ROUTING, new byte[] {4, 1, 0, 0, 0, 0})));
                                 })
                         .in(Family.V6)
                         .at(Hook.INGRESS, Hook.EGRESS)
@@ -230,13 +239,15 @@ final class RefusalRows {
                             script.setTargets();
                             script.fromClient(script.syn(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
                             script.fromClient(script.udp(OTHER_CLIENT, VIP)).dropped(Reason.NO_TARGET);
-                            script.fromClient(script.tcp(OTHER_CLIENT, VIP, ACK)).dropped(Reason.NO_TARGET);
+                            script.fromClient(script.tcp(OTHER_CLIENT, VIP, ACK))
+                                    .dropped(Reason.NO_TARGET);
                             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
                         })
                         .counting(Reason.NO_TARGET),
                 Row.of("a connection that only targets of the other family could take is dropped", script -> {
                             Family other = script.isV4() ? Family.V6 : Family.V4;
-                            script.configure(setup -> setup.withTargets(Setup.GROUP).withTargets(Setup.GROUP, other, TARGET));
+                            script.configure(
+                                    setup -> setup.withTargets(Setup.GROUP).withTargets(Setup.GROUP, other, TARGET));
                             script.fromClient(script.syn(CLIENT, VIP)).dropped(Reason.NO_TARGET_OF_FAMILY);
                         })
                         .counting(Reason.NO_TARGET_OF_FAMILY));

@@ -1,13 +1,13 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
-import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
@@ -39,7 +39,8 @@ final class RejectRows {
                             Packet farSyn = script.syn(FAR_CLIENT, VIP);
                             script.fromClient(farSyn).rejected(reset(farSyn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                             Packet wildcardSyn = script.syn(CLIENT, NON_VIP);
-                            script.fromClient(wildcardSyn).rejected(reset(wildcardSyn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
+                            script.fromClient(wildcardSyn)
+                                    .rejected(reset(wildcardSyn, RST | ACK, 0, CLIENT_ISN + 1 + 3));
                         })
                         .counting(Reason.REJECTED),
                 Row.of("other segments without a connection are answered as RFC 9293 requires", script -> {
@@ -52,17 +53,19 @@ final class RejectRows {
                             script.fromClient(synAck).rejected(reset(synAck, RST, TARGET_ISN + 1, 0));
                         })
                         .counting(Reason.REJECTED),
-                Row.of("a datagram that no target can take is answered by port unreachable, which quotes it", script -> {
-                            rejectAll(script);
-                            Packet datagram = script.udp(CLIENT, VIP);
-                            script.fromClient(datagram).rejected(unreachable(datagram));
-                            Packet empty = script.udp(CLIENT, VIP, 0);
-                            script.fromClient(empty).rejected(unreachable(empty));
-                            Packet large = script.udp(CLIENT, VIP, 1399);
-                            script.fromClient(large).rejected(unreachable(large));
-                            Packet firstFragment = large.fragments(512).getFirst();
-                            script.fromClient(firstFragment).rejected(unreachable(firstFragment));
-                        })
+                Row.of(
+                                "a datagram that no target can take is answered by port unreachable, which quotes it",
+                                script -> {
+                                    rejectAll(script);
+                                    Packet datagram = script.udp(CLIENT, VIP);
+                                    script.fromClient(datagram).rejected(unreachable(datagram));
+                                    Packet empty = script.udp(CLIENT, VIP, 0);
+                                    script.fromClient(empty).rejected(unreachable(empty));
+                                    Packet large = script.udp(CLIENT, VIP, 1399);
+                                    script.fromClient(large).rejected(unreachable(large));
+                                    Packet firstFragment = large.fragments(512).getFirst();
+                                    script.fromClient(firstFragment).rejected(unreachable(firstFragment));
+                                })
                         .counting(Reason.REJECTED),
                 Row.of("options and extension headers are quoted, but not copied to the reply's header", script -> {
                             rejectAll(script);
@@ -122,7 +125,8 @@ final class RejectRows {
                 Row.of("replies, broadcasts and multicasts are never answered", script -> {
                             rejectAll(script);
                             script.fromClient(script.tcp(CLIENT, VIP, RST)).dropped(Reason.NO_TARGET);
-                            script.fromClient(script.tcp(CLIENT, VIP, RST | ACK)).dropped(Reason.NO_TARGET);
+                            script.fromClient(script.tcp(CLIENT, VIP, RST | ACK))
+                                    .dropped(Reason.NO_TARGET);
                             script.fromClient(script.syn(CLIENT, VIP).with(new Mac(0xffff_ffff_ffffL), CLIENT.mac()))
                                     .dropped(Reason.NO_TARGET);
                             for (String source : script.isV4()
@@ -192,7 +196,8 @@ final class RejectRows {
                 .add(segment.array())
                 .value();
         segment.putShort(16, (short) sum);
-        return replyTo(request, new Transport.Raw(Transport.TCP, segment.array())).frame();
+        return replyTo(request, new Transport.Raw(Transport.TCP, segment.array()))
+                .frame();
     }
 
     private static byte[] unreachable(Packet request) {
@@ -205,7 +210,11 @@ final class RejectRows {
         byte[] quoted = request.ipBytes();
         int maxQuotedBytes = v4 ? 576 - 28 : 1280 - 48;
         Transport error = new Transport.Icmp(
-                request.family(), type, code, restOfHeader, Arrays.copyOf(quoted, Math.min(quoted.length, maxQuotedBytes)));
+                request.family(),
+                type,
+                code,
+                restOfHeader,
+                Arrays.copyOf(quoted, Math.min(quoted.length, maxQuotedBytes)));
         byte[] frame = replyTo(request, error).frame();
         if (v4) { // IPv4 errors have the TOS byte 0xc0
             frame[15] = (byte) 0xc0;

@@ -2,8 +2,8 @@ package io.weir.packet;
 
 import static io.weir.packet.PeerFlows.OTHER_PEER;
 import static io.weir.packet.PeerFlows.PEER;
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
@@ -118,12 +118,16 @@ class ReplicaCommandsTest extends ReplicaTakeoverCases {
             replicas.put(PEER, List.of(first, second));
             assertThat(replicas.put(OTHER_PEER, List.of(plain, first)).stored()).isZero();
             replicas.handOver(PEER, OTHER_PEER, List.of(plain, first));
-            assertThat(replicasOf(replicas, PEER)).extracting(FlowRecord::splice).containsExactly(second.splice());
+            assertThat(replicasOf(replicas, PEER))
+                    .extracting(FlowRecord::splice)
+                    .containsExactly(second.splice());
 
             replicas.handOver(PEER, OTHER_PEER, List.of(second));
             assertThat(replicas.claim(OTHER_PEER, _ -> true)).isEqualTo(1);
             assertThat(replicas.put(PEER, List.of(first, second, third)).kept()).containsExactly(first, second);
-            assertThat(replicasOf(replicas, PEER)).extracting(FlowRecord::splice).containsExactly(third.splice());
+            assertThat(replicasOf(replicas, PEER))
+                    .extracting(FlowRecord::splice)
+                    .containsExactly(third.splice());
             assertThat(activeFlows(script, TARGET)).isZero();
         });
     }

@@ -139,7 +139,8 @@ class ReplicaRaceTest extends PacketNamespaceTest {
         Set<Tables.Key> expected = new HashSet<>();
         tables.flows().forEach((key, flow) -> {
             if (!flow.isReply() && flow.state() == State.ESTABLISHED) {
-                expected.add(new Tables.Key(flow.address(), flow.port(), key.source(), key.sourcePort(), key.protocol()));
+                expected.add(
+                        new Tables.Key(flow.address(), flow.port(), key.source(), key.sourcePort(), key.protocol()));
             }
         });
         Set<Tables.Key> replies = new HashSet<>();

@@ -63,8 +63,8 @@ abstract class ReplicasFixture extends PacketNamespaceTest {
                         boolean opened = NodeAbi.Event.TYPE.get(event) == NodeAbi.EVENT_OPENED;
                         boolean promoted = (NodeAbi.Event.FLAGS.getInt(event) & FlowAbi.FLOW_PROMOTED) != 0;
                         long ageSeconds = NodeAbi.Event.DURATION.get(event) / Setup.HZ;
-                        events.add(
-                                (opened ? "opened" : "closed") + (promoted ? ", promoted" : "") + " at " + ageSeconds + " s");
+                        events.add((opened ? "opened" : "closed") + (promoted ? ", promoted" : "") + " at " + ageSeconds
+                                + " s");
                     },
                     100);
         }
@@ -77,6 +77,10 @@ abstract class ReplicasFixture extends PacketNamespaceTest {
     }
 
     static void runWithReplicas(Family family, int capacity, BiConsumer<PacketScript, KernelReplicaTable> test) {
-        run(family, Hook.XDP, capacity, script -> test.accept(script, script.path().replicas()));
+        run(
+                family,
+                Hook.XDP,
+                capacity,
+                script -> test.accept(script, script.path().replicas()));
     }
 }

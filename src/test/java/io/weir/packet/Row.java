@@ -18,7 +18,12 @@ import java.util.function.Consumer;
  * @param script the packets and their expected results
  */
 public record Row(
-        String description, Set<Family> families, Set<Hook> hooks, Set<Reason> reasons, int capacity, Consumer<PacketScript> script) {
+        String description,
+        Set<Family> families,
+        Set<Hook> hooks,
+        Set<Reason> reasons,
+        int capacity,
+        Consumer<PacketScript> script) {
 
     public static final int DEFAULT_CAPACITY = 1000;
 

@@ -83,8 +83,8 @@ public record Setup(
         for (Family family : Family.values()) {
             listeners.add(vipListener(Role.VIP, family, PROXY, GROUP));
         }
-        listeners.add(
-                new Listener(Optional.empty(), Side.CLIENTS, Role.NON_VIP.port(), tcpAndUdp(), PROXY, GROUP, false, false));
+        listeners.add(new Listener(
+                Optional.empty(), Side.CLIENTS, Role.NON_VIP.port(), tcpAndUdp(), PROXY, GROUP, false, false));
         return new Setup(
                         listeners,
                         List.of(),
@@ -246,7 +246,8 @@ public record Setup(
 
     public Setup withHighWatermark(int flows) {
         return new Setup(
-                listeners, routes, slots, seed, events, totals, buckets, flows, maxFlows, limits, withheld, guards, sniRoutes);
+                listeners, routes, slots, seed, events, totals, buckets, flows, maxFlows, limits, withheld, guards,
+                sniRoutes);
     }
 
     public Setup withMaxFlows(int flows) {

@@ -126,8 +126,8 @@ final class SetupWriter implements AutoCloseable {
                 setup.listeners().stream().map(Listener::address).collect(Collectors.toSet());
         // Keep the previous VIPs in the VIP filter, so that a handshake can finish after its listener is removed. The
         // data path ignores addresses outside the filter.
-        VipFilter filter =
-                VipFilter.of(Stream.concat(addresses.stream(), previousVips.stream()).toList());
+        VipFilter filter = VipFilter.of(
+                Stream.concat(addresses.stream(), previousVips.stream()).toList());
         for (int word = 0; word < NodeAbi.Settings.NO_VIPS.count(); word++) {
             NodeAbi.Settings.NO_VIPS.set(settings, word, filter.word(word));
         }
@@ -272,7 +272,8 @@ final class SetupWriter implements AutoCloseable {
             key.fill((byte) 0);
             ServiceAbi.RouteKey.PREFIX_LENGTH.set(key, 32 + sourceRoute.prefixLength());
             ServiceAbi.RouteKey.SCOPE.set(
-                    key, 2L * sourceRoute.proxy() + sourceRoute.network().family().ordinal());
+                    key,
+                    2L * sourceRoute.proxy() + sourceRoute.network().family().ordinal());
             Addresses.put(ServiceAbi.RouteKey.SOURCE, key, sourceRoute.network());
             ServiceAbi.Route.GROUP.set(route, sourceRoute.group());
             ServiceAbi.Route.FLAGS.set(route, sourceRoute.persistent() ? Flag.PERSISTENT.bit() : 0);
@@ -314,7 +315,9 @@ final class SetupWriter implements AutoCloseable {
                         service,
                         (setup.hasRoutes(listener.proxy()) ? Flag.ROUTES.bit() : 0)
                                 | (listener.persistent() ? Flag.PERSISTENT.bit() : 0)
-                                | (protocol == Protocol.TCP && setup.hasSniRoutes(listener.proxy()) ? Flag.SNI.bit() : 0)
+                                | (protocol == Protocol.TCP && setup.hasSniRoutes(listener.proxy())
+                                        ? Flag.SNI.bit()
+                                        : 0)
                                 | (listener.acceptsMidStream() ? Flag.HAS_VIP.bit() : 0)
                                 | (listener.rejects() ? Flag.REJECT.bit() : 0)
                                 | (listener.ports().isOnePort() ? 0 : Flag.SAME_PORT.bit()));
@@ -360,7 +363,9 @@ final class SetupWriter implements AutoCloseable {
         }
         Map<Integer, Long> values = new HashMap<>();
         bits.forEach((port, flags) -> values.merge(
-                port / Abi.PORTS_PER_WORD, (long) flags << Abi.PORT_BITS * (port % Abi.PORTS_PER_WORD), (a, b) -> a | b));
+                port / Abi.PORTS_PER_WORD,
+                (long) flags << Abi.PORT_BITS * (port % Abi.PORTS_PER_WORD),
+                (a, b) -> a | b));
         portWords.addAll(values.keySet());
         MemorySegment word = arena.allocate(8, 8);
         for (int index : portWords) {

@@ -1,7 +1,7 @@
 package io.weir.packet;
 
-import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.NON_VIP;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.OTHER_VIP;
@@ -30,13 +30,15 @@ final class SharedPortRows {
                                 script -> {
                                     script.handshake();
                                     Packet syn = sendSynToOtherVip(script);
-                                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, TARGET, TARGET, OTHER_TARGET));
+                                    script.configure(setup ->
+                                            setup.withTargets(Setup.OTHER_GROUP, TARGET, TARGET, OTHER_TARGET));
                                     script.fromClient(syn)
                                             .counting(OTHER_TARGET, Count.SYNS)
                                             .sent(script.forwarded(syn, OTHER_TARGET));
                                     script.fromClient(syn).sent(script.forwarded(syn, OTHER_TARGET));
                                     Packet synAck = script.synAck(OTHER_TARGET, CLIENT);
-                                    script.expectSent(script.fromTarget(synAck), script.returned(synAck, OTHER_VIP, CLIENT));
+                                    script.expectSent(
+                                            script.fromTarget(synAck), script.returned(synAck, OTHER_VIP, CLIENT));
                                     Packet ack = script.tcp(CLIENT, OTHER_VIP, ACK);
                                     script.fromClient(ack)
                                             .counting(OTHER_TARGET, Count.HANDSHAKES)
@@ -67,7 +69,9 @@ final class SharedPortRows {
                     Packet thirdSyn = script.syn(CLIENT, NON_VIP);
                     script.fromClient(thirdSyn).counting(Count.SYNS).sent(script.forwarded(thirdSyn));
                     script.setTargets(TARGET, OTHER_TARGET, TARGET, OTHER_TARGET, THIRD_TARGET);
-                    script.fromClient(thirdSyn).counting(THIRD_TARGET, Count.SYNS).sent(script.forwarded(thirdSyn, THIRD_TARGET));
+                    script.fromClient(thirdSyn)
+                            .counting(THIRD_TARGET, Count.SYNS)
+                            .sent(script.forwarded(thirdSyn, THIRD_TARGET));
                 }),
                 Row.of("a retransmitted SYN is dropped if every target has the port through another VIP", script -> {
                             script.handshake();
@@ -87,7 +91,8 @@ final class SharedPortRows {
                                     script.establishUdp();
                                     Packet viaOtherVip = script.udp(CLIENT, OTHER_VIP);
                                     script.sendRequest(viaOtherVip);
-                                    script.configure(setup -> setup.withTargets(Setup.OTHER_GROUP, TARGET, OTHER_TARGET));
+                                    script.configure(
+                                            setup -> setup.withTargets(Setup.OTHER_GROUP, TARGET, OTHER_TARGET));
                                     script.advanceTime(1.1);
                                     script.fromClient(viaOtherVip).sent(script.forwarded(viaOtherVip, OTHER_TARGET));
                                     assertThat(script.halfOpen(CLIENT, OTHER_VIP, UDP)
@@ -95,7 +100,8 @@ final class SharedPortRows {
                                                     .state())
                                             .isEqualTo(State.UDP_NEW);
                                     Packet reply = script.udp(OTHER_TARGET, CLIENT);
-                                    script.expectSent(script.fromTarget(reply), script.returned(reply, OTHER_VIP, CLIENT));
+                                    script.expectSent(
+                                            script.fromTarget(reply), script.returned(reply, OTHER_VIP, CLIENT));
                                     script.fromClient(viaOtherVip)
                                             .confirming(OTHER_TARGET, Setup.OTHER_PROXY)
                                             .sent(script.forwarded(viaOtherVip, OTHER_TARGET));
@@ -122,7 +128,8 @@ final class SharedPortRows {
                             script.fromTarget(synAck).sent(script.returned(synAck, OTHER_VIP, CLIENT));
                             script.advanceTime(1.2);
                             script.sendRequest(script.tcp(CLIENT, VIP, ACK));
-                            script.fromClient(script.tcp(CLIENT, OTHER_VIP, ACK)).dropped(Reason.REPLY_TAKEN);
+                            script.fromClient(script.tcp(CLIENT, OTHER_VIP, ACK))
+                                    .dropped(Reason.REPLY_TAKEN);
                             script.fromClient(syn).dropped(Reason.REPLY_TAKEN);
                         })
                         .counting(Reason.REPLY_TAKEN),
@@ -130,9 +137,12 @@ final class SharedPortRows {
                                 "a forged packet cannot redirect the replies of a connection that found the table full to another VIP",
                                 script -> {
                                     addOtherVip(script);
-                                    script.configure(setup -> setup.withMaxFlows(0).withBuckets(1));
+                                    script.configure(
+                                            setup -> setup.withMaxFlows(0).withBuckets(1));
                                     Packet first = script.syn(OTHER_CLIENT, VIP);
-                                    script.fromClient(first).counting(Count.SYNS).sent(script.forwarded(first));
+                                    script.fromClient(first)
+                                            .counting(Count.SYNS)
+                                            .sent(script.forwarded(first));
                                     HandshakeRows.startHandshake(script);
                                     Packet ack = script.tcp(CLIENT, VIP, ACK);
                                     script.fromClient(ack)
@@ -146,9 +156,12 @@ final class SharedPortRows {
                                             .sent(script.forwarded(reset));
                                     script.fromClient(script.tcp(CLIENT, OTHER_VIP, ACK))
                                             .dropped(Reason.REPLY_TAKEN);
-                                    script.fromClient(script.syn(CLIENT, OTHER_VIP)).dropped(Reason.REPLY_TAKEN);
+                                    script.fromClient(script.syn(CLIENT, OTHER_VIP))
+                                            .dropped(Reason.REPLY_TAKEN);
                                     Packet data = script.tcp(TARGET, CLIENT, ACK);
-                                    script.fromTarget(data).withReason(Reason.TABLE_FULL).sent(script.returned(data));
+                                    script.fromTarget(data)
+                                            .withReason(Reason.TABLE_FULL)
+                                            .sent(script.returned(data));
                                 })
                         .counting(Reason.TABLE_FULL, Reason.REPLY_TAKEN),
                 Row.of(
@@ -156,7 +169,9 @@ final class SharedPortRows {
                                 script -> {
                                     addOtherVip(script);
                                     Packet forged = script.syn(CLIENT, OTHER_VIP);
-                                    script.fromClient(forged).counting(Count.SYNS).sent(script.forwarded(forged));
+                                    script.fromClient(forged)
+                                            .counting(Count.SYNS)
+                                            .sent(script.forwarded(forged));
                                     script.fromClient(script.syn(CLIENT, VIP)).dropped(Reason.REPLY_TAKEN);
                                     script.setTargets(TARGET, TARGET, OTHER_TARGET);
                                     script.handshake(CLIENT, VIP, OTHER_TARGET);
@@ -177,7 +192,8 @@ final class SharedPortRows {
                                     Packet reply = script.udp(OTHER_TARGET, CLIENT);
                                     script.fromTarget(reply).sent(script.returned(reply));
                                     Packet viaOtherVip = script.udp(TARGET, CLIENT);
-                                    script.fromTarget(viaOtherVip).sent(script.returned(viaOtherVip, OTHER_VIP, CLIENT));
+                                    script.fromTarget(viaOtherVip)
+                                            .sent(script.returned(viaOtherVip, OTHER_VIP, CLIENT));
                                 })
                         .counting(Reason.REPLY_TAKEN));
     }
@@ -191,7 +207,8 @@ final class SharedPortRows {
     }
 
     private static void addOtherVip(PacketScript script) {
-        script.configure(setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.OTHER_GROUP))
-                .withTargets(Setup.OTHER_GROUP, TARGET));
+        script.configure(
+                setup -> setup.with(Setup.vipListener(OTHER_VIP, script.family(), Setup.OTHER_PROXY, Setup.OTHER_GROUP))
+                        .withTargets(Setup.OTHER_GROUP, TARGET));
     }
 }

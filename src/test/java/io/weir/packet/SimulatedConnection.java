@@ -127,7 +127,9 @@ final class SimulatedConnection {
         path.hellos().tick();
         path.hellos().takeInjected().forEach(this::inject);
         deliverAll(Leg.INJECTED);
-        assertThat(selectedTarget != null || !model.isTimedOut()).as("SYN sent to the target in time").isTrue();
+        assertThat(selectedTarget != null || !model.isTimedOut())
+                .as("SYN sent to the target in time")
+                .isTrue();
     }
 
     /** Delivers all packets in the order in which they were sent. Continues with any new packets until none is left. */
@@ -175,8 +177,8 @@ final class SimulatedConnection {
     /** Passes a packet through the data path and returns the resulting packet. Thread-safe. */
     Optional<InFlightPacket> runDataPath(InFlightPacket packet) {
         boolean isReply = packet.leg() == Leg.FROM_TARGET;
-        DataPath.Result result =
-                path.process(isReply ? hook : hook.forClients(), isReply ? Side.SERVERS : Side.CLIENTS, packet.frame(), 0);
+        DataPath.Result result = path.process(
+                isReply ? hook : hook.forClients(), isReply ? Side.SERVERS : Side.CLIENTS, packet.frame(), 0);
         if (result.verdict() == Hook.Verdict.DROPPED) {
             return Optional.empty();
         }
@@ -198,7 +200,8 @@ final class SimulatedConnection {
             assertThat(model.mustConnect())
                     .as("must send the SYN after %d bytes", model.contiguousBytes())
                     .isFalse();
-            assertThat(result.map(ack -> client.streamOffset(Tcp.parse(ack.frame()).acknowledgment())))
+            assertThat(result.map(
+                            ack -> client.streamOffset(Tcp.parse(ack.frame()).acknowledgment())))
                     .as("acknowledged")
                     .isEqualTo(segment.data().length > 0 ? Optional.of(model.contiguousBytes()) : Optional.empty());
         }
@@ -233,7 +236,8 @@ final class SimulatedConnection {
     private Tcp verifiedSegment(byte[] sentFrame, Role from, Role to) {
         byte[] frame = Tcp.normalizeZeroChecksum(sentFrame);
         Tcp segment = Tcp.parse(frame);
-        Transport expectedSegment = segment.withSourcePort(from == CLIENT ? port : from.port()).withDestinationPort(to == CLIENT ? port : to.port());
+        Transport expectedSegment = segment.withSourcePort(from == CLIENT ? port : from.port())
+                .withDestinationPort(to == CLIENT ? port : to.port());
         byte[] expected = Packet.between(family, from, to, expectedSegment).frame();
         int addressOffset = family == Family.V4 ? 26 : 22;
         if (!Arrays.equals(frame, addressOffset, frame.length, expected, addressOffset, expected.length)) {
@@ -251,6 +255,7 @@ final class SimulatedConnection {
 
     private void sendFromTarget(Tcp segment) {
         inFlight.add(new InFlightPacket(
-                Leg.FROM_TARGET, Packet.between(family, selectedTarget, CLIENT, segment).frame()));
+                Leg.FROM_TARGET,
+                Packet.between(family, selectedTarget, CLIENT, segment).frame()));
     }
 }

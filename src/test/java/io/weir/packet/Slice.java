@@ -20,7 +20,8 @@ public record Slice(int group, Family family) {
         for (Role role : Role.values()) {
             int target = Setup.index(role, targetFamily);
             boolean isActive = table.contains(target) || !setup.withheld().containsKey(target);
-            if (role.isTarget() && (active ? isActive : !isActive && setup.withheld().get(target))) {
+            if (role.isTarget()
+                    && (active ? isActive : !isActive && setup.withheld().get(target))) {
                 members.add(target);
             }
         }

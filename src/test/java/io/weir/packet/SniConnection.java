@@ -124,10 +124,19 @@ final class SniConnection {
     }
 
     Packet cookieSynAck() {
-        SynOptions offer =
-                new SynOptions(offeredMss, negotiatedOptions().sack(), options.hasScale() ? OFFERED_SCALE : SynOptions.ABSENT);
+        SynOptions offer = new SynOptions(
+                offeredMss, negotiatedOptions().sack(), options.hasScale() ? OFFERED_SCALE : SynOptions.ABSENT);
         return RejectRows.replyTo(
-                syn(), new Tcp(vip.port(), port, SYN | ACK, cookie, isn + 1, SniTables.BUFFER_BYTES, offer.dataPathBytes(), EMPTY));
+                syn(),
+                new Tcp(
+                        vip.port(),
+                        port,
+                        SYN | ACK,
+                        cookie,
+                        isn + 1,
+                        SniTables.BUFFER_BYTES,
+                        offer.dataPathBytes(),
+                        EMPTY));
     }
 
     byte[] reset() {
@@ -204,7 +213,9 @@ final class SniConnection {
      * the bytes up to stream offset {@code upTo}.
      */
     void assertAcknowledged(Packet segment, int upTo) {
-        int windowSize = options.hasScale() ? ((SniTables.BUFFER_BYTES - upTo) >> OFFERED_SCALE) + 1 : SniTables.BUFFER_BYTES - upTo;
+        int windowSize = options.hasScale()
+                ? ((SniTables.BUFFER_BYTES - upTo) >> OFFERED_SCALE) + 1
+                : SniTables.BUFFER_BYTES - upTo;
         Tcp ack = new Tcp(vip.port(), port, ACK, cookie + 1, isn + 1 + upTo, windowSize, EMPTY, EMPTY);
         script.fromClient(segment)
                 .replied(HELLO_TAKEN, RejectRows.replyTo(segment, ack).frame());

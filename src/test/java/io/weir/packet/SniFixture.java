@@ -41,7 +41,8 @@ final class SniFixture {
 
     /** The expected target for a client that has sent these bytes. */
     static Role targetOf(byte[] stream) {
-        String name = ServerName.parse(ProxyHeader.strip(Arrays.copyOf(stream, Math.min(stream.length, SniTables.BUFFER_BYTES))))
+        String name = ServerName.parse(
+                        ProxyHeader.strip(Arrays.copyOf(stream, Math.min(stream.length, SniTables.BUFFER_BYTES))))
                 .orElse("")
                 .toLowerCase(Locale.ROOT);
         if (name.equals(NAME) || name.equals(NAME + ".")) {
@@ -63,7 +64,8 @@ final class SniFixture {
                 })
                 .counting(
                         SYN_ANSWERED,
-                        Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(extraReasons)).toArray(Reason[]::new));
+                        Stream.concat(Stream.of(HELLO_TAKEN), Stream.of(extraReasons))
+                                .toArray(Reason[]::new));
     }
 
     /**
@@ -72,7 +74,8 @@ final class SniFixture {
      *
      * @param extraReasons additional reason codes that both test cases expect
      */
-    static List<Row> atAllHooks(String description, BiConsumer<PacketScript, SniConnection> steps, Reason... extraReasons) {
+    static List<Row> atAllHooks(
+            String description, BiConsumer<PacketScript, SniConnection> steps, Reason... extraReasons) {
         return List.of(
                 row(description, steps, extraReasons),
                 row(description + ", also at egress", steps).at(Hook.EGRESS).counting(HELLO_TAKEN, extraReasons));

@@ -42,7 +42,8 @@ final class SniHandshakeRows {
                                 (script, connection) -> {
                                     int helloLength = connection.stream.length;
                                     connection.expectSynToTarget();
-                                    connection.stream = ClientHello.join(connection.stream, ClientHello.randomBytes(1400));
+                                    connection.stream =
+                                            ClientHello.join(connection.stream, ClientHello.randomBytes(1400));
                                     script.fromClient(connection.dataSegment(helloLength, helloLength + 1400))
                                             .dropped(HELLO_TAKEN);
                                     connection.completeTargetHandshake();
@@ -51,12 +52,19 @@ final class SniHandshakeRows {
                         SniFixture.atAllHooks(
                                 "bytes that Weir acknowledged are resent until the target has them all",
                                 (script, connection) -> {
-                                    connection.withStream(ClientHello.ofLength(1801), TARGET)
+                                    connection
+                                            .withStream(ClientHello.ofLength(1801), TARGET)
                                             .sendSplitHello(1400);
-                                    connection.expectReplay(script.fromTarget(connection.synAck()), connection.replayedSegments(connection.offeredMss));
+                                    connection.expectReplay(
+                                            script.fromTarget(connection.synAck()),
+                                            connection.replayedSegments(connection.offeredMss));
                                     connection.sendReply(connection.targetPacket(ACK, 0, 1399, 0));
-                                    connection.expectReplay(connection.fireTimerAfter(0.2), connection.replayedSegments(script.isV4() ? 536 : 1220));
-                                    connection.expectReplay(connection.fireTimerAfter(0.4), connection.replayedSegments(script.isV4() ? 536 : 1220));
+                                    connection.expectReplay(
+                                            connection.fireTimerAfter(0.2),
+                                            connection.replayedSegments(script.isV4() ? 536 : 1220));
+                                    connection.expectReplay(
+                                            connection.fireTimerAfter(0.4),
+                                            connection.replayedSegments(script.isV4() ? 536 : 1220));
                                     Packet ack = connection.targetPacket(ACK, 0, 1400, 0);
                                     connection.sendReply(connection.expectEstablished(script.fromTarget(ack)), ack);
                                     script.runTimerAfter(60);
@@ -84,7 +92,8 @@ final class SniHandshakeRows {
                                     Packet ack = connection.targetPacket(ACK, 99, 500, 0);
                                     script.fromTarget(ack)
                                             .replied(HELLO_TAKEN, RejectRows.reset(ack, RST, connection.isn + 501, 0));
-                                    Packet wakeup = connection.replayedSegment(connection.stream.length, connection.stream.length);
+                                    Packet wakeup = connection.replayedSegment(
+                                            connection.stream.length, connection.stream.length);
                                     script.runTimerAfter(0, wakeup);
                                     script.fromClient(wakeup).sent(script.forwarded(connection.synToTarget()));
                                     connection.completeTargetHandshake();
@@ -119,7 +128,8 @@ final class SniHandshakeRows {
                                     connection.targetIsn = -1;
                                     connection.targetWindow = 0;
                                     Packet refusal = connection.targetPacket(RST | ACK, 0, 0, 0);
-                                    connection.sendReply(script.fromTarget(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
+                                    connection.sendReply(
+                                            script.fromTarget(refusal).counting(Count.HANDSHAKE_RESETS), refusal);
                                     assertThat(script.halfOpen(CLIENT, VIP, Transport.TCP))
                                             .isEmpty();
                                     script.runTimerAfter(60);
@@ -128,19 +138,24 @@ final class SniHandshakeRows {
                             connection.sendSplitHello(50);
                             Packet reset = connection.targetPacket(RST, 0, 0, 0);
                             connection.sendReply(
-                                    connection.expectEstablished(script.fromTarget(reset)).counting(Count.EARLY_RESETS), reset);
+                                    connection
+                                            .expectEstablished(script.fromTarget(reset))
+                                            .counting(Count.EARLY_RESETS),
+                                    reset);
                             script.runTimerAfter(60);
                         }),
                         SniFixture.atAllHooks(
                                 "a target's small MSS is reported to this client and offered to the next",
                                 (script, connection) -> {
                                     connection.targetOptions = new SynOptions(1300, true, 7);
-                                    connection.withStream(ClientHello.ofLength(1400), TARGET)
+                                    connection
+                                            .withStream(ClientHello.ofLength(1400), TARGET)
                                             .expectSynToTarget();
-                                    Packet quotedPacket = connection.clientPacket(
-                                                    ACK, 0, connection.cookie + 1, 0, new byte[0], new byte[0])
+                                    Packet quotedPacket = connection
+                                            .clientPacket(ACK, 0, connection.cookie + 1, 0, new byte[0], new byte[0])
                                             .withIdentification(0);
-                                    connection.expectEstablished(script.fromTarget(connection.synAck()))
+                                    connection
+                                            .expectEstablished(script.fromTarget(connection.synAck()))
                                             .injecting(connection.replayedSegments(1300))
                                             .replied(
                                                     HELLO_TAKEN,
@@ -182,10 +197,13 @@ final class SniHandshakeRows {
                         "the target gets the name that was read, even if the client retransmits other bytes",
                         (script, connection) -> {
                             connection.expectSynToTarget();
-                            script.fromClient(connection.withStream(ClientHello.of("evil.example.com"), TARGET)
+                            script.fromClient(connection
+                                            .withStream(ClientHello.of("evil.example.com"), TARGET)
                                             .hello())
                                     .dropped(HELLO_TAKEN);
-                            connection.withStream(ClientHello.of(SniFixture.NAME), TARGET).completeTargetHandshake();
+                            connection
+                                    .withStream(ClientHello.of(SniFixture.NAME), TARGET)
+                                    .completeTargetHandshake();
                         }),
                 SniFixture.row(
                         "without the timer, the client's retransmission repeats the SYN, to another target if the first is gone",
@@ -198,19 +216,22 @@ final class SniHandshakeRows {
                             connection.expectSynToTarget(script.fromClient(connection.hello()));
                             connection.completeTargetHandshake();
                         }),
-                SniFixture.row("a FIN that passes during the replay counts when the target closes", (script, connection) -> {
-                    connection.sendSplitHello(50);
-                    connection.sendRequest(connection.segment(FIN | ACK, connection.stream.length, connection.stream.length));
-                    Packet fin = connection.targetPacket(FIN | ACK, 0, connection.stream.length + 1, 0);
-                    connection.sendReply(connection.expectEstablished(script.fromTarget(fin)), fin);
-                    assertThat(script.path().tables().count(Tables.State.CLOSING))
-                            .isOne();
-                }),
+                SniFixture.row(
+                        "a FIN that passes during the replay counts when the target closes", (script, connection) -> {
+                            connection.sendSplitHello(50);
+                            connection.sendRequest(
+                                    connection.segment(FIN | ACK, connection.stream.length, connection.stream.length));
+                            Packet fin = connection.targetPacket(FIN | ACK, 0, connection.stream.length + 1, 0);
+                            connection.sendReply(connection.expectEstablished(script.fromTarget(fin)), fin);
+                            assertThat(script.path().tables().count(Tables.State.CLOSING))
+                                    .isOne();
+                        }),
                 SniFixture.row("a target that has closed its side still gets the replay", (script, connection) -> {
                     connection.sendSplitHello(50);
                     connection.sendReply(connection.targetPacket(FIN | ACK, 0, 0, 0));
                     connection.expectReplay(connection.fireTimerAfter(0.2), connection.replayedSegments(536));
-                    connection.sendRequest(connection.segment(FIN | ACK, connection.stream.length, connection.stream.length));
+                    connection.sendRequest(
+                            connection.segment(FIN | ACK, connection.stream.length, connection.stream.length));
                     connection.acknowledgeReplay();
                     assertThat(script.path().tables().count(Tables.State.CLOSING))
                             .isOne();
@@ -251,7 +272,8 @@ final class SniHandshakeRows {
                         (script, connection) -> {
                             connection.sendSplitHello(50);
                             script.advanceTime(Setup.SYN_SECONDS + 1);
-                            script.fromClient(connection.dataSegment(50, 60)).replied(Reason.TARGET_SILENT, connection.reset());
+                            script.fromClient(connection.dataSegment(50, 60))
+                                    .replied(Reason.TARGET_SILENT, connection.reset());
                             script.runTimerAfter(60);
                         },
                         Reason.TARGET_SILENT),
@@ -268,18 +290,23 @@ final class SniHandshakeRows {
                         },
                         Reason.TARGET_SILENT,
                         CONNECTION_UNKNOWN),
-                SniFixture.row("a client's RST reaches the target during the target's handshake", (script, connection) -> {
-                    connection.expectSynToTarget();
-                    connection.sendRequest(connection.segment(RST, connection.stream.length, connection.stream.length));
-                    assertThat(script.halfOpen(CLIENT, VIP, Transport.TCP)).isEmpty();
-                    script.runTimerAfter(60);
-                }),
+                SniFixture.row(
+                        "a client's RST reaches the target during the target's handshake", (script, connection) -> {
+                            connection.expectSynToTarget();
+                            connection.sendRequest(
+                                    connection.segment(RST, connection.stream.length, connection.stream.length));
+                            assertThat(script.halfOpen(CLIENT, VIP, Transport.TCP))
+                                    .isEmpty();
+                            script.runTimerAfter(60);
+                        }),
                 SniFixture.row(
                         "a name without a target waits for one, and never gets another tenant's",
                         (script, connection) -> {
                             script.configure(setup -> setup.withTargets(SniFixture.EXACT_GROUP));
                             connection.clientHandshake();
-                            script.fromClient(connection.hello()).countingHello(Outcome.ROUTED).dropped(Reason.NO_TARGET);
+                            script.fromClient(connection.hello())
+                                    .countingHello(Outcome.ROUTED)
+                                    .dropped(Reason.NO_TARGET);
                             script.configure(SniFixture::addRoutes);
                             connection.expectSynToTarget(connection.fireTimerAfter(1));
                             connection.completeTargetHandshake();
@@ -290,9 +317,12 @@ final class SniHandshakeRows {
                         (script, connection) -> {
                             RejectRows.rejectAll(script);
                             connection.next().connect();
-                            script.configure(setup -> SniFixture.addRoutes(setup).withTargets(SniFixture.EXACT_GROUP));
+                            script.configure(
+                                    setup -> SniFixture.addRoutes(setup).withTargets(SniFixture.EXACT_GROUP));
                             connection.clientHandshake();
-                            script.fromClient(connection.hello()).countingHello(Outcome.ROUTED).rejected(connection.reset());
+                            script.fromClient(connection.hello())
+                                    .countingHello(Outcome.ROUTED)
+                                    .rejected(connection.reset());
                             script.runTimerAfter(60);
                         },
                         Reason.REJECTED));
@@ -308,7 +338,8 @@ final class SniHandshakeRows {
         Step hello = script.fromClient(connection.hello()).countingHello(Outcome.ROUTED);
         // Weir inserts a PROXY header before the client's data, and lowers the initial sequence number to make room.
         // Build a second Caller with both changes, to predict the packets that the target sees.
-        SniConnection shifted = new SniConnection(script).withStream(ClientHello.join(header, connection.stream), TARGET);
+        SniConnection shifted =
+                new SniConnection(script).withStream(ClientHello.join(header, connection.stream), TARGET);
         shifted.isn -= header.length;
         shifted.cookie = connection.cookie;
         shifted.expectSynToTarget(hello);
@@ -336,7 +367,9 @@ final class SniHandshakeRows {
                             script.configure(setup -> setup.withLimits(RateLimits.ofTargets(new Rate(1, 1))));
                             connection.next().connect();
                             connection.clientHandshake();
-                            script.fromClient(connection.hello()).countingHello(Outcome.ROUTED).dropped(Reason.TARGET_LIMITED);
+                            script.fromClient(connection.hello())
+                                    .countingHello(Outcome.ROUTED)
+                                    .dropped(Reason.TARGET_LIMITED);
                             connection.expectSynToTarget(connection.fireTimerAfter(1));
                             connection.completeTargetHandshake();
                         },

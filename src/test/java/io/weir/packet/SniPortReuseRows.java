@@ -37,7 +37,8 @@ final class SniPortReuseRows {
                         (script, connection) -> {
                             connection.connect();
                             close(connection);
-                            SniConnection next = connection.successor().withStream(ClientHello.of("a.example.com"), THIRD_TARGET);
+                            SniConnection next =
+                                    connection.successor().withStream(ClientHello.of("a.example.com"), THIRD_TARGET);
                             next.requestCookie();
                             connection.sendRequest(connection.dataSegment(0, 0));
                             script.fromClient(next.dataSegment(50, 60)).dropped(HELLO_DROPPED);
@@ -47,13 +48,16 @@ final class SniPortReuseRows {
                             next.completeTargetHandshake();
                         },
                         HELLO_DROPPED),
-                SniFixture.row("a verified handshake ends an established flow, also at its target", (script, connection) -> {
-                    connection.connect();
-                    SniConnection next = connection.successor();
-                    next.requestCookie();
-                    script.fromClient(next.dataSegment(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
-                    assertReplaces(script, next, connection);
-                }),
+                SniFixture.row(
+                        "a verified handshake ends an established flow, also at its target", (script, connection) -> {
+                            connection.connect();
+                            SniConnection next = connection.successor();
+                            next.requestCookie();
+                            script.fromClient(next.dataSegment(0, 0))
+                                    .ending(TARGET)
+                                    .dropped(HELLO_TAKEN);
+                            assertReplaces(script, next, connection);
+                        }),
                 SniFixture.row("a verified handshake ends a replicated flow", (script, connection) -> {
                     SpliceRows.addReplica(script, connection);
                     SniConnection next = connection.successor();
@@ -67,8 +71,11 @@ final class SniPortReuseRows {
                             SpliceRows.addReplica(script, connection);
                             SniConnection next = connection.successor();
                             next.requestCookie();
-                            connection.sendReply(script.fromTarget(connection.response()).promoting(TARGET), connection.response());
-                            script.fromClient(next.dataSegment(0, 0)).ending(TARGET).dropped(HELLO_TAKEN);
+                            connection.sendReply(
+                                    script.fromTarget(connection.response()).promoting(TARGET), connection.response());
+                            script.fromClient(next.dataSegment(0, 0))
+                                    .ending(TARGET)
+                                    .dropped(HELLO_TAKEN);
                             assertReplaces(script, next, connection);
                         },
                         Reason.PROMOTED),
@@ -82,16 +89,21 @@ final class SniPortReuseRows {
                             assertReplaces(script, next, connection);
                         },
                         Reason.TABLE_FULL),
-                SniFixture.row("a verified handshake replaces a pending hello and all its bytes", (script, connection) -> {
-                    connection.withStream(ClientHello.of("a-longer-name.example.com"), THIRD_TARGET)
-                            .clientHandshake();
-                    connection.assertAcknowledged(connection.dataSegment(0, connection.stream.length - 1), connection.stream.length - 1);
-                    SniConnection next = connection.successor();
-                    next.requestCookie();
-                    next.expectSynToTarget(
-                            script.fromClient(next.hello()).countingHello(Outcome.ROUTED).countingHello(Outcome.ABANDONED));
-                    next.completeTargetHandshake();
-                }),
+                SniFixture.row(
+                        "a verified handshake replaces a pending hello and all its bytes", (script, connection) -> {
+                            connection
+                                    .withStream(ClientHello.of("a-longer-name.example.com"), THIRD_TARGET)
+                                    .clientHandshake();
+                            connection.assertAcknowledged(
+                                    connection.dataSegment(0, connection.stream.length - 1),
+                                    connection.stream.length - 1);
+                            SniConnection next = connection.successor();
+                            next.requestCookie();
+                            next.expectSynToTarget(script.fromClient(next.hello())
+                                    .countingHello(Outcome.ROUTED)
+                                    .countingHello(Outcome.ABANDONED));
+                            next.completeTargetHandshake();
+                        }),
                 SniFixture.row(
                         "after the last SNI route is removed, a plain connection replaces a spliced one",
                         (script, connection) -> {
@@ -102,7 +114,10 @@ final class SniPortReuseRows {
                             script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                             script.sendReply(script.synAck(TARGET, CLIENT));
                             Packet ack = script.tcp(CLIENT, VIP, ACK);
-                            connection.expectEstablished(script.fromClient(ack)).ending(TARGET).sent(script.forwarded(ack));
+                            connection
+                                    .expectEstablished(script.fromClient(ack))
+                                    .ending(TARGET)
+                                    .sent(script.forwarded(ack));
                             script.sendReply(script.tcp(TARGET, CLIENT, ACK));
                         }));
     }
@@ -127,20 +142,24 @@ final class SniPortReuseRows {
                             connection.clientHandshake();
                             connection.assertAcknowledged(connection.dataSegment(0, 50), 50);
                             assertSpoofedPacketsDropped(script, connection, ACK, FIN | ACK, RST);
-                            connection.expectSynToTarget(connection.dataSegment(50, connection.stream.length), Outcome.ROUTED);
+                            connection.expectSynToTarget(
+                                    connection.dataSegment(50, connection.stream.length), Outcome.ROUTED);
                             assertSpoofedPacketsDropped(script, connection, ACK, FIN | ACK, RST);
-                            connection.expectReplay(script.fromTarget(connection.synAck()), connection.replayedSegments(connection.offeredMss));
+                            connection.expectReplay(
+                                    script.fromTarget(connection.synAck()),
+                                    connection.replayedSegments(connection.offeredMss));
                             assertSpoofedPacketsDropped(script, connection, RST);
                             connection.acknowledgeReplay();
                         },
                         HELLO_DROPPED),
-                SniFixture.row("a forged SYN causes no packet loss on a half-closed connection", (script, connection) -> {
-                    connection.connect();
-                    connection.sendReply(connection.targetPacket(FIN | ACK, 0, 50, 0));
-                    script.path().hellos().clear();
-                    connection.successor().requestCookie();
-                    connection.sendRequest(connection.dataSegment(50, 60));
-                }),
+                SniFixture.row(
+                        "a forged SYN causes no packet loss on a half-closed connection", (script, connection) -> {
+                            connection.connect();
+                            connection.sendReply(connection.targetPacket(FIN | ACK, 0, 50, 0));
+                            script.path().hellos().clear();
+                            connection.successor().requestCookie();
+                            connection.sendRequest(connection.dataSegment(50, 60));
+                        }),
                 SniFixture.row(
                         "late copies of a connection's own SYN and hello do not restart it", (script, connection) -> {
                             connection.connect();

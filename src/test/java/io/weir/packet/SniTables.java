@@ -128,7 +128,8 @@ final class SniTables {
     }
 
     void age(double seconds) {
-        updatePending(hello -> TIMESTAMPS.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
+        updatePending(hello ->
+                TIMESTAMPS.forEach(time -> time.set(hello, time.get(hello) - (long) (seconds * Setup.HZ))));
     }
 
     /**

@@ -73,28 +73,37 @@ final class SniTcpOptionRows {
                         (script, connection) -> {
                             connection.options = new SynOptions(512, true, 7);
                             connection.targetOptions = connection.options;
-                            connection.withStream(ClientHello.ofLength(1400), TARGET).expectSynToTarget();
-                            connection.expectReplay(connection.expectEstablished(script.fromTarget(connection.synAck())), connection.replayedSegments(512));
+                            connection
+                                    .withStream(ClientHello.ofLength(1400), TARGET)
+                                    .expectSynToTarget();
+                            connection.expectReplay(
+                                    connection.expectEstablished(script.fromTarget(connection.synAck())),
+                                    connection.replayedSegments(512));
                             connection.next().connect();
                         }),
-                SniFixture.row("a target's MSS below 536 holds for each replay and for later clients", (script, connection) -> {
-                    connection.targetOptions = new SynOptions(512, true, 7);
-                    connection.withStream(ClientHello.ofLength(1400), TARGET).clientHandshake();
-                    connection.assertAcknowledged(connection.dataSegment(0, 50), 50);
-                    connection.expectSynToTarget(connection.dataSegment(50, 1400), SniTables.Outcome.ROUTED);
-                    Packet quoted = connection.clientPacket(ACK, 50, connection.cookie + 1, 0, new byte[0], new byte[0])
-                            .withIdentification(0);
-                    script.fromTarget(connection.synAck())
-                            .injecting(connection.replayedSegments(512))
-                            .replied(
-                                    HELLO_TAKEN,
-                                    script.isV4()
-                                            ? RejectRows.icmpError(quoted, 3, 4, 552)
-                                            : RejectRows.icmpError(quoted, 2, 0, 572));
-                    connection.expectReplay(connection.fireTimerAfter(0.2), connection.replayedSegments(512));
-                    SniConnection next = connection.next();
-                    next.offeredMss = 512;
-                    next.requestCookie();
-                }));
+                SniFixture.row(
+                        "a target's MSS below 536 holds for each replay and for later clients",
+                        (script, connection) -> {
+                            connection.targetOptions = new SynOptions(512, true, 7);
+                            connection
+                                    .withStream(ClientHello.ofLength(1400), TARGET)
+                                    .clientHandshake();
+                            connection.assertAcknowledged(connection.dataSegment(0, 50), 50);
+                            connection.expectSynToTarget(connection.dataSegment(50, 1400), SniTables.Outcome.ROUTED);
+                            Packet quoted = connection
+                                    .clientPacket(ACK, 50, connection.cookie + 1, 0, new byte[0], new byte[0])
+                                    .withIdentification(0);
+                            script.fromTarget(connection.synAck())
+                                    .injecting(connection.replayedSegments(512))
+                                    .replied(
+                                            HELLO_TAKEN,
+                                            script.isV4()
+                                                    ? RejectRows.icmpError(quoted, 3, 4, 552)
+                                                    : RejectRows.icmpError(quoted, 2, 0, 572));
+                            connection.expectReplay(connection.fireTimerAfter(0.2), connection.replayedSegments(512));
+                            SniConnection next = connection.next();
+                            next.offeredMss = 512;
+                            next.requestCookie();
+                        }));
     }
 }

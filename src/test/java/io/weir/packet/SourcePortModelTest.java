@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.TARGET;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
-import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
@@ -124,7 +124,9 @@ class SourcePortModelTest extends PacketNamespaceTest {
                 case 5, 6 ->
                     reply(
                             port,
-                            portOwners.containsKey(port) && portOwners.get(port).stage == Stage.SYN_SENT ? SYN | ACK : ACK);
+                            portOwners.containsKey(port) && portOwners.get(port).stage == Stage.SYN_SENT
+                                    ? SYN | ACK
+                                    : ACK);
                 case 7, 8 -> reply(port, ACK);
                 case 9 -> reply(port, RST);
                 case 10 -> {
@@ -193,7 +195,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
             SnatConnection packets =
                     packets(client, existing.map(connection -> connection.port).orElse(0));
             DataPath.Result result = runPacket(Side.CLIENTS, packets.request(ACK));
-            if (existing.filter(connection -> connection.stage == Stage.SYN_SENT).isPresent()) {
+            if (existing.filter(connection -> connection.stage == Stage.SYN_SENT)
+                    .isPresent()) {
                 assertThat(result.verdict()).as(context).isEqualTo(Hook.Verdict.DROPPED);
                 return;
             }
@@ -202,7 +205,8 @@ class SourcePortModelTest extends PacketNamespaceTest {
                     existing.isPresent()
                             ? packets.forwarded(packets.request(ACK)).frame()
                             : SnatConnection.reset(packets.request(ACK)));
-            existing.ifPresentOrElse(connection -> advance(connection, Stage.ACCEPTED), () -> coveredCases.add("unknown"));
+            existing.ifPresentOrElse(
+                    connection -> advance(connection, Stage.ACCEPTED), () -> coveredCases.add("unknown"));
         }
 
         void advance(Connection connection, Stage from) {

@@ -46,13 +46,15 @@ class SourcePortRaceTest extends PacketNamespaceTest {
             return new Connection(
                     endpoints,
                     fromTarget(endpoints, endpoints.reply(endpoints.script().synAck(TARGET, endpoints.client()))),
-                    new Segment(Side.CLIENTS, ack.frame(), endpoints.forwarded(ack).frame()),
+                    new Segment(
+                            Side.CLIENTS, ack.frame(), endpoints.forwarded(ack).frame()),
                     fromTarget(endpoints, endpoints.reply(ACK)),
                     fromTarget(endpoints, endpoints.reply(RST)));
         }
 
         private static Segment fromTarget(SnatConnection endpoints, Packet reply) {
-            return new Segment(Side.SERVERS, reply.frame(), endpoints.returned(reply).frame());
+            return new Segment(
+                    Side.SERVERS, reply.frame(), endpoints.returned(reply).frame());
         }
 
         boolean isForwarded(Segment segment) {
@@ -70,7 +72,8 @@ class SourcePortRaceTest extends PacketNamespaceTest {
             path.install(Setup.defaults().withBuckets(4096), FullNatRows.FULL_NAT.withPorts(PORTS));
             List<CompletableFuture<Long>> established = Stream.of(CLIENT, OTHER_CLIENT)
                     .map(client -> CompletableFuture.supplyAsync(
-                            () -> connect(SnatConnection.defaults(script).withClient(client)), Thread.ofPlatform()::start))
+                            () -> connect(SnatConnection.defaults(script).withClient(client)),
+                            Thread.ofPlatform()::start))
                     .toList();
             path.expireDuring(CompletableFuture.allOf(established.toArray(CompletableFuture[]::new)));
             assertThat(established).allSatisfy(count -> assertThat(count.join()).isGreaterThan(ROUNDS / 10));
@@ -88,7 +91,8 @@ class SourcePortRaceTest extends PacketNamespaceTest {
             open(template.fromPort(1 + round));
             Optional<Connection> halfOpen = open(template)
                     .map(syn -> Tcp.parse(syn).sourcePort())
-                    .map(port -> byPort.computeIfAbsent(port, _ -> Connection.of(template.withSource(Modes.HOST, port))));
+                    .map(port ->
+                            byPort.computeIfAbsent(port, _ -> Connection.of(template.withSource(Modes.HOST, port))));
             if (halfOpen.isPresent() && tryHandshake(halfOpen.get())) {
                 exchangeAndReset(halfOpen.get());
                 established++;
@@ -102,11 +106,15 @@ class SourcePortRaceTest extends PacketNamespaceTest {
      * responds to the challenge and sends the SYN again.
      */
     private static Optional<byte[]> open(SnatConnection connection) {
-        Optional<byte[]> sent = runPacket(connection, Side.CLIENTS, connection.syn().frame());
+        Optional<byte[]> sent =
+                runPacket(connection, Side.CLIENTS, connection.syn().frame());
         if (sent.filter(frame -> Tcp.parse(frame).flags() == ACK).isEmpty()) {
             return sent;
         }
-        runPacket(connection, Side.CLIENTS, connection.challengeResponse(sent.get()).frame());
+        runPacket(
+                connection,
+                Side.CLIENTS,
+                connection.challengeResponse(sent.get()).frame());
         return runPacket(connection, Side.CLIENTS, connection.syn().frame())
                 .filter(frame -> Tcp.parse(frame).flags() != ACK);
     }

@@ -48,8 +48,8 @@ class SourcePortRotationTest extends PacketNamespaceTest {
      * once. So if the next connection gets a different port, that proves that Weir rotates the ports.
      */
     private static int portOfRefusedConnection(DataPath path, Hook hook, SnatConnection packets) {
-        int port = Tcp.parse(
-                        path.process(hook, Side.CLIENTS, packets.syn().frame(), 0).frame())
+        int port = Tcp.parse(path.process(hook, Side.CLIENTS, packets.syn().frame(), 0)
+                        .frame())
                 .sourcePort();
         path.process(
                 hook,

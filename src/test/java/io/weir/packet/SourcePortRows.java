@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
+import static io.weir.packet.PacketScript.CLIENT_ISN;
+import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.FAR_CLIENT;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
-import static io.weir.packet.PacketScript.CLIENT_ISN;
-import static io.weir.packet.PacketScript.TARGET_ISN;
 import static io.weir.packet.Transport.ACK;
 import static io.weir.packet.Transport.FIN;
 import static io.weir.packet.Transport.RST;
@@ -50,9 +50,13 @@ final class SourcePortRows {
                 Row.of("an established connection keeps its port, and each target has its own port pool", script -> {
                             SnatConnection first = withPorts(script, 1).connect();
                             script.advanceTime(200);
-                            script.fromClient(first.withClient(OTHER_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
+                            script.fromClient(first.withClient(OTHER_CLIENT).syn())
+                                    .dropped(Reason.NO_SOURCE_PORT);
                             script.setTargets(OTHER_TARGET);
-                            first.withClient(OTHER_CLIENT).withTarget(OTHER_TARGET).connect().exchangeData();
+                            first.withClient(OTHER_CLIENT)
+                                    .withTarget(OTHER_TARGET)
+                                    .connect()
+                                    .exchangeData();
                             first.exchangeData();
                         })
                         .counting(Reason.NO_SOURCE_PORT),
@@ -75,7 +79,8 @@ final class SourcePortRows {
                                     forged.sendSyn();
                                     SnatConnection real = forged.withClient(OTHER_CLIENT);
                                     Packet challengeResponse = real.expectChallenge();
-                                    script.fromClient(challengeResponse.withSource(FAR_CLIENT.address(script.family()), real.clientPort()))
+                                    script.fromClient(challengeResponse.withSource(
+                                                    FAR_CLIENT.address(script.family()), real.clientPort()))
                                             .dropped(Reason.CONNECTION_UNKNOWN);
                                     script.fromClient(real.request(RST)).dropped(Reason.CONNECTION_UNKNOWN);
                                     real.passChallenge();
@@ -97,13 +102,18 @@ final class SourcePortRows {
                                     false))));
                             SnatConnection forged = withPorts(script, 1);
                             forged.sendSyn();
-                            forged.withClient(OTHER_CLIENT).passChallenge().connect().exchangeData();
+                            forged.withClient(OTHER_CLIENT)
+                                    .passChallenge()
+                                    .connect()
+                                    .exchangeData();
                         })
                         .counting(Reason.SYN_CHALLENGED),
                 Row.of("the RST that answers a SYN challenge does not reset an earlier flow of the port", script -> {
                             SnatConnection real = withPorts(script, 1).connect();
                             script.setTargets(Role.OTHER_TARGET);
-                            real.withClient(OTHER_CLIENT).withTarget(Role.OTHER_TARGET).sendSyn();
+                            real.withClient(OTHER_CLIENT)
+                                    .withTarget(Role.OTHER_TARGET)
+                                    .sendSyn();
                             real.withTarget(Role.OTHER_TARGET).passChallenge().sendSyn();
                         })
                         .counting(Reason.SYN_CHALLENGED),
@@ -117,28 +127,26 @@ final class SourcePortRows {
                                     next.completeHandshake().exchangeData();
                                 })
                         .counting(Reason.BEFORE_HANDSHAKE, Reason.NOT_SERVICE),
-                Row.of(
-                        "a flood takes the ports of its older flows, but not of a recent handshake",
-                        script -> {
-                            SnatConnection template = withPorts(script, 8);
-                            for (int port = 1; port <= 7; port++) {
-                                sendSyn(template.fromPort(port), CLIENT_ISN);
-                                if (port == 3) {
-                                    // This loop uses up nearly all NAT ports. Weir searches for a port at random, so
-                                    // the last flows might miss the few free ports, and the test would be flaky. Age
-                                    // the first three flows, so that later flows can also take over their ports.
-                                    script.advanceTime(3);
-                                }
-                            }
+                Row.of("a flood takes the ports of its older flows, but not of a recent handshake", script -> {
+                    SnatConnection template = withPorts(script, 8);
+                    for (int port = 1; port <= 7; port++) {
+                        sendSyn(template.fromPort(port), CLIENT_ISN);
+                        if (port == 3) {
+                            // This loop uses up nearly all NAT ports. Weir searches for a port at random, so
+                            // the last flows might miss the few free ports, and the test would be flaky. Age
+                            // the first three flows, so that later flows can also take over their ports.
                             script.advanceTime(3);
-                            SnatConnection real = sendSyn(template.withClient(OTHER_CLIENT), CLIENT_ISN);
-                            script.advanceTime(0.1);
-                            for (int port = 8; port <= 9; port++) {
-                                assertThat(sendSyn(template.fromPort(port), CLIENT_ISN).port())
-                                        .isNotEqualTo(real.port());
-                            }
-                            real.completeHandshake();
-                        }),
+                        }
+                    }
+                    script.advanceTime(3);
+                    SnatConnection real = sendSyn(template.withClient(OTHER_CLIENT), CLIENT_ISN);
+                    script.advanceTime(0.1);
+                    for (int port = 8; port <= 9; port++) {
+                        assertThat(sendSyn(template.fromPort(port), CLIENT_ISN).port())
+                                .isNotEqualTo(real.port());
+                    }
+                    real.completeHandshake();
+                }),
                 Row.of("a connection that its client has reset gives up its port after a delay", script -> {
                             SnatConnection reset = withPorts(script, 1).connect();
                             reset.sendRequest(reset.request(RST));
@@ -189,17 +197,22 @@ final class SourcePortRows {
                                 "a port in TIME-WAIT goes to a SYN with a higher sequence number, which loses its timestamp",
                                 script -> {
                                     SnatConnection template = withPorts(script, 2);
-                                    SnatConnection low = sendSyn(template, CLIENT_ISN).completeHandshake();
+                                    SnatConnection low =
+                                            sendSyn(template, CLIENT_ISN).completeHandshake();
                                     SnatConnection high = sendSyn(template.withClient(OTHER_CLIENT), CLIENT_ISN)
                                             .completeHandshake();
                                     closeFromTarget(low, 0x1000_0000);
                                     closeFromTarget(high, 0x9000_0000);
                                     // Both source ports belong to connections that have just closed. They cannot be
                                     // reused yet, because a final ACK may still be in flight.
-                                    script.fromClient(template.withClient(FAR_CLIENT).syn()).dropped(Reason.NO_SOURCE_PORT);
+                                    script.fromClient(template.withClient(FAR_CLIENT)
+                                                    .syn())
+                                            .dropped(Reason.NO_SOURCE_PORT);
                                     script.advanceTime(1);
                                     for (SnatConnection inTimeWait : List.of(high, low)) {
-                                        SnatConnection next = inTimeWait.withClient(FAR_CLIENT).fromPort(inTimeWait.port());
+                                        SnatConnection next = inTimeWait
+                                                .withClient(FAR_CLIENT)
+                                                .fromPort(inTimeWait.port());
                                         int sequence = inTimeWait == low ? 0x5000_0000 : 0xd000_0000;
                                         script.fromClient(syn(next, sequence, OPTIONS))
                                                 .ending(TARGET)

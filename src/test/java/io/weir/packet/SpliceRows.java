@@ -89,7 +89,12 @@ final class SpliceRows {
                                                         .withSource(VIP),
                                                 client.response(),
                                                 quotedBytes);
-                                        IcmpRows.assertErrorReachesClient(script, SERVER_ROUTER, request.withDestination(TARGET), request, quotedBytes);
+                                        IcmpRows.assertErrorReachesClient(
+                                                script,
+                                                SERVER_ROUTER,
+                                                request.withDestination(TARGET),
+                                                request,
+                                                quotedBytes);
                                     }
                                 }),
                         SniFixture.atAllHooks(
@@ -101,7 +106,9 @@ final class SpliceRows {
                                     List<Packet> replyFragments = script.returned(client.forClient(client.response()))
                                             .fragments(64);
                                     for (int i = 0; i < 2; i++) {
-                                        script.fromClient(client.request().fragments(32).get(i))
+                                        script.fromClient(client.request()
+                                                        .fragments(32)
+                                                        .get(i))
                                                 .sent(requestFragments.get(i));
                                         script.expectSent(
                                                 script.fromTarget(client.response()
@@ -123,12 +130,15 @@ final class SpliceRows {
                                 (script, client) -> {
                                     connectWithFullTable(script, client);
                                     script.path().hellos().clear();
-                                    client.sendRequest(script.fromClient(client.hello()).withReason(Reason.TABLE_FULL), client.hello());
+                                    client.sendRequest(
+                                            script.fromClient(client.hello()).withReason(Reason.TABLE_FULL),
+                                            client.hello());
                                     client.sendReply(
                                             script.fromTarget(client.response()).withReason(Reason.TABLE_FULL),
                                             client.response());
                                     script.configure(setup -> setup.withMaxFlows(Row.DEFAULT_CAPACITY));
-                                    client.sendRequest(script.fromClient(client.request()).confirming(TARGET), client.request());
+                                    client.sendRequest(
+                                            script.fromClient(client.request()).confirming(TARGET), client.request());
                                     client.exchangeData();
                                 },
                                 Reason.TABLE_FULL),
@@ -197,8 +207,8 @@ final class SpliceRows {
         client.connect();
         for (int blocks = 1; blocks <= 4; blocks++) {
             for (int nops : new int[] {0, 1, 2, 3, 38 - 8 * blocks}) {
-                Packet sent =
-                        client.clientPacket(ACK, 200, client.cookie + 1, 9, sack(nops, blocks, client.cookie), new byte[9]);
+                Packet sent = client.clientPacket(
+                        ACK, 200, client.cookie + 1, 9, sack(nops, blocks, client.cookie), new byte[9]);
                 Packet expected = client.clientPacket(
                         ACK, 200, client.targetIsn + 1, 9, sack(nops, blocks, client.targetIsn), new byte[9]);
                 script.fromClient(sent).sent(script.forwarded(expected));
@@ -226,7 +236,8 @@ final class SpliceRows {
     private static byte[] sack(int nops, int blocks, int isn) {
         byte[] options = new byte[Math.ceilDiv(nops + 2 + 8 * blocks, 4) * 4];
         Arrays.fill(options, (byte) 1);
-        ByteBuffer option = ByteBuffer.wrap(options).position(nops).put((byte) 5).put((byte) (2 + 8 * blocks));
+        ByteBuffer option =
+                ByteBuffer.wrap(options).position(nops).put((byte) 5).put((byte) (2 + 8 * blocks));
         for (int edge = 1; edge <= 2 * blocks; edge++) {
             option.putInt(isn + 77_777 * edge);
         }

@@ -36,7 +36,9 @@ record StoredRecord(int slot, MemorySegment flow, MemorySegment addresses) {
     IpAddress target() {
         boolean isCrossFamily = (getInt(FlowAbi.Flow.MODE) & FlowAbi.MODE_CROSS_FAMILY) != 0;
         return address(
-                isCrossFamily ? CrossFamilyConnection.otherFamily(family()) : family(), FlowAbi.Flow.ADDRESS, FlowAbi.FlowAddresses.TARGET);
+                isCrossFamily ? CrossFamilyConnection.otherFamily(family()) : family(),
+                FlowAbi.Flow.ADDRESS,
+                FlowAbi.FlowAddresses.TARGET);
     }
 
     /** The lookup key (addresses, ports and protocol) of the packets that the client sends. */

@@ -112,7 +112,8 @@ final class TablesDecoder {
     private void readHalfOpen(StoredRecord record) {
         int state = record.getInt(FlowAbi.Flow.STATE);
         long idleJiffies = nowJiffies - FlowAbi.Flow.SEEN.get(record.flow()) & 0xffffffffL;
-        if (idleJiffies > Setup.jiffies(halfOpenTimeoutSeconds(record, state)) || state == Tables.State.PER_DATAGRAM.ordinal()) {
+        if (idleJiffies > Setup.jiffies(halfOpenTimeoutSeconds(record, state))
+                || state == Tables.State.PER_DATAGRAM.ordinal()) {
             // Skip expired flows. Also skip the flows of :per-datagram listeners, because their keys are not unique.
             return;
         }

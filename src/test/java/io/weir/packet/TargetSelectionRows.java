@@ -36,7 +36,12 @@ final class TargetSelectionRows {
                     for (int port = 5000; port < 5040; port++) {
                         Packet syn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), port);
                         int hash = FlowHash.of(
-                                Setup.defaults().seed(), syn.source(), port, syn.destination(), VIP.port(), Protocol.TCP);
+                                Setup.defaults().seed(),
+                                syn.source(),
+                                port,
+                                syn.destination(),
+                                VIP.port(),
+                                Protocol.TCP);
                         Role chosen = slots[FlowHash.slot(hash, slots.length)];
                         script.fromClient(syn).counting(chosen, Count.SYNS).sent(script.forwarded(syn, chosen));
                     }
@@ -71,7 +76,9 @@ final class TargetSelectionRows {
                                         Protocol.TCP);
                                 Role target = List.of(TARGET, OTHER_TARGET, THIRD_TARGET)
                                         .get(FlowHash.slot(hash, 3));
-                                script.fromClient(syn).counting(target, Count.SYNS).sent(script.forwarded(syn, target));
+                                script.fromClient(syn)
+                                        .counting(target, Count.SYNS)
+                                        .sent(script.forwarded(syn, target));
                                 Packet synAck = script.synAck(target, CLIENT).withDestination(client, port);
                                 script.expectSent(script.fromTarget(synAck), script.returned(synAck));
                                 Packet ack =
@@ -113,7 +120,9 @@ final class TargetSelectionRows {
                     script.configure(setup -> setup.with(route(script, Setup.PROXY, CLIENT, 24, 64, Setup.OTHER_GROUP))
                             .withTargets(Setup.OTHER_GROUP, OTHER_TARGET));
                     Packet inside = script.syn(CLIENT, VIP);
-                    script.fromClient(inside).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(inside, OTHER_TARGET));
+                    script.fromClient(inside)
+                            .counting(OTHER_TARGET, Count.SYNS)
+                            .sent(script.forwarded(inside, OTHER_TARGET));
                     Packet outside = script.syn(FAR_CLIENT, VIP);
                     script.fromClient(outside).counting(Count.SYNS).sent(script.forwarded(outside));
                 }),
@@ -125,9 +134,13 @@ final class TargetSelectionRows {
                             .withTargets(2, THIRD_TARGET)
                             .withTargets(3, TARGET));
                     Packet wide = script.syn(CLIENT, VIP);
-                    script.fromClient(wide).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(wide, OTHER_TARGET));
+                    script.fromClient(wide)
+                            .counting(OTHER_TARGET, Count.SYNS)
+                            .sent(script.forwarded(wide, OTHER_TARGET));
                     Packet narrow = script.syn(OTHER_CLIENT, VIP);
-                    script.fromClient(narrow).counting(THIRD_TARGET, Count.SYNS).sent(script.forwarded(narrow, THIRD_TARGET));
+                    script.fromClient(narrow)
+                            .counting(THIRD_TARGET, Count.SYNS)
+                            .sent(script.forwarded(narrow, THIRD_TARGET));
                     Packet any = script.syn(FAR_CLIENT, VIP);
                     script.fromClient(any).counting(Count.SYNS).sent(script.forwarded(any));
                 }),
@@ -162,12 +175,15 @@ final class TargetSelectionRows {
                     Packet syn = script.syn(CLIENT, VIP);
                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
                     Packet other = script.syn(CLIENT, OTHER_VIP);
-                    script.fromClient(other).counting(OTHER_TARGET, Count.SYNS).sent(script.forwarded(other, OTHER_TARGET));
+                    script.fromClient(other)
+                            .counting(OTHER_TARGET, Count.SYNS)
+                            .sent(script.forwarded(other, OTHER_TARGET));
                 }),
                 Row.of("a client port that equals a target's port is handled correctly", script -> {
                     Packet syn = script.syn(CLIENT, VIP).withSource(CLIENT.address(script.family()), TARGET.port());
                     script.fromClient(syn).counting(Count.SYNS).sent(script.forwarded(syn));
-                    Packet synAck = script.synAck(TARGET, CLIENT).withDestination(CLIENT.address(script.family()), TARGET.port());
+                    Packet synAck = script.synAck(TARGET, CLIENT)
+                            .withDestination(CLIENT.address(script.family()), TARGET.port());
                     script.fromTarget(synAck).sent(script.returned(synAck));
                 }));
     }

@@ -37,7 +37,13 @@ final class TcpEndpoint {
 
     Tcp syn(int flags) {
         return new Tcp(
-                port, peerPort, flags, isn, flags == SYN ? 0 : peerIsn + 1, SynOptions.DEFAULT.unalignedBytes(), new byte[0]);
+                port,
+                peerPort,
+                flags,
+                isn,
+                flags == SYN ? 0 : peerIsn + 1,
+                SynOptions.DEFAULT.unalignedBytes(),
+                new byte[0]);
     }
 
     void synchronize(Tcp syn) {

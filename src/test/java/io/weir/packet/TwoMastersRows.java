@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.packet;
 
-import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.LOCAL_TARGET;
+import static io.weir.packet.Role.OTHER_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.THIRD_TARGET;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
@@ -108,21 +108,24 @@ final class TwoMastersRows {
                             other.expectPassed(link.announcement(OWN_MAC));
                             other.expectPassed(link.request(TARGET));
                         }),
-                        rowsWithoutDrops("an announcement from an interface without Weir is not another master's", link -> {
-                            link.expectPassed(link.announcement(Mac.UNATTACHED));
-                            link.expectPassed(link.request(TARGET));
-                        }),
-                        rowsWithoutDrops("requests are answered after an announcement from a shared virtual MAC", link -> {
-                            link.expectPassed(link.announcement(OWN_MAC));
-                            link.expectPassed(link.request(TARGET));
-                        }),
+                        rowsWithoutDrops(
+                                "an announcement from an interface without Weir is not another master's", link -> {
+                                    link.expectPassed(link.announcement(Mac.UNATTACHED));
+                                    link.expectPassed(link.request(TARGET));
+                                }),
+                        rowsWithoutDrops(
+                                "requests are answered after an announcement from a shared virtual MAC", link -> {
+                                    link.expectPassed(link.announcement(OWN_MAC));
+                                    link.expectPassed(link.request(TARGET));
+                                }),
                         rowsWithoutDrops("a unicast reply does not count as an announcement", link -> {
                             link.expectPassed(link.message(true, OWN_MAC, OTHER_MASTER, LOCAL_TARGET, LOCAL_TARGET));
                             link.expectPassed(link.request(TARGET));
                         }),
                         rowsWithoutDrops("requests for the addresses of other hosts pass", link -> {
                             link.expectPassed(link.message(true, link.allHostsMac(), OTHER_MASTER, TARGET, TARGET));
-                            link.expectPassed(link.message(false, link.allHostsMac(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
+                            link.expectPassed(
+                                    link.message(false, link.allHostsMac(), OTHER_TARGET.mac(), OTHER_TARGET, TARGET));
                         }),
                         rowsWithoutDrops("a node that does not replicate connections passes every request", link -> {
                             link.setClustered(false);
@@ -185,12 +188,14 @@ final class TwoMastersRows {
      */
     private static List<Row> rows(String description, Consumer<Link> steps, Reason... dropReasons) {
         return Stream.of(Family.values())
-                .map(family -> Row.of(description + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), script -> {
-                            DataPathTables.deleteAll(script.path().objects().map(MapShape.ANNOUNCEMENTS));
-                            Link link = new Link(script, Side.CLIENTS);
-                            link.setClustered(true);
-                            steps.accept(link);
-                        })
+                .map(family -> Row.of(
+                                description + (family == Family.V4 ? " (ARP)" : " (neighbour discovery)"), script -> {
+                                    DataPathTables.deleteAll(
+                                            script.path().objects().map(MapShape.ANNOUNCEMENTS));
+                                    Link link = new Link(script, Side.CLIENTS);
+                                    link.setClustered(true);
+                                    steps.accept(link);
+                                })
                         .in(family)
                         .counting(passedReason(family), dropReasons))
                 .toList();

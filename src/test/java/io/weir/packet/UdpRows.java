@@ -35,16 +35,18 @@ final class UdpRows {
                             .isEqualTo(State.UDP_NEW);
                     assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
                 }),
-                Row.of("a request and its replies do not confirm the flow: the client's address may be forged", script -> {
-                            script.sendRequest(script.udp(CLIENT, VIP));
-                            script.sendReply(script.udp(TARGET, CLIENT));
-                            script.sendReply(script.udp(TARGET, CLIENT));
-                            assertThat(script.halfOpen(CLIENT, VIP, UDP)
-                                            .orElseThrow()
-                                            .state())
-                                    .isEqualTo(State.UDP_ANSWERED);
-                            assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
-                        })
+                Row.of(
+                                "a request and its replies do not confirm the flow: the client's address may be forged",
+                                script -> {
+                                    script.sendRequest(script.udp(CLIENT, VIP));
+                                    script.sendReply(script.udp(TARGET, CLIENT));
+                                    script.sendReply(script.udp(TARGET, CLIENT));
+                                    assertThat(script.halfOpen(CLIENT, VIP, UDP)
+                                                    .orElseThrow()
+                                                    .state())
+                                            .isEqualTo(State.UDP_ANSWERED);
+                                    assertThat(script.flow(CLIENT, VIP, UDP)).isEmpty();
+                                })
                         .atAllHooks(),
                 Row.of("the client's next datagram after a reply confirms the flow", script -> {
                             script.sendRequest(script.udp(CLIENT, VIP));
@@ -89,9 +91,12 @@ final class UdpRows {
                             script.sendReply(script.udp(TARGET, CLIENT));
                             script.setTargets(OTHER_TARGET);
                             for (int i = 0; i < 2; i++) {
-                                script.fromClient(datagram).withReason(Reason.TABLE_FULL).sent(script.forwarded(datagram));
+                                script.fromClient(datagram)
+                                        .withReason(Reason.TABLE_FULL)
+                                        .sent(script.forwarded(datagram));
                                 Packet reply = script.udp(TARGET, CLIENT);
-                                script.expectSent(script.fromTarget(reply).withReason(Reason.TABLE_FULL), script.returned(reply));
+                                script.expectSent(
+                                        script.fromTarget(reply).withReason(Reason.TABLE_FULL), script.returned(reply));
                             }
                             assertThat(script.halfOpen(CLIENT, VIP, UDP)
                                             .orElseThrow()
@@ -109,7 +114,9 @@ final class UdpRows {
                             confirm(script, 5000);
                             confirm(script, 5001);
                             Packet third = exchangeOnce(script, 5002);
-                            script.fromClient(third).withReason(Reason.TABLE_FULL).sent(script.forwarded(third));
+                            script.fromClient(third)
+                                    .withReason(Reason.TABLE_FULL)
+                                    .sent(script.forwarded(third));
                             script.handshake();
                         })
                         .counting(Reason.TABLE_FULL),

@@ -1,10 +1,10 @@
 package io.weir.packet;
 
 import static io.weir.packet.Role.CLIENT;
+import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.LOOPBACK_TARGET;
 import static io.weir.packet.Role.OTHER_CLIENT;
 import static io.weir.packet.Role.OTHER_TARGET;
-import static io.weir.packet.Role.LOCAL_TARGET;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
 import static io.weir.packet.Transport.ACK;
@@ -118,7 +118,8 @@ final class UnavailableTargetRows {
                 }),
                 Row.of("datagrams stay with a target while it is drained, and then leave it", script -> {
                     script.establishUdp();
-                    script.configure(setup -> setup.withTargets(Setup.GROUP, OTHER_TARGET).withholding(true, TARGET));
+                    script.configure(setup ->
+                            setup.withTargets(Setup.GROUP, OTHER_TARGET).withholding(true, TARGET));
                     script.advanceTime(1.1);
                     script.sendRequest(script.udp(CLIENT, VIP));
                     disableTarget(script);

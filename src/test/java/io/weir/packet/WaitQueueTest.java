@@ -1,8 +1,8 @@
 package io.weir.packet;
 
 import static io.weir.packet.ProxyProtocolRows.DATA;
-import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.ProxyProtocolRows.EMPTY;
+import static io.weir.packet.ProxyProtocolRows.FIRST_SEQ;
 import static io.weir.packet.Role.CLIENT;
 import static io.weir.packet.Role.TARGET;
 import static io.weir.packet.Role.VIP;
@@ -48,7 +48,8 @@ class WaitQueueTest extends PacketNamespaceTest {
     void an_out_of_order_fragment_is_queued_until_the_first_fragment_arrives(Family family) {
         runWithQueue(family, script -> {
             List<Packet> fragments = script.udp(CLIENT, VIP, 1400).fragments(FRAGMENT_BYTES);
-            List<Packet> expected = script.udp(CLIENT, VIP, 1400).withDestination(TARGET).fragments(FRAGMENT_BYTES);
+            List<Packet> expected =
+                    script.udp(CLIENT, VIP, 1400).withDestination(TARGET).fragments(FRAGMENT_BYTES);
             TestRun.Result queued = script.path().runProgram(Hook.INGRESS, Side.CLIENTS, frame(fragments, 1), 0);
             assertThat(queued.action()).isEqualTo(TC_ACT_REDIRECT);
             assertThat(queued.packet()).as("the queued fragment is unchanged").isEqualTo(frame(fragments, 1));
@@ -98,19 +99,24 @@ class WaitQueueTest extends PacketNamespaceTest {
         runWithQueue(family, script -> {
             Packet datagram = script.udp(CLIENT, VIP, 1400);
             for (int i = 0; i < QUEUE_CAPACITY; i++) {
-                Packet fragment = datagram.withIdentification(i).fragments(FRAGMENT_BYTES).get(1);
+                Packet fragment =
+                        datagram.withIdentification(i).fragments(FRAGMENT_BYTES).get(1);
                 assertThat(script.path()
                                 .process(Hook.INGRESS, Side.CLIENTS, fragment.frame(), 0)
                                 .verdict())
                         .isEqualTo(Hook.Verdict.SENT);
             }
-            Packet fragment = datagram.withIdentification(QUEUE_CAPACITY).fragments(FRAGMENT_BYTES).get(1);
+            Packet fragment = datagram.withIdentification(QUEUE_CAPACITY)
+                    .fragments(FRAGMENT_BYTES)
+                    .get(1);
             script.fromClient(fragment).passed(Reason.FRAGMENT_UNKNOWN);
             assertThat(queueLength(script)).isEqualTo(QUEUE_CAPACITY);
 
             backdateQueue(script);
             script.fromClient(fragment).queued();
-            assertThat(queueLength(script)).as("queue length after the old fragments were presumed lost").isEqualTo(1);
+            assertThat(queueLength(script))
+                    .as("queue length after the old fragments were presumed lost")
+                    .isEqualTo(1);
         });
     }
 
@@ -119,9 +125,12 @@ class WaitQueueTest extends PacketNamespaceTest {
     @EnumSource(Family.class)
     void client_data_is_queued_until_the_target_acknowledges_the_proxy_header(Family family) {
         runWithQueue(family, script -> {
-            ProxiedConnection connection = ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
-            byte[] second = connection.request(ACK, FIRST_SEQ + 1000, EMPTY, DATA).frame();
-            TestRun.Result queued = recirculate(script, script.path().runProgram(Hook.INGRESS, Side.CLIENTS, second, 0));
+            ProxiedConnection connection =
+                    ProxiedConnection.v2(script).sendSyn().sendSynAck().expectHeader(ACK, EMPTY);
+            byte[] second =
+                    connection.request(ACK, FIRST_SEQ + 1000, EMPTY, DATA).frame();
+            TestRun.Result queued =
+                    recirculate(script, script.path().runProgram(Hook.INGRESS, Side.CLIENTS, second, 0));
             TestRun.Result expired = script.path().runProgram(Hook.INGRESS, Side.CLIENTS, second, 0);
             assertThat(queueLength(script)).isEqualTo(2);
 
@@ -140,7 +149,10 @@ class WaitQueueTest extends PacketNamespaceTest {
     /** Makes a packet look as if it had waited for a second. */
     private static void backdate(TestRun.Result queued) {
         MemorySegment context = MemorySegment.ofArray(queued.context());
-        context.set(JAVA_INT.withByteAlignment(1), QUEUED_AT_OFFSET, context.get(JAVA_INT.withByteAlignment(1), QUEUED_AT_OFFSET) - Setup.HZ);
+        context.set(
+                JAVA_INT.withByteAlignment(1),
+                QUEUED_AT_OFFSET,
+                context.get(JAVA_INT.withByteAlignment(1), QUEUED_AT_OFFSET) - Setup.HZ);
     }
 
     /**

@@ -72,7 +72,9 @@ class CheckShareTest {
             Set<NodeId> kept =
                     before.stream().filter(node -> !node.equals(removed)).collect(Collectors.toSet());
 
-            assertThat(CheckerSelection.checkers(target, remaining, 2)).hasSize(2).containsAll(kept);
+            assertThat(CheckerSelection.checkers(target, remaining, 2))
+                    .hasSize(2)
+                    .containsAll(kept);
         });
     }
 

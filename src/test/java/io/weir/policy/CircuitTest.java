@@ -37,20 +37,23 @@ class CircuitTest {
                 SETTLED    CLOSED    CLOSED     OPEN      CLOSED     CLOSED  HELD       CLOSED      CLOSED
                 WAITED     OPEN      OPEN       OPEN      HALF_OPEN  CLOSED  HELD       CLOSED      CLOSED
                 UNTRIED    CLOSED    CLOSED     OPEN      HALF_OPEN  CLOSED  HELD       CLOSED      CLOSED
-                """.replace("HALF_OPEN HALF_OPEN", "HALF_OPEN  HALF_OPEN")).check((stateName, eventName) -> {
-            Circuit before = state(stateName);
-            Event event = switch (eventName) {
-                case "5 errors" -> new Event.Counted(new Sample(5, 5, 5));
-                case "3 good" -> new Event.Counted(new Sample(3, 3, 0));
-                case "ForceOpen" -> new Event.ForceOpen();
-                case "ForceClose" -> new Event.ForceClose();
-                case "Reset" -> new Event.Reset();
-                default -> new Event.Counted(Sample.NONE);
-            };
-            long now = eventName.equals("30 s") ? 30_000 : 1000;
-            return TransitionTable.cell(
-                    before.on(event, eventName.equals("off") ? DISABLED : BREAKER, now), before, CircuitTest::name);
-        });
+                """.replace("HALF_OPEN HALF_OPEN", "HALF_OPEN  HALF_OPEN"))
+                .check((stateName, eventName) -> {
+                    Circuit before = state(stateName);
+                    Event event = switch (eventName) {
+                        case "5 errors" -> new Event.Counted(new Sample(5, 5, 5));
+                        case "3 good" -> new Event.Counted(new Sample(3, 3, 0));
+                        case "ForceOpen" -> new Event.ForceOpen();
+                        case "ForceClose" -> new Event.ForceClose();
+                        case "Reset" -> new Event.Reset();
+                        default -> new Event.Counted(Sample.NONE);
+                    };
+                    long now = eventName.equals("30 s") ? 30_000 : 1000;
+                    return TransitionTable.cell(
+                            before.on(event, eventName.equals("off") ? DISABLED : BREAKER, now),
+                            before,
+                            CircuitTest::name);
+                });
     }
 
     /**
@@ -90,7 +93,8 @@ class CircuitTest {
             counters restart after a reset         | 1:4/4/4 2:RESET 3:4/4/4              | C C C
             kept open by the operator              | 1:5/5/5 2:OPEN 60:                   | O O O
             """)
-    void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(String description, String script, String expectedStates) {
+    void the_state_of_a_circuit_follows_the_outcomes_of_its_connections(
+            String description, String script, String expectedStates) {
         List<String> states = new ArrayList<>();
         Circuit circuit = Circuit.CLOSED;
         for (String step : script.split(" ")) {

@@ -44,7 +44,9 @@ class DrainTest {
                 default -> new Event.Undrain();
             };
             return TransitionTable.cell(
-                    before.on(event, eventName.endsWith("late") ? DEADLINE_MS : BEFORE_DEADLINE_MS), before, DrainTest::name);
+                    before.on(event, eventName.endsWith("late") ? DEADLINE_MS : BEFORE_DEADLINE_MS),
+                    before,
+                    DrainTest::name);
         });
     }
 
@@ -64,7 +66,8 @@ class DrainTest {
             drain, undrain, drain      | 1000:0 2000:UNDRAIN 3000:START 4000:0 | COMPLETED CANCELLED DRAINING COMPLETED
             connections after the end  | 1000:0 2000:4                   | COMPLETED COMPLETED
             """)
-    void sequences_of_drain_events_lead_to_the_expected_states(String description, String script, String expectedStates) {
+    void sequences_of_drain_events_lead_to_the_expected_states(
+            String description, String script, String expectedStates) {
         List<String> states = new ArrayList<>();
         Drain drain = Drain.start(new Event.Start(TIMEOUT, 10), 0);
         for (String step : script.split(" ")) {

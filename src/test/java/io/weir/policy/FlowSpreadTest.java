@@ -36,8 +36,8 @@ class FlowSpreadTest {
                 IntStream.generate(() -> 1).limit(1000).toArray(),
                 new Random(8).ints(1000, 1, 65536).toArray());
         return vectors.stream()
-                .flatMap(weights ->
-                        Stream.of(FlowPattern.values()).map(pattern -> Arguments.of(describe(weights), weights, pattern)));
+                .flatMap(weights -> Stream.of(FlowPattern.values())
+                        .map(pattern -> Arguments.of(describe(weights), weights, pattern)));
     }
 
     /** Address patterns of the flows: random, or sequential as they often are in practice. */

@@ -39,12 +39,20 @@ class HealthTrackTest {
             UNHEALTHY | 0 | 9 | failure | UNHEALTHY | 0 | 10
             """)
     void a_check_result_updates_the_health_status_and_the_success_and_failure_counts(
-            Status status, int successes, int failures, String result, Status next, int nextSuccesses, int nextFailures) {
+            Status status,
+            int successes,
+            int failures,
+            String result,
+            Status next,
+            int nextSuccesses,
+            int nextFailures) {
         HealthTrack track = new HealthTrack(CHECK, status, successes, failures, OptionalLong.of(7));
 
         HealthTrack after = track.after(result.equals("success"), 100);
 
-        assertThat(after).isEqualTo(new HealthTrack(CHECK, next, nextSuccesses, nextFailures, OptionalLong.of(next == status ? 7 : 100)));
+        assertThat(after)
+                .isEqualTo(new HealthTrack(
+                        CHECK, next, nextSuccesses, nextFailures, OptionalLong.of(next == status ? 7 : 100)));
     }
 
     /**

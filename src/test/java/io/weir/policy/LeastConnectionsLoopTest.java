@@ -49,7 +49,8 @@ class LeastConnectionsLoopTest {
             simulation.update(new SteadyTraffic(
                     DoubleStream.generate(() -> lifetime).limit(weights.length).toArray()));
             double share = simulation.relativeLoad(0) * simulation.idealShare(0);
-            deviations.add(Math.log(share / (1 - share)) - Math.log(simulation.idealShare(0) / (1 - simulation.idealShare(0))));
+            deviations.add(Math.log(share / (1 - share))
+                    - Math.log(simulation.idealShare(0) / (1 - simulation.idealShare(0))));
         }
 
         assertThat(deviations.getLast()).isCloseTo(0, within(0.1));
@@ -134,7 +135,8 @@ class LeastConnectionsLoopTest {
         @Override
         public double nextCount(int target, double count, double arrivals) {
             double survivalRate = Math.exp(-1 / lifetime);
-            double survivors = count * survivalRate + Math.sqrt(count * survivalRate * (1 - survivalRate)) * random.nextGaussian();
+            double survivors =
+                    count * survivalRate + Math.sqrt(count * survivalRate * (1 - survivalRate)) * random.nextGaussian();
             double newConnections = arrivals + Math.sqrt(arrivals) * random.nextGaussian();
             return Math.max(0, Math.rint(survivors)) + Math.max(0, Math.rint(newConnections));
         }

@@ -107,8 +107,9 @@ class MaglevTest {
         long requiredMoves = IntStream.range(0, oldCounts.length)
                 .map(i -> Math.max(0, newCounts[i] - oldCounts[i]))
                 .sum();
-        long moved =
-                IntStream.range(0, oldSlots.length).filter(i -> oldSlots[i] != newSlots[i]).count();
+        long moved = IntStream.range(0, oldSlots.length)
+                .filter(i -> oldSlots[i] != newSlots[i])
+                .count();
 
         assertThat((moved - requiredMoves) / 16411.0).isLessThanOrEqualTo(0.10);
     }

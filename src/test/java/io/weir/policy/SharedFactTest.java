@@ -137,7 +137,11 @@ class SharedFactTest {
         String[] words = text.split(" ");
         boolean held = words[1].equals("HELD");
         return new Circuit(
-                Long.parseLong(words[0]), held || words[1].equals("OPEN"), held, "", timestamp(Long.parseLong(words[2]), NODE_1));
+                Long.parseLong(words[0]),
+                held || words[1].equals("OPEN"),
+                held,
+                "",
+                timestamp(Long.parseLong(words[2]), NODE_1));
     }
 
     @Test

@@ -27,7 +27,8 @@ class VipRoleTest {
         "STOP,   FAULT,  fault,  was stopped",
         "STOP,   STOP,   stopped, stays",
     })
-    void a_nodes_vrrp_role_follows_the_state_that_keepalived_reports(Told initial, Told reported, String label, String reason) {
+    void a_nodes_vrrp_role_follows_the_state_that_keepalived_reports(
+            Told initial, Told reported, String label, String reason) {
         Transition<VipRole> transition = VipRole.first(initial, 10).on(reported, 20);
         assertThat(transition.state().word()).isEqualTo(label);
         assertThat(transition.isChange()).isEqualTo(!reason.equals("stays"));

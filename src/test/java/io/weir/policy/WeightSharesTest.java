@@ -48,7 +48,8 @@ class WeightSharesTest {
             double totalParts = effective.stream().mapToLong(Effective::parts).sum();
             int totalWeight = effective.stream().mapToInt(Effective::weight).sum();
             assertThat(effective)
-                    .allSatisfy(target -> assertThat(Math.abs(target.weight() - totalWeight * (target.parts() / Math.max(1, totalParts))))
+                    .allSatisfy(target -> assertThat(Math.abs(
+                                    target.weight() - totalWeight * (target.parts() / Math.max(1, totalParts))))
                             .isLessThan(1));
         });
     }

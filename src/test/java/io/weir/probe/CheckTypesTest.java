@@ -64,7 +64,8 @@ class CheckTypesTest {
             :type :mysql                                                  | SSH-2.0^                 | false
             :type :postgres                                               | HTTP/1.1 400 Bad^        | false
             """)
-    void a_send_expect_check_passes_only_if_every_response_matches(String options, String serverMessages, boolean passes) {
+    void a_send_expect_check_passes_only_if_every_response_matches(
+            String options, String serverMessages, boolean passes) {
         try (FakeServer server = FakeServer.of((connection, _) -> {
             BufferedReader lines =
                     new BufferedReader(new InputStreamReader(connection.getInputStream(), StandardCharsets.US_ASCII));
@@ -114,14 +115,15 @@ class CheckTypesTest {
         Endpoint endpoint;
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             endpoint = Endpoint.of("127.0.0.1", server.getLocalPort());
-            CompletableFuture<CheckResult> result =
-                    checks.start(new Probe(endpoint, EdnFixtures.healthCheck(":type :udp :send \"echo\" :expect \"echo\"")));
+            CompletableFuture<CheckResult> result = checks.start(
+                    new Probe(endpoint, EdnFixtures.healthCheck(":type :udp :send \"echo\" :expect \"echo\"")));
             DatagramPacket request = new DatagramPacket(new byte[64], 64);
             server.receive(request);
             server.send(request);
             assertThat(result.get()).isInstanceOf(CheckResult.Passed.class);
             assertThat(run(endpoint, ":type :udp :timeout-ms 100")).isInstanceOf(CheckResult.Passed.class);
-            assertThat(run(endpoint, ":type :udp :timeout-ms 100 :expect \"x\"")).isInstanceOf(CheckResult.Failed.class);
+            assertThat(run(endpoint, ":type :udp :timeout-ms 100 :expect \"x\""))
+                    .isInstanceOf(CheckResult.Failed.class);
             assertThat(run(endpoint, ":type :dns :timeout-ms 100")).isInstanceOf(CheckResult.Failed.class);
         }
         assertThat(run(endpoint, ":type :udp").message()).contains("refused");

@@ -96,7 +96,8 @@ class DatabaseChecksTest {
             int sequenceId = 2;
             for (String method : methods.isEmpty() ? new String[0] : methods.split(" ")) {
                 sendMysql(connection, sequenceId++, (char) 0xfe + method + "\0scramble");
-                lengths.add(String.valueOf(receiveMysql(connection, sequenceId++).length()));
+                lengths.add(
+                        String.valueOf(receiveMysql(connection, sequenceId++).length()));
             }
             sendMysql(connection, sequenceId, mysqlError(error));
         })) {
@@ -161,12 +162,17 @@ class DatabaseChecksTest {
             in.skipNBytes(in.readInt() - 4);
             send(
                     connection,
-                    postgresMessage("R", "\0\0\0\0") + postgresMessage(type, "SLEVEL\0C" + sqlState + "\0Mstate " + sqlState + "\0\0"));
+                    postgresMessage("R", "\0\0\0\0")
+                            + postgresMessage(type, "SLEVEL\0C" + sqlState + "\0Mstate " + sqlState + "\0\0"));
             if (type.equals("N")) {
                 send(connection, postgresMessage("Z", "I"));
                 while (in.read() == 'Q') {
                     in.skipNBytes(in.readInt() - 4);
-                    send(connection, postgresMessage("D", "\0\1\0\0\0\1f") + postgresMessage("C", "SELECT 1\0") + postgresMessage("Z", "I"));
+                    send(
+                            connection,
+                            postgresMessage("D", "\0\1\0\0\0\1f")
+                                    + postgresMessage("C", "SELECT 1\0")
+                                    + postgresMessage("Z", "I"));
                 }
             }
         })) {

@@ -82,7 +82,10 @@ class HealthChecksTest {
         try (ServerSocket full = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             List<Socket> queued = fillBacklog(full);
             Endpoint endpoint = Endpoint.of("127.0.0.1", full.getLocalPort());
-            assertFailed(checks.tcp(endpoint, SHORT_TIMEOUT), CheckError.TIMEOUT, "no answer to the connection within 200 ms");
+            assertFailed(
+                    checks.tcp(endpoint, SHORT_TIMEOUT),
+                    CheckError.TIMEOUT,
+                    "no answer to the connection within 200 ms");
             for (Socket socket : queued) {
                 socket.close();
             }
@@ -244,10 +247,12 @@ class HealthChecksTest {
                 new Target(new Destination.Named("shop.example", 80, Duration.ofSeconds(30)), 100, Optional.empty());
         Endpoint defaultPort = Endpoint.of("10.0.0.1", 80);
         Endpoint otherPort = Endpoint.of("10.0.0.1", 8080);
-        assertThat(Probe.of(named, defaultPort, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example");
+        assertThat(Probe.of(named, defaultPort, HealthCheck.DEFAULT).hostHeader())
+                .isEqualTo("shop.example");
         assertThat(Probe.of(named, otherPort, HealthCheck.DEFAULT).hostHeader()).isEqualTo("shop.example:8080");
         assertThat(Probe.of(named, otherPort, HealthCheck.DEFAULT).tlsPeer()).isEqualTo("shop.example");
-        assertThat(Probe.of(Target.of(otherPort), otherPort, HealthCheck.DEFAULT).hostHeader())
+        assertThat(Probe.of(Target.of(otherPort), otherPort, HealthCheck.DEFAULT)
+                        .hostHeader())
                 .isEqualTo("10.0.0.1:8080");
     }
 

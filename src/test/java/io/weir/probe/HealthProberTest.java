@@ -38,7 +38,8 @@ class HealthProberTest {
 
         private record Change(ProxyTarget target, Status status, long timeMs) {}
 
-        private final PriorityQueue<ScheduledTask> pending = new PriorityQueue<>((a, b) -> Long.compare(a.timeMs, b.timeMs));
+        private final PriorityQueue<ScheduledTask> pending =
+                new PriorityQueue<>((a, b) -> Long.compare(a.timeMs, b.timeMs));
         private final Map<Endpoint, CheckResult> nextResults = new HashMap<>();
         private final List<Change> changes = new ArrayList<>();
         private final List<CheckResult> results = new ArrayList<>();
@@ -59,7 +60,8 @@ class HealthProberTest {
             boolean timesOut = result instanceof CheckResult.Failed failed && failed.error() == CheckError.TIMEOUT;
             CompletableFuture<CheckResult> future = new CompletableFuture<>();
             checkTimes.add(nowMs);
-            pending.add(new ScheduledTask(nowMs + (timesOut ? probe.check().timeout().toMillis() : 1), () -> future.complete(result)));
+            pending.add(new ScheduledTask(
+                    nowMs + (timesOut ? probe.check().timeout().toMillis() : 1), () -> future.complete(result)));
             return future;
         }
 
@@ -104,7 +106,8 @@ class HealthProberTest {
         return new CheckResult.Failed(error, Duration.ofMillis(1), error.word());
     }
 
-    private static HealthCheck check(Type type, int intervalMs, int timeoutMs, int healthyThreshold, int unhealthyThreshold) {
+    private static HealthCheck check(
+            Type type, int intervalMs, int timeoutMs, int healthyThreshold, int unhealthyThreshold) {
         return new HealthCheck(
                 type,
                 "/",
@@ -141,7 +144,8 @@ class HealthProberTest {
             fresh.advance((long) intervalMs * threshold + timeoutMs + 2);
 
             assertThat(fresh.statuses(TARGET)).containsExactly(Status.HEALTHY, Status.UNHEALTHY);
-            assertThat(fresh.changes.getLast().timeMs - failedAt).isLessThanOrEqualTo((long) intervalMs * threshold + timeoutMs);
+            assertThat(fresh.changes.getLast().timeMs - failedAt)
+                    .isLessThanOrEqualTo((long) intervalMs * threshold + timeoutMs);
             assertThat(fresh.statuses(OTHER)).containsExactly(Status.HEALTHY);
         }
     }
@@ -226,7 +230,8 @@ class HealthProberTest {
     @Test
     void a_health_check_cancelled_by_shutdown_records_no_result() {
         CompletableFuture<CheckResult> running = new CompletableFuture<>();
-        HealthProber prober = new HealthProber(simulation, _ -> running, () -> simulation.nowMs * NANOS_PER_MILLI, new Random(1));
+        HealthProber prober =
+                new HealthProber(simulation, _ -> running, () -> simulation.nowMs * NANOS_PER_MILLI, new Random(1));
         prober.setTargets(oneProbe(check(Type.TCP, 1000, 500, 1, 1)), Set.of(), _ -> Status.UNKNOWN);
         var result = prober.checkNow(TARGET).orElseThrow();
 

@@ -28,7 +28,10 @@ class NameResolverTest {
     void a_name_with_only_unusable_addresses_resolves_to_nothing() {
         assertThat(resultOf("fe80::2").addresses()).isEmpty();
         assertThat(resultOf("fe80::2").hasFailed()).isFalse();
-        assertThat(resultOf("fe80::2").refused()).singleElement().asString().startsWith("fe80::2: a link-local address");
+        assertThat(resultOf("fe80::2").refused())
+                .singleElement()
+                .asString()
+                .startsWith("fe80::2: a link-local address");
         assertThat(resultOf()).isEqualTo(Result.notFound("none"));
     }
 }

@@ -70,7 +70,12 @@ class NameWatchTest {
 
         NameWatch newWatch(Optional<Path> file) {
             return new NameWatch(
-                    this::report, this, file, () -> nowNanos, () -> Instant.ofEpochSecond(nowNanos / SECOND), new Random(5));
+                    this::report,
+                    this,
+                    file,
+                    () -> nowNanos,
+                    () -> Instant.ofEpochSecond(nowNanos / SECOND),
+                    new Random(5));
         }
 
         void advance(NameWatch watch, long seconds) {
@@ -138,13 +143,15 @@ class NameWatchTest {
     @Test
     void ipv6_addresses_are_kept_after_a_dns_timeout_but_not_after_an_empty_answer() {
         NameWatch watch = startWatching("web", found("10.0.0.1"), found("2001:db8::1"));
-        assertThat(resolveAgain(watch, "web", found("10.0.0.2"), TIMEOUT)).isEqualTo("resolved web [10.0.0.2, 2001:db8::1]");
+        assertThat(resolveAgain(watch, "web", found("10.0.0.2"), TIMEOUT))
+                .isEqualTo("resolved web [10.0.0.2, 2001:db8::1]");
         assertThat(resolveAgain(watch, "web", found("10.0.0.2"), NO_V6)).isEqualTo("resolved web [10.0.0.2]");
     }
 
     @Test
     void unusable_addresses_are_reported_and_the_others_are_used() {
-        Result partlyUsable = NameResolver.of(List.of(IpAddress.parse("fe80::2"), IpAddress.parse("2001:db8::1")), "none");
+        Result partlyUsable =
+                NameResolver.of(List.of(IpAddress.parse("fe80::2"), IpAddress.parse("2001:db8::1")), "none");
         NameWatch watch = startWatching("web", Result.notFound("the name has no IPv4 address"), partlyUsable);
         assertThat(resolver.reported).containsExactly("resolved web [2001:db8::1]");
         assertThat(watch.statuses().get("web").refused())
@@ -211,6 +218,7 @@ class NameWatchTest {
         assertThat(resolveAgain(watch, "web", threeAddresses, NO_V6))
                 .startsWith("failed web [10.0.0.1] 1 the addresses of the targets' names need about 1 MiB more");
         watch.setNames(Map.of("web", REFRESH));
-        assertThat(resolveAgain(watch, "web", threeAddresses, NO_V6)).isEqualTo("resolved web [10.0.0.1, 10.0.0.2, 10.0.0.3]");
+        assertThat(resolveAgain(watch, "web", threeAddresses, NO_V6))
+                .isEqualTo("resolved web [10.0.0.1, 10.0.0.2, 10.0.0.3]");
     }
 }

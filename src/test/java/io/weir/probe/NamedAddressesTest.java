@@ -39,7 +39,8 @@ class NamedAddressesTest {
             String description, String answers, String used, String former) {
         NamedAddresses addresses = NamedAddresses.NONE;
         for (String answer : answers.split(", ")) {
-            addresses = addresses.withAnswer(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));
+            addresses =
+                    addresses.withAnswer(answer.equals("-") ? List.of() : addresses(answer), answer.startsWith("0 "));
         }
         assertThat(text(addresses.used())).as(description).isEqualTo(used);
         assertThat(text(addresses.former())).as(description).isEqualTo(former);

@@ -77,7 +77,8 @@ class ProcessReaperTest {
     private CompletableFuture<CheckResult> start(int timeoutMs) throws IOException {
         CompletableFuture<CheckResult> result = checks.start(new Probe(
                 Endpoint.of("127.0.0.1", 1),
-                EdnFixtures.healthCheck(":type :command :command \"probe\" :interval-ms 30000 :timeout-ms " + timeoutMs)));
+                EdnFixtures.healthCheck(
+                        ":type :command :command \"probe\" :interval-ms 30000 :timeout-ms " + timeoutMs)));
         for (String name : List.of("plain", "group", "daemon")) {
             Path file = directory.resolve(name);
             Await.until("the child " + name + " runs", () -> Files.exists(file));

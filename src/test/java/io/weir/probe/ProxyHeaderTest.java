@@ -30,8 +30,8 @@ class ProxyHeaderTest {
 
     @ParameterizedTest
     @CsvSource({"127.0.0.1, 4, 11000c", "::1, 6, 210024"})
-    void a_health_check_puts_its_own_addresses_into_the_proxy_protocol_header(String address, int family, String familyAndLengthHex)
-            throws Exception {
+    void a_health_check_puts_its_own_addresses_into_the_proxy_protocol_header(
+            String address, int family, String familyAndLengthHex) throws Exception {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral(address));
                 HealthChecks checks = new HealthChecks()) {
             Probe probe = new Probe(Endpoint.of(address, server.getLocalPort()), HealthCheck.DEFAULT);

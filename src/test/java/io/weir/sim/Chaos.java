@@ -26,7 +26,8 @@ public final class Chaos {
 
     private static void injectFault(World world) {
         Random random = world.random();
-        NodeId victim = List.copyOf(world.allNodes()).get(random.nextInt(world.allNodes().size()));
+        NodeId victim = List.copyOf(world.allNodes())
+                .get(random.nextInt(world.allNodes().size()));
         switch (random.nextInt(6)) {
             case 0 -> world.kill(victim);
             case 1 -> world.restart(victim);

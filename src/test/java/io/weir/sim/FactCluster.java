@@ -118,7 +118,9 @@ final class FactCluster {
     void settle() {
         environment.reset();
         world.healAndRun(3_000);
-        for (long remainingMs = CONVERGENCE_TIMEOUT_MS - 3_000; remainingMs > 0 && !hasConverged(); remainingMs -= 500) {
+        for (long remainingMs = CONVERGENCE_TIMEOUT_MS - 3_000;
+                remainingMs > 0 && !hasConverged();
+                remainingMs -= 500) {
             world.run(500);
         }
     }

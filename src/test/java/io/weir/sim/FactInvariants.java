@@ -62,7 +62,8 @@ final class FactInvariants {
                 boolean isReported = health.manual()
                         || node.engine().checks().awaitingCheck().containsKey(target);
                 require(
-                        node.isHealthy(target) == (isReported ? health.healthy() : localStatus == HealthTrack.Status.HEALTHY),
+                        node.isHealthy(target)
+                                == (isReported ? health.healthy() : localStatus == HealthTrack.Status.HEALTHY),
                         "health follows the local checks, unless an operator or a peer's new failure overrides it",
                         target,
                         fact,
@@ -114,8 +115,8 @@ final class FactInvariants {
 
     void require(boolean condition, String description, Object... details) {
         if (!condition) {
-            throw new AssertionError("at " + world.time() + " ms on " + id + ", it is not true that " + description + ": "
-                    + List.of(details) + world.history());
+            throw new AssertionError("at " + world.time() + " ms on " + id + ", it is not true that " + description
+                    + ": " + List.of(details) + world.history());
         }
     }
 }

@@ -172,7 +172,8 @@ final class FactNode implements Process {
         lastReported.keySet().retainAll(targets);
         targets.forEach(target -> tracks.computeIfAbsent(target, _ -> HealthTrack.of(FactEnvironment.CHECK)));
         exchange.setTargets(targets, readClock());
-        exchange.setChecks(targets.stream().collect(Collectors.toMap(target -> target, _ -> FactEnvironment.CHECK)), readClock());
+        exchange.setChecks(
+                targets.stream().collect(Collectors.toMap(target -> target, _ -> FactEnvironment.CHECK)), readClock());
         runEngine();
     }
 
@@ -209,7 +210,9 @@ final class FactNode implements Process {
         boolean isCountDue = host.now() >= nextCountMs;
         nextCountMs = isCountDue ? host.now() + COUNT_INTERVAL_MS : nextCountMs;
         engine.runOnce(
-                List.copyOf(commands), isCountDue ? Optional.of(Map.copyOf(connections)) : Optional.empty(), host.now());
+                List.copyOf(commands),
+                isCountDue ? Optional.of(Map.copyOf(connections)) : Optional.empty(),
+                host.now());
         commands.clear();
         while (hasUpdates) {
             hasUpdates = false;

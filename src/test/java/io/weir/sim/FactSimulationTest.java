@@ -154,7 +154,8 @@ class FactSimulationTest {
                     .allSatisfy(node -> assertThat(node.exchange().disagreements())
                             .singleElement()
                             .matches(conflict -> conflict.local().target().equals(target)
-                                    && conflict.local().healthy() == conflict.peer().equals(reporter)));
+                                    && conflict.local().healthy()
+                                            == conflict.peer().equals(reporter)));
 
             cluster.environment().toggleReachability(reporter, target);
             cluster.world().run(8_000);
@@ -194,7 +195,8 @@ class FactSimulationTest {
             ProxyTarget restored = FactEnvironment.TARGETS.get(1);
             for (ProxyTarget target : List.of(kept, restored)) {
                 cluster.drain(cluster.randomNode(), target);
-                cluster.command(cluster.randomNode(), new Event.ForceHealth("web", target.endpoint(), Optional.of(false)));
+                cluster.command(
+                        cluster.randomNode(), new Event.ForceHealth("web", target.endpoint(), Optional.of(false)));
             }
             cluster.world().run(3_000);
             cluster.world().kill(cluster.randomNode());
@@ -207,7 +209,8 @@ class FactSimulationTest {
             cluster.world()
                     .allNodes()
                     .forEach(node -> cluster.world()
-                            .schedule(random.nextInt(5_000), () -> cluster.world().restart(node)));
+                            .schedule(
+                                    random.nextInt(5_000), () -> cluster.world().restart(node)));
             cluster.world().run(15_000);
 
             assertThat(cluster.nodes()).hasSize(3).allSatisfy(node -> {

@@ -97,7 +97,8 @@ class RevisionSimulationTest {
                     .orElseThrow();
             this.text = start.text();
             disk.lastRun = Optional.of(start.id());
-            this.agreement = new Agreement(new LocalRevisions(this, this, start.id(), host.now(), host.wallMillis()), this);
+            this.agreement =
+                    new Agreement(new LocalRevisions(this, this, start.id(), host.now(), host.wallMillis()), this);
         }
 
         private boolean accepts(Revision revision) {
@@ -135,7 +136,8 @@ class RevisionSimulationTest {
                     newText);
             runOrRestart(() -> agreement
                     .propose(revision, false, host.now())
-                    .whenComplete((_, failure) -> (failure == null ? run.acknowledged : run.refused).add(revision.id())));
+                    .whenComplete(
+                            (_, failure) -> (failure == null ? run.acknowledged : run.refused).add(revision.id())));
         }
 
         @Override
@@ -286,7 +288,9 @@ class RevisionSimulationTest {
                     .as(context)
                     .containsAll(run.acknowledged)
                     .noneMatch(run.refused::contains);
-            assertThat(history.head().orElseThrow().confirmSeconds()).as(context).isZero();
+            assertThat(history.head().orElseThrow().confirmSeconds())
+                    .as(context)
+                    .isZero();
             run.nodes().forEach(node -> {
                 assertThat(node.history()).as(context).isEqualTo(history);
                 Revision newest = history.chain().stream()

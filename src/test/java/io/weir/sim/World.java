@@ -37,8 +37,8 @@ public final class World {
     private final int tickMs;
     private final Map<NodeId, SimHost> hosts = new LinkedHashMap<>();
     private final Set<Pair> partitioned = new HashSet<>();
-    private final PriorityQueue<ScheduledEvent> events =
-            new PriorityQueue<>(Comparator.comparingLong(ScheduledEvent::timeMs).thenComparingLong(ScheduledEvent::sequence));
+    private final PriorityQueue<ScheduledEvent> events = new PriorityQueue<>(
+            Comparator.comparingLong(ScheduledEvent::timeMs).thenComparingLong(ScheduledEvent::sequence));
     private final List<Invariant> invariants = new ArrayList<>();
     private final List<String> trace = new ArrayList<>();
     private Faults faults = Faults.NONE;
@@ -139,7 +139,9 @@ public final class World {
             kill(id);
         }
         host(id).start();
-        others(id).filter(other -> !partitioned.contains(new Pair(id, other.id()))).forEach(other -> join(id, other.id()));
+        others(id)
+                .filter(other -> !partitioned.contains(new Pair(id, other.id())))
+                .forEach(other -> join(id, other.id()));
     }
 
     /** Separates these nodes from all others. */
@@ -214,7 +216,9 @@ public final class World {
         long otherBoot = host(other).bootId();
         schedule(1 + random.nextInt(MAX_JOIN_DELAY_MS), () -> {
             boolean bothLive = host(node).isCurrentBoot(nodeBoot) && host(other).isCurrentBoot(otherBoot);
-            if (bothLive && !partitioned.contains(new Pair(node, other)) && !host(node).isLinked(other)) {
+            if (bothLive
+                    && !partitioned.contains(new Pair(node, other))
+                    && !host(node).isLinked(other)) {
                 long session = nextSequence++;
                 host(node).link(other, session);
                 host(other).link(node, session);

@@ -110,7 +110,8 @@ class WorldTest {
                     .isEqualTo(accepted);
         }
         world.run(100);
-        assertThat(counter(world, NODE_1).host.offer(NODE_2, Lane.FACTS, new byte[1])).isTrue();
+        assertThat(counter(world, NODE_1).host.offer(NODE_2, Lane.FACTS, new byte[1]))
+                .isTrue();
     }
 
     @Test

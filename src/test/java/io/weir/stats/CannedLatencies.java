@@ -15,8 +15,8 @@ public final class CannedLatencies {
     public static Latencies of(Endpoint target, Duration... handshakes) {
         Latencies latencies = new Latencies();
         Connection template = Events.connection(1);
-        Connection connection =
-                new Connection(template.protocol(), template.client(), template.vip(), template.proxy(), Optional.of(target));
+        Connection connection = new Connection(
+                template.protocol(), template.client(), template.vip(), template.proxy(), Optional.of(target));
         for (Duration handshake : handshakes) {
             latencies.add(new Opened(Events.TIME, connection, Optional.of(handshake)));
         }

@@ -23,7 +23,8 @@ class ConnectionFilterTest {
         "10.0.0.1:10007, 10.0.0.1:any, true",
         "10.0.0.1:10007, 10.0.0.1:10007, true",
     })
-    void a_target_filter_matches_by_address_and_port_or_by_address_alone(String target, String filterTarget, boolean matches) {
+    void a_target_filter_matches_by_address_and_port_or_by_address_alone(
+            String target, String filterTarget, boolean matches) {
         Flow.Peer vip = new Flow.Peer(IpAddress.parse("192.0.2.80"), 10007);
         Flow flow = new Flow(
                 new Flow.Peer(IpAddress.parse("198.51.100.7"), 40000),

@@ -82,7 +82,8 @@ class FlowStreamTest {
                     plain.change(),
                     Optional.empty(),
                     Optional.empty()));
-            assertThat(subscription.next(TIMEOUT).orElseThrow().connection().splice()).isEqualTo(splice);
+            assertThat(subscription.next(TIMEOUT).orElseThrow().connection().splice())
+                    .isEqualTo(splice);
         }
     }
 

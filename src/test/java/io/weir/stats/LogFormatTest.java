@@ -39,7 +39,8 @@ class LogFormatTest {
         String plain = JSON.apply(withoutSource(closed.event()));
 
         assertThat(JSON.apply(closed)).isEqualTo(plain.replace("}", ",\"source\":\"10.0.0.81:61001\"}"));
-        assertThat(COMMON_LOG.apply(closed)).isEqualTo(COMMON_LOG.apply(withoutSource(closed.event())) + " 10.0.0.81:61001");
+        assertThat(COMMON_LOG.apply(closed))
+                .isEqualTo(COMMON_LOG.apply(withoutSource(closed.event())) + " 10.0.0.81:61001");
     }
 
     private static final Connection V6 = new Connection(

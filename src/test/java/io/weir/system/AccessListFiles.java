@@ -32,8 +32,8 @@ record AccessListFiles(Path directory, Address blockedClient) {
                 : List.of(Address.DENIED_CLIENT);
         return service.families().stream()
                 .filter(_ -> service.has(list))
-                .flatMap(family ->
-                        members.stream().map(member -> service.visibleAddress(member).network(family)));
+                .flatMap(family -> members.stream()
+                        .map(member -> service.visibleAddress(member).network(family)));
     }
 
     Path file(Service service) {

@@ -44,8 +44,8 @@ final class Bgp implements Steering {
         this.lab = lab;
         this.scenario = scenario;
         this.router = network.router;
-        StringBuilder config =
-                new StringBuilder(COMMON_CONFIG.formatted(Address.router(Address.FRONT).text(Family.V4), 65000));
+        StringBuilder config = new StringBuilder(
+                COMMON_CONFIG.formatted(Address.router(Address.FRONT).text(Family.V4), 65000));
         for (Family family : Family.values()) {
             config.append("protocol kernel { merge paths on; %s { import none; export all; }; }\n"
                     .formatted(channel(family)));

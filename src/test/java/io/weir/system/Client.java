@@ -73,7 +73,9 @@ final class Client implements Runnable {
 
     private void open() throws IOException {
         Connection.Plan plan = connection.plan;
-        int connectTimeoutMs = plan.isDenied() ? DENIED_TIMEOUT_MS : plan.service().has(Feature.SMALL_BACKLOG) ? LONG_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
+        int connectTimeoutMs = plan.isDenied()
+                ? DENIED_TIMEOUT_MS
+                : plan.service().has(Feature.SMALL_BACKLOG) ? LONG_TIMEOUT_MS : CONNECT_TIMEOUT_MS;
         // Collect the ClientHello and the OPEN request in a buffer, to send them in one TCP segment.
         //
         // A server that uses SYN cookies may have no socket for this connection yet, and can create one only from the
@@ -82,8 +84,8 @@ final class Client implements Runnable {
         plan.opening().serverName().map(ClientHello::of).ifPresent(firstSegment::writeBytes);
         firstSegment.writeBytes(new byte[] {Server.OPEN, (byte) (connection.id >> 8), (byte) connection.id});
         boolean hasGreeting = plan.service().has(Feature.SERVER_SPEAKS_FIRST);
-        boolean waitsForGreeting =
-                hasGreeting && (plan.opening() == Opening.SILENT || !plan.service().has(Feature.SNI));
+        boolean waitsForGreeting = hasGreeting
+                && (plan.opening() == Opening.SILENT || !plan.service().has(Feature.SNI));
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(plan.isDenied() ? DENIED_TIMEOUT_MS : LONG_TIMEOUT_MS);
         socket.connect(plan.vip(), connectTimeoutMs);

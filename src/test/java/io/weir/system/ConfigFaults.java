@@ -2,9 +2,9 @@
 package io.weir.system;
 
 import static io.weir.system.Feature.REVISION;
+import static io.weir.system.Violation.Invariant.ERRORS_NAME_THE_FILE;
 import static io.weir.system.Violation.Invariant.NEW_CONNECTIONS_SUCCEED;
 import static io.weir.system.Violation.Invariant.NO_FALSE_OUTAGE;
-import static io.weir.system.Violation.Invariant.ERRORS_NAME_THE_FILE;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.weir.lab.Program;
@@ -105,7 +105,8 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
                 TIMEOUT,
                 () -> site.history
                         .connections()
-                        .filter(connection -> Address.LISTED_CLIENTS.contains(connection.plan.client()) && connection.isOpenAtClient())
+                        .filter(connection -> Address.LISTED_CLIENTS.contains(connection.plan.client())
+                                && connection.isOpenAtClient())
                         .filter(connection -> connection.plan.isDenied() || !site.history.mayBeLost(connection))
                         .map(connection -> connection + "; it does not end")
                         .findFirst());
@@ -131,14 +132,14 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
 
     /** Changes target weights while the access list files are empty or missing, as during a download. */
     private void changeWeights(AccessListFiles lists) {
-        site.history.log(
-                "a weight changes while the lists are " + (fault == Feature.LIST_EMPTY ? "empty" : "missing"));
+        site.history.log("a weight changes while the lists are " + (fault == Feature.LIST_EMPTY ? "empty" : "missing"));
         if (fault == Feature.LIST_EMPTY) {
             write(lists, _ -> "");
         } else {
             services().forEach(service -> Run.command("rm", lists.file(service).toString()));
         }
-        Period changePeriod = site.history.begin(Rule.POOL_CHANGES, connection -> !HistoryChecker.staysWhenOthersFail(connection));
+        Period changePeriod =
+                site.history.begin(Rule.POOL_CHANGES, connection -> !HistoryChecker.staysWhenOthersFail(connection));
         for (Service service : services()) {
             String target = Configuration.destination(
                     service, 0, service.targetFamilies().getFirst());
@@ -235,7 +236,8 @@ record ConfigFaults(Site site, Traffic traffic, Feature fault) {
         }
         Program.Exit exit = refusal.get();
         if (exit.status() == 0 || exit.errors().stream().noneMatch(line -> line.contains(damagedFile.toString()))) {
-            throw ERRORS_NAME_THE_FILE.violated(node + " must fail and name " + damagedFile + ", but ends with " + exit);
+            throw ERRORS_NAME_THE_FILE.violated(
+                    node + " must fail and name " + damagedFile + ", but ends with " + exit);
         }
         site.history.log(node + " refuses to start, and " + damagedFile.getFileName() + " is repaired");
         repair.run();

@@ -94,7 +94,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
     String nodeText(int node, Path pinPath, Path birdSocket, Path hook, int maxConnections) {
         int net = scenario.serverNet();
         List<String> nodeSettings = new ArrayList<>();
-        nodeSettings.add(":pin-path \"%s\" :admin-api {:enabled true} :max-connections %d".formatted(pinPath, maxConnections));
+        nodeSettings.add(
+                ":pin-path \"%s\" :admin-api {:enabled true} :max-connections %d".formatted(pinPath, maxConnections));
         nodeSettings.add(":commands {\"notify\" [\"/bin/true\"] \"cloud\" [\"/bin/sh\" \"%s\"]}".formatted(hook));
         if (scenario.has(Feature.ADDRESS_HOOK)) {
             nodeSettings.add(":address-hook \"cloud\"");
@@ -109,13 +110,15 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
             Address source = scenario.has(BGP)
                     ? Address.node(scenario.has(SOURCE_NETWORKS) ? Address.SOURCES : net, node)
                     : new Address(net, 254);
-            nodeSettings.add(":source-addresses " + ednVector(Stream.of(Family.values()).map(source::text)));
+            nodeSettings.add(
+                    ":source-addresses " + ednVector(Stream.of(Family.values()).map(source::text)));
         }
         if (scenario.has(BGP)) {
             nodeSettings.add(":bgp {:enabled true :control-socket \"%s\"}".formatted(birdSocket));
         }
         if (scenario.has(SOURCE_NETWORKS)) {
-            nodeSettings.add(":source-networks " + ednVector(Stream.of(Family.values()).map(Bgp::sourceNetwork)));
+            nodeSettings.add(
+                    ":source-networks " + ednVector(Stream.of(Family.values()).map(Bgp::sourceNetwork)));
         }
         nodeSettings.add(":xdp-mode "
                 + (scenario.has(XDP_NATIVE) ? ":native" : scenario.has(XDP_GENERIC) ? ":generic" : ":auto"));
@@ -138,7 +141,7 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                  :settings
                  {:closing-timeout-sec 3 :udp-timeout-sec 3 :recovery-step-sec 0 :drain-check-interval-ms 200%s}}
                 """.formatted(
-                        proxies, nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
+                proxies, nodeSettings.stream().map(line -> "\n  " + line).collect(Collectors.joining()));
     }
 
     private String proxy(Service service, String proxy) {
@@ -151,7 +154,8 @@ record Configuration(Scenario scenario, Version version, Optional<AccessListFile
                     + ednVector(Stream.of(Family.values())
                             .map(service.sourceAddresses().getFirst()::text)));
         }
-        lines.addAll(List.of(sourceRoutes(service, proxy), accessList(service, Feature.ALLOW), accessList(service, Feature.DENY)));
+        lines.addAll(List.of(
+                sourceRoutes(service, proxy), accessList(service, Feature.ALLOW), accessList(service, Feature.DENY)));
         lines.removeIf(String::isEmpty);
         return "{" + String.join("\n   ", lines) + "}";
     }

@@ -28,7 +28,8 @@ final class ConnectionCountCheck {
                     .toList();
             return site.history
                     .connections()
-                    .filter(connection -> connection.isOpenAtServer() && rows.stream().noneMatch(row -> belongsTo(connection, row)))
+                    .filter(connection ->
+                            connection.isOpenAtServer() && rows.stream().noneMatch(row -> belongsTo(connection, row)))
                     .map(connection -> connection + "; no node reports its target")
                     .findFirst()
                     .or(() -> rows.stream()
@@ -43,13 +44,17 @@ final class ConnectionCountCheck {
                         && other.path("target-id").equals(row.path("target-id")))
                 .map(other -> other.at("/volume/open").asLong())
                 .toList();
-        List<Connection> connections =
-                site.history.connections().filter(connection -> belongsTo(connection, row)).toList();
+        List<Connection> connections = site.history
+                .connections()
+                .filter(connection -> belongsTo(connection, row))
+                .toList();
         long sockets = connections.stream().filter(Connection::isOpenAtServer).count();
         long min = connections.stream()
                 .filter(connection -> connection.isOpenAtServer() && mustBeCounted(site.history, connection))
                 .count();
-        long max = connections.stream().mapToLong(connection -> maxCount(site, connection)).sum();
+        long max = connections.stream()
+                .mapToLong(connection -> maxCount(site, connection))
+                .sum();
         long total = counts.stream().mapToLong(Long::longValue).sum();
         // With VRRP, check that the master alone counts every connection. A correct sum over all nodes is not enough,
         // because connection limits and admin commands use only the master's count.

@@ -37,7 +37,9 @@ final class Coverage {
     private static Set<Set<Feature>> pairs(Set<Feature> features) {
         Set<Set<Feature>> pairs = new HashSet<>();
         for (Feature feature : features) {
-            features.stream().filter(other -> other.compareTo(feature) > 0).forEach(other -> pairs.add(Set.of(feature, other)));
+            features.stream()
+                    .filter(other -> other.compareTo(feature) > 0)
+                    .forEach(other -> pairs.add(Set.of(feature, other)));
         }
         return pairs;
     }

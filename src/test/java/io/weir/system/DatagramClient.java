@@ -94,7 +94,8 @@ final class DatagramClient implements Runnable {
     /** Sends one request, and returns the index of the server that answers. */
     private int sendRequest() throws IOException {
         double sentAt = history.now();
-        byte[] request = new byte[sendsLargeDatagrams() ? random.nextInt(MTU, MAX_DATAGRAM_BYTES) : 8 + random.nextInt(1000)];
+        byte[] request =
+                new byte[sendsLargeDatagrams() ? random.nextInt(MTU, MAX_DATAGRAM_BYTES) : 8 + random.nextInt(1000)];
         random.nextBytes(request);
         ByteBuffer.wrap(request).putChar((char) flow.id);
         // Tolerate one "packet too big" error if a client on a load balancer node sends large IPv6 datagrams. The

@@ -47,14 +47,17 @@ record ExplainCheck(Site site, Traffic traffic) {
                 .stream().map(node -> node.get(path)).toList();
         Connection connection = plan.isDenied() ? prepared.start() : prepared.run();
         if (predictions.stream().noneMatch(prediction -> matches(prediction, connection))) {
-            throw EXPLAIN_AGREES.violated(connection + " from " + connection.peer + ", but explain predicted " + predictions);
+            throw EXPLAIN_AGREES.violated(
+                    connection + " from " + connection.peer + ", but explain predicted " + predictions);
         }
     }
 
     private static boolean matches(JsonNode prediction, Connection connection) {
         Plan plan = connection.plan;
         Service service = plan.service();
-        if (plan.isDenied() || !connection.wasServed() || prediction.path("target").isNull()) {
+        if (plan.isDenied()
+                || !connection.wasServed()
+                || prediction.path("target").isNull()) {
             return !connection.wasServed() && prediction.path("target").isNull();
         }
         if (!prediction.path("proxy").asText().equals(plan.proxy())) {

@@ -77,7 +77,8 @@ final class History {
         }
 
         boolean overlaps(Connection connection) {
-            return connection.startedAt <= endedAt && (connection.clientEndedAt >= startedAt || connection.isOpenAtServer());
+            return connection.startedAt <= endedAt
+                    && (connection.clientEndedAt >= startedAt || connection.isOpenAtServer());
         }
     }
 

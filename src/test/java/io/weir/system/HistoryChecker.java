@@ -40,7 +40,11 @@ record HistoryChecker(History history) {
         List<Violation> violations = new ArrayList<>();
         history.connections()
                 .flatMap(connection -> Stream.concat(Stream.of(connection), connection.datagrams.stream()))
-                .flatMap(connection -> Stream.of(checkOutcome(connection), checkClientAddress(connection), checkServerChoice(connection), checkDatagramSpread(connection)))
+                .flatMap(connection -> Stream.of(
+                        checkOutcome(connection),
+                        checkClientAddress(connection),
+                        checkServerChoice(connection),
+                        checkDatagramSpread(connection)))
                 .forEach(violation -> violation.ifPresent(violations::add));
         checkPersistence(violations);
         return violations;
@@ -53,7 +57,10 @@ record HistoryChecker(History history) {
         if (connection.plan.isDenied()) {
             return violationIf(connection.server != Connection.NO_SERVER, DENIED_ARE_NOT_SERVED, connection, "");
         }
-        if (connection.isOpenAtClient() || connection.failure.isEmpty() || connection.aborted || history.mayBeLost(connection)) {
+        if (connection.isOpenAtClient()
+                || connection.failure.isEmpty()
+                || connection.aborted
+                || history.mayBeLost(connection)) {
             return Optional.empty();
         }
         if (connection.wasReset && connection.isDueForIdleReset(connection.clientEndedAt)) {
@@ -66,7 +73,8 @@ record HistoryChecker(History history) {
         if (!connection.wasServed()) {
             return violationIf(true, NEW_CONNECTIONS_SUCCEED, connection, "");
         }
-        return violationIf(!isUdp || !history.wasOpenIn(Rule.POOL_CHANGES, connection), CONNECTIONS_SURVIVE, connection, "");
+        return violationIf(
+                !isUdp || !history.wasOpenIn(Rule.POOL_CHANGES, connection), CONNECTIONS_SURVIVE, connection, "");
     }
 
     private Optional<Violation> checkClientAddress(Connection connection) {
@@ -76,10 +84,12 @@ record HistoryChecker(History history) {
         Plan plan = connection.plan;
         Service service = plan.service();
         InetSocketAddress client = new InetSocketAddress(plan.sourceAddress().inet(plan.family()), connection.id);
-        if (connection.header
+        if (connection
+                .header
                 .filter(header -> !header.equals(new ProxyHeader(client, plan.vip())))
                 .isPresent()) {
-            return violationIf(true, CLIENT_ADDRESS_IS_CORRECT, connection, "; the server read " + connection.header.get());
+            return violationIf(
+                    true, CLIENT_ADDRESS_IS_CORRECT, connection, "; the server read " + connection.header.get());
         }
         InetSocketAddress peer = connection.peer.orElseThrow();
         List<Address> allowed = new ArrayList<>(service.sourceAddresses());
@@ -109,26 +119,31 @@ record HistoryChecker(History history) {
         if (route == Route.DEFAULT
                 && connection.plan.service().isBackup(connection.server)
                 && !history.wasOpenIn(Rule.POOL_CHANGES, connection)) {
-            return violationIf(true, SERVER_IS_ELIGIBLE, connection, "; that is a backup, but all primaries are in service");
+            return violationIf(
+                    true, SERVER_IS_ELIGIBLE, connection, "; that is a backup, but all primaries are in service");
         }
         return violationIf(
                 history.periods(Rule.FORBIDDEN, connection)
-                        .anyMatch(period -> period.startedAt < connection.startedAt && connection.servedAt < period.endedAt),
+                        .anyMatch(period ->
+                                period.startedAt < connection.startedAt && connection.servedAt < period.endedAt),
                 SERVER_IS_ELIGIBLE,
                 connection,
                 "; that server was out of service");
     }
 
     private Optional<Violation> checkDatagramSpread(Connection connection) {
-        if (connection.datagrams.size() < DatagramClient.PER_DATAGRAM_REQUESTS || history.wasOpenIn(Rule.POOL_CHANGES, connection)) {
+        if (connection.datagrams.size() < DatagramClient.PER_DATAGRAM_REQUESTS
+                || history.wasOpenIn(Rule.POOL_CHANGES, connection)) {
             return Optional.empty();
         }
         Route route = connection.plan.route();
         List<Integer> unused = route.servers.stream()
-                .filter(server -> route != Route.DEFAULT || !connection.plan.service().isBackup(server))
+                .filter(server ->
+                        route != Route.DEFAULT || !connection.plan.service().isBackup(server))
                 .filter(server -> connection.datagrams.stream().noneMatch(datagram -> datagram.server == server))
                 .toList();
-        return violationIf(!unused.isEmpty(), DATAGRAMS_SPREAD, connection, "; it got no answer from the servers " + unused);
+        return violationIf(
+                !unused.isEmpty(), DATAGRAMS_SPREAD, connection, "; it got no answer from the servers " + unused);
     }
 
     /** Checks session persistence, by comparing the servers that each client's consecutive connections reached. */
@@ -137,9 +152,11 @@ record HistoryChecker(History history) {
         history.connections()
                 .filter(connection -> connection.wasServed() && isPersistent(connection))
                 .forEach(connection -> {
-                    List<Connection> earlier = byClient.computeIfAbsent(persistenceKey(connection.plan), _ -> new ArrayList<>());
+                    List<Connection> earlier =
+                            byClient.computeIfAbsent(persistenceKey(connection.plan), _ -> new ArrayList<>());
                     if (!earlier.isEmpty() && !keepsServer(earlier, connection)) {
-                        violations.add(PERSISTENCE_HOLDS.violated(connection + "; previous connection: " + earlier.getLast()));
+                        violations.add(
+                                PERSISTENCE_HOLDS.violated(connection + "; previous connection: " + earlier.getLast()));
                     }
                     earlier.add(connection);
                 });
@@ -155,7 +172,8 @@ record HistoryChecker(History history) {
     private boolean keepsServer(List<Connection> earlier, Connection connection) {
         double delaySeconds = connection.plan.service().has(BGP) ? REPLICATION_SECONDS : 0;
         for (Connection previous : earlier.reversed()) {
-            if (previous.server == connection.server && previous.startedAt >= earlier.getLast().startedAt - delaySeconds) {
+            if (previous.server == connection.server
+                    && previous.startedAt >= earlier.getLast().startedAt - delaySeconds) {
                 return true;
             }
         }

@@ -55,7 +55,8 @@ final class Network {
         this.scenario = scenario;
         this.serverNet = scenario.serverNet();
         switchHost = lab.host("switch");
-        switchHost.run("for net in net1 net2; do ip link add $net type bridge mcast_snooping 0; ip link set $net up; done");
+        switchHost.run(
+                "for net in net1 net2; do ip link add $net type bridge mcast_snooping 0; ip link set $net up; done");
         router = lab.host("router");
         clients = lab.host("clients");
         connectClients();
@@ -112,10 +113,13 @@ final class Network {
 
     private void connectClients() {
         disableOffloadsForXdp(lab.link(router, "outside", clients, "eth0"));
-        clients.run(allClients().stream().map(client -> addAddressCommand(client, "eth0")).collect(Collectors.joining())
+        clients.run(allClients().stream()
+                        .map(client -> addAddressCommand(client, "eth0"))
+                        .collect(Collectors.joining())
                 + defaultRoute(Address.router(Address.CLIENTS.getFirst().net())));
         router.run(allClients().stream()
-                .map(client -> addAddressCommand(Address.router(client.net()), "outside") + addAddressCommand(client.translated(), "outside"))
+                .map(client -> addAddressCommand(Address.router(client.net()), "outside")
+                        + addAddressCommand(client.translated(), "outside"))
                 .flatMap(String::lines)
                 .distinct()
                 .collect(Collectors.joining("\n")));
@@ -189,7 +193,11 @@ final class Network {
         script.append("sysctl -qw net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2\n");
         if (!scenario.has(BGP)) {
             script.append(inBothFamilies(family -> "ip %s route add %s via %s; ip %1$s route add %2$s via %s table 100"
-                    .formatted(family.ipOption(), family.clientPrefix(), gateway().text(family), routerAddress.text(family))));
+                    .formatted(
+                            family.ipOption(),
+                            family.clientPrefix(),
+                            gateway().text(family),
+                            routerAddress.text(family))));
         }
         for (Service service : scenario.services()) {
             if (service.has(DSR)) {

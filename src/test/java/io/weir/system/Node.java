@@ -101,7 +101,8 @@ final class Node {
 
     void configure(Configuration configuration) {
         lab.write(
-                this + "-weir.edn", configuration.nodeText(index, pinPath(), file("bird.ctl"), file("hook"), maxConnections));
+                this + "-weir.edn",
+                configuration.nodeText(index, pinPath(), file("bird.ctl"), file("hook"), maxConnections));
         dnsRecords = configuration.dnsRecords();
         // Lookups of unknown names must fail at once, so use 127.0.0.1 as the name server. If the test runs a DNS
         // server there, it answers without asking other servers. If not, the query is refused immediately.

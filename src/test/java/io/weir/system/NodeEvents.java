@@ -79,9 +79,11 @@ record NodeEvents(Site site, History history) {
                 .toList();
         site.setInService(node, false);
         Period lossPeriod = history.begin(Rule.MAY_BE_LOST, connection -> dependsOn(node, connection));
-        Period refusalPeriod = history.begin(Rule.MAY_BE_REFUSED, connection -> hostedServices.contains(connection.plan.service()));
+        Period refusalPeriod =
+                history.begin(Rule.MAY_BE_REFUSED, connection -> hostedServices.contains(connection.plan.service()));
         List<Period> changePeriods = new ArrayList<>();
-        hostedServices.forEach(service -> changePeriods.add(history.begin(Rule.POOL_CHANGES, connection -> connection.plan.service() == service)));
+        hostedServices.forEach(service -> changePeriods.add(
+                history.begin(Rule.POOL_CHANGES, connection -> connection.plan.service() == service)));
         history.log("power off " + node);
         history.during(Rule.MOVING, _ -> isActive || site.steering.usesAllNodes(), () -> {
             site.network.unplug(node.index);
@@ -89,7 +91,10 @@ record NodeEvents(Site site, History history) {
             site.steering.leave(node);
         });
         hostedServices.forEach(service -> site.server(service, node.index).close());
-        site.history.connections().filter(connection -> hasClientOn(node, connection)).forEach(Connection::resetClient);
+        site.history
+                .connections()
+                .filter(connection -> hasClientOn(node, connection))
+                .forEach(Connection::resetClient);
         site.network.deleteLinks(node.index);
         lossPeriod.end();
         history.log("the VIPs are on the other nodes");

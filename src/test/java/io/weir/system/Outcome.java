@@ -70,7 +70,8 @@ record Outcome(
                         LinkedHashMap::new,
                         Collectors.toList()));
         return groups.values().stream()
-                .map(group -> "  " + group.getFirst() + (group.size() > 1 ? " (and " + (group.size() - 1) + " more)" : ""))
+                .map(group ->
+                        "  " + group.getFirst() + (group.size() > 1 ? " (and " + (group.size() - 1) + " more)" : ""))
                 .collect(Collectors.joining("\n"));
     }
 

@@ -76,14 +76,16 @@ final class RebalanceEvent {
                 .filter(service -> !refusesRebalance(service) && !service.isBackup(1))
                 .toList();
         unbalance(services, site.scenario.affectedServer(Feature.REBALANCE));
-        boolean needsResets = services.stream().anyMatch(service -> countOpenExtras(service) >= MIN_CONNECTIONS_PER_NODE * activeNodes.size());
+        boolean needsResets = services.stream()
+                .anyMatch(service -> countOpenExtras(service) >= MIN_CONNECTIONS_PER_NODE * activeNodes.size());
 
         History.Period resetPeriod = history.begin(Rule.MAY_END, resetConnections::contains);
         List<CompletableFuture<Void>> runs = services.stream()
                 .flatMap(service -> service.proxies().stream()
                         .flatMap(proxy -> activeNodes.stream()
                                 .map(node -> CompletableFuture.runAsync(
-                                        () -> rebalance(node, service, proxy, MAX_ATTEMPTS), Thread::startVirtualThread))))
+                                        () -> rebalance(node, service, proxy, MAX_ATTEMPTS),
+                                        Thread::startVirtualThread))))
                 .toList();
         runs.forEach(CompletableFuture::join);
         if (resetConnections.isEmpty() && needsResets) {
@@ -98,7 +100,8 @@ final class RebalanceEvent {
                         && !history.mayBeLost(connection))
                 .findFirst()
                 .ifPresent(connection -> {
-                    throw BOTH_ENDS_SEE_CLOSE.violated(connection + "; it was reported as reset, but its client saw no RST");
+                    throw BOTH_ENDS_SEE_CLOSE.violated(
+                            connection + "; it was reported as reset, but its client saw no RST");
                 });
         extraConnections.forEach(connection -> connection.finishRequested = true);
     }
@@ -114,7 +117,9 @@ final class RebalanceEvent {
     private static void awaitPlanStatus(Node node, Service service, int status) {
         OPERATIONS_SUCCEED.await(TIMEOUT, () -> {
             Node.Response response = node.request("GET", "proxies/" + service.name() + "/rebalance", Map.of());
-            return Violation.unless(response.status() == status, service.name() + ": " + node + " responded to the plan request with " + response);
+            return Violation.unless(
+                    response.status() == status,
+                    service.name() + ": " + node + " responded to the plan request with " + response);
         });
     }
 
@@ -188,8 +193,8 @@ final class RebalanceEvent {
                 openLongLived(resetByThisRun.get(addedCount[0]++ % resetByThisRun.size()).plan);
             }
         });
-        history.log(
-                node + " rebalances " + proxy + ": " + finalReport.path("message").asText());
+        history.log(node + " rebalances " + proxy + ": "
+                + finalReport.path("message").asText());
         RebalanceResult outcome = new RebalanceResult(site.configuration(), service, proxy, finalReport);
         outcome.findError(resetByThisRun, openSince(startedAt, proxy)).ifPresent(error -> {
             throw OPERATIONS_SUCCEED.violated(proxy + ": " + error + " in the rebalance " + finalReport);
@@ -198,7 +203,8 @@ final class RebalanceEvent {
             return;
         }
         if (attemptsLeft == 1) {
-            throw OPERATIONS_SUCCEED.violated(proxy + ": still unbalanced after " + MAX_ATTEMPTS + " rebalances: " + finalReport);
+            throw OPERATIONS_SUCCEED.violated(
+                    proxy + ": still unbalanced after " + MAX_ATTEMPTS + " rebalances: " + finalReport);
         }
         rebalance(node, service, proxy, attemptsLeft - 1);
     }
@@ -214,7 +220,9 @@ final class RebalanceEvent {
                 .filter(connection -> !site.steering.usesAllNodes()
                         && site.nodeOf(connection.plan.client()).isEmpty())
                 .filter(connection -> connection.plan.proxy().equals(proxy) && connection.servedAt < time)
-                .filter(connection -> connection.isOpenAtClient() && !connection.finishRequested && !resetConnections.contains(connection))
+                .filter(connection -> connection.isOpenAtClient()
+                        && !connection.finishRequested
+                        && !resetConnections.contains(connection))
                 .toList();
     }
 
@@ -224,7 +232,8 @@ final class RebalanceEvent {
                 () -> connections
                         .get()
                         .filter(connection -> connection.isOpen() && !history.mayBeLost(connection))
-                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
+                        .map(connection -> connection + "; it is still open at the "
+                                + (connection.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }
 }

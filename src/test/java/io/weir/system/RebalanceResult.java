@@ -34,8 +34,11 @@ record RebalanceResult(Configuration configuration, Service service, String prox
         return Stream.of(
                         Violation.unless(hasCorrectStatus(), "the status does not match the counts"),
                         Violation.unless(hasCorrectShares(), "the shares do not match the weights"),
-                        Violation.unless(hasCorrectResets(resetConnections), "the resets do not match the sockets " + resetConnections),
-                        Violation.unless(countsAtLeast(keptConnections, "connections"), "open connections are not counted"))
+                        Violation.unless(
+                                hasCorrectResets(resetConnections),
+                                "the resets do not match the sockets " + resetConnections),
+                        Violation.unless(
+                                countsAtLeast(keptConnections, "connections"), "open connections are not counted"))
                 .flatMap(Optional::stream)
                 .findFirst();
     }
@@ -68,7 +71,9 @@ record RebalanceResult(Configuration configuration, Service service, String prox
                 && resetConnections.size() <= report.path("planned").asInt()
                 && resetConnections.size() == sum(targets(), "reset")
                 && countsAtLeast(resetConnections, "reset")
-                && resetConnections.stream().allMatch(connection -> connection.plan.proxy().equals(proxy) && connection.plan.kind() != Kind.UDP)
+                && resetConnections.stream()
+                        .allMatch(connection ->
+                                connection.plan.proxy().equals(proxy) && connection.plan.kind() != Kind.UDP)
                 && targets()
                         .allMatch(target -> target.path("reset").asInt()
                                 <= target.path("planned").asInt());

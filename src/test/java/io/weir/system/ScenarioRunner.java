@@ -35,7 +35,8 @@ final class ScenarioRunner {
      * How long to wait for Weir to reset an idle connection. The wait allows for a busy machine, and for a failover,
      * which restarts the connection's idle time.
      */
-    private static final Duration IDLE_RESET_TIMEOUT = Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
+    private static final Duration IDLE_RESET_TIMEOUT =
+            Duration.ofSeconds(Configuration.IDLE_TIMEOUT_SEC + RESET_DELAY_SEC + 5);
 
     private static final int BURST_CONNECTIONS = 24;
 
@@ -159,8 +160,8 @@ final class ScenarioRunner {
         history.log("a burst of clients for busy servers");
         // If a busy server does not answer a SYN, Weir retries on another server. So during the burst, allow clients to
         // change servers despite session persistence.
-        History.Period retryPeriod =
-                history.begin(Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
+        History.Period retryPeriod = history.begin(
+                Rule.POOL_CHANGES, connection -> connection.plan.service().has(Feature.RETRIES));
         List<Traffic.PreparedConnection> clients = services.stream()
                 .flatMap(service -> Stream.generate(
                                 () -> traffic.plan(service, Kind.CLIENT_CLOSES, Address.CLIENTS.getFirst()))
@@ -209,11 +210,14 @@ final class ScenarioRunner {
     private void runFinalChecks() {
         history.log("stop opening connections");
         traffic.stop();
-        history.connections().filter(connection -> connection.plan.kind() == Kind.UDP).forEach(connection -> connection.finishRequested = true);
+        history.connections()
+                .filter(connection -> connection.plan.kind() == Kind.UDP)
+                .forEach(connection -> connection.finishRequested = true);
         awaitClosed(
                 IDLE_CONNECTIONS_ARE_RESET,
                 IDLE_RESET_TIMEOUT,
-                connection -> connection.isDueForIdleReset(history.now() - RESET_DELAY_SEC) && !history.mayBeLost(connection));
+                connection -> connection.isDueForIdleReset(history.now() - RESET_DELAY_SEC)
+                        && !history.mayBeLost(connection));
         ConnectionCountCheck.awaitMatch(site);
         site.scenario.services().forEach(new ExplainCheck(site, traffic)::check);
         history.log("close all connections");
@@ -228,7 +232,8 @@ final class ScenarioRunner {
                 timeout,
                 () -> history.connections()
                         .filter(connection -> connection.isOpen() && mustClose.test(connection))
-                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
+                        .map(connection -> connection + "; it is still open at the "
+                                + (connection.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }
 

@@ -88,8 +88,7 @@ final class Server implements AutoCloseable {
                     step.run();
                 } catch (IOException e) {
                     if (!isClosed.getAsBoolean()) {
-                        history.log(
-                                "%s: server %d failed to serve a client: %s".formatted(service.name(), number, e));
+                        history.log("%s: server %d failed to serve a client: %s".formatted(service.name(), number, e));
                     }
                 }
             }

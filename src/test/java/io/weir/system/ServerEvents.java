@@ -46,8 +46,9 @@ record ServerEvents(Site site, History history, int server) {
         // - With retries: only at the moment of the failure, when the server's accept queue is lost.
         // - With health checks but no retries: until the checks detect the failure.
         // - With neither: until the server returns.
-        Period downPeriod =
-                history.begin(Rule.MAY_BE_REFUSED, connection -> !connection.plan.service().has(HEALTH_CHECK) && !isRetried(connection));
+        Period downPeriod = history.begin(
+                Rule.MAY_BE_REFUSED,
+                connection -> !connection.plan.service().has(HEALTH_CHECK) && !isRetried(connection));
         Period detectionPeriod = history.begin(Rule.MAY_BE_REFUSED, connection -> !isRetried(connection));
         history.during(Rule.MAY_BE_REFUSED, _ -> true, () -> {
             for (Service service : services()) {
@@ -146,7 +147,8 @@ record ServerEvents(Site site, History history, int server) {
         services().forEach(this::awaitOutOfService);
         Period drainPeriod = history.begin(
                 Rule.FORBIDDEN,
-                connection -> connection.server == server && !connection.plan.service().has(STORED_PERSISTENCE));
+                connection -> connection.server == server
+                        && !connection.plan.service().has(STORED_PERSISTENCE));
         ScenarioRunner.letTrafficRun();
         requireDrainsPending(node.get("drains"), openConnections);
 
@@ -170,8 +172,9 @@ record ServerEvents(Site site, History history, int server) {
     private void requireDrainsPending(JsonNode drains, List<Connection> openConnections) {
         for (JsonNode drain : drains) {
             Optional<Connection> stillOpen = openConnections.stream()
-                    .filter(connection ->
-                            connection.isOpenAtServer() && ConnectionCountCheck.mustBeCounted(history, connection) && ConnectionCountCheck.belongsTo(connection, drain))
+                    .filter(connection -> connection.isOpenAtServer()
+                            && ConnectionCountCheck.mustBeCounted(history, connection)
+                            && ConnectionCountCheck.belongsTo(connection, drain))
                     .findFirst();
             if (stillOpen.isPresent() && drain.path("status").asText().equals("completed")) {
                 throw DRAINS_COMPLETE.violated(stillOpen.get() + " is open, but its drain is over: " + drain);
@@ -181,7 +184,9 @@ record ServerEvents(Site site, History history, int server) {
 
     private void disconnectClients(Node node) {
         ConnectionCountCheck.abortLost(history);
-        history.connections().filter(connection -> connection.server == server).forEach(connection -> connection.finishRequested = true);
+        history.connections()
+                .filter(connection -> connection.server == server)
+                .forEach(connection -> connection.finishRequested = true);
         for (Service service : services()) {
             if (service.has(STORED_PERSISTENCE)) {
                 service.targetFamilies()
@@ -199,8 +204,10 @@ record ServerEvents(Site site, History history, int server) {
     /** The server's long-lived connections, except those that an earlier event may have broken. */
     private List<Connection> established() {
         return history.connections()
-                .filter(connection -> connection.server == server && connection.plan.kind().isLongLived())
-                .filter(connection -> connection.wasServed() && connection.isOpenAtClient() && !history.mayBeLost(connection))
+                .filter(connection ->
+                        connection.server == server && connection.plan.kind().isLongLived())
+                .filter(connection ->
+                        connection.wasServed() && connection.isOpenAtClient() && !history.mayBeLost(connection))
                 .toList();
     }
 
@@ -214,19 +221,23 @@ record ServerEvents(Site site, History history, int server) {
                 CLOSE_TIMEOUT,
                 () -> connections.stream()
                         .filter(Connection::isOpen)
-                        .map(connection -> connection + "; it is still open at the " + (connection.isOpenAtClient() ? "client" : "server"))
+                        .map(connection -> connection + "; it is still open at the "
+                                + (connection.isOpenAtClient() ? "client" : "server"))
                         .findFirst());
     }
 
     private Period beginPoolChange() {
-        return history.begin(Rule.POOL_CHANGES, connection -> connection.server == server || !HistoryChecker.staysWhenOthersFail(connection));
+        return history.begin(
+                Rule.POOL_CHANGES,
+                connection -> connection.server == server || !HistoryChecker.staysWhenOthersFail(connection));
     }
 
     private Period allowConnectionsToEnd(Predicate<Service> endsConnections) {
         return history.begin(
                 Rule.MAY_END,
                 connection -> connection.server == server
-                        && (endsConnections.test(connection.plan.service()) || connection.plan.kind() == Connection.Kind.UDP));
+                        && (endsConnections.test(connection.plan.service())
+                                || connection.plan.kind() == Connection.Kind.UDP));
     }
 
     private void awaitOutOfService(Service service) {

@@ -144,6 +144,7 @@ final class Site {
         OPERATIONS_SUCCEED.await(
                 SYNC_TIMEOUT,
                 () -> Violation.unless(
-                        observer.get("cluster/status").at("/nodes/dead").asInt() > 0, observer + " has not declared any peer dead"));
+                        observer.get("cluster/status").at("/nodes/dead").asInt() > 0,
+                        observer + " has not declared any peer dead"));
     }
 }

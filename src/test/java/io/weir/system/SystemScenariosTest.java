@@ -132,7 +132,8 @@ class SystemScenariosTest {
         scenarios(50)
                 .forEach(scenario -> Stream.of(Version.values()).forEach(version -> {
                     String text = new Configuration(scenario, version)
-                            .nodeText(0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"), 10_000);
+                            .nodeText(
+                                    0, Path.of("/sys/fs/bpf/weir"), Path.of("/run/bird.ctl"), Path.of("/hook"), 10_000);
                     assertThat(ConfigFile.parse(text, "seed " + scenario.seed()).proxies())
                             .hasSizeGreaterThanOrEqualTo(scenario.services().size());
                 }));
@@ -145,8 +146,8 @@ class SystemScenariosTest {
                 .findFirst()
                 .orElseThrow();
 
-        Scenario smallest =
-                Shrinker.shrink(fakeRun(original), 100, SystemScenariosTest::fakeRun).scenario();
+        Scenario smallest = Shrinker.shrink(fakeRun(original), 100, SystemScenariosTest::fakeRun)
+                .scenario();
 
         String service = smallest.services().getFirst().name();
         assertThat(smallest.parts()).containsExactly(service, "power-off", "health-check", "backup");

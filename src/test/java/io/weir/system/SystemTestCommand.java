@@ -91,7 +91,8 @@ public final class SystemTestCommand implements Callable<Integer> {
      * commands; {@code --accidents} turns fault injection back on.
      */
     private Scenario fullScenario(long scenarioSeed) {
-        Scenario scenario = against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
+        Scenario scenario =
+                against.isPresent() ? Scenario.of(scenarioSeed).withReleasedKeysOnly() : Scenario.of(scenarioSeed);
         return against.isPresent() && !accidents ? scenario.withoutConfigFaults() : scenario;
     }
 
@@ -110,7 +111,8 @@ public final class SystemTestCommand implements Callable<Integer> {
         if (!keep.isEmpty()
                 && (!fullScenario.parts().containsAll(keep)
                         || fullScenario.keep(keep).services().isEmpty())) {
-            return Optional.of("--keep takes a service and any other parts of seed " + seed + ": " + fullScenario.parts());
+            return Optional.of(
+                    "--keep takes a service and any other parts of seed " + seed + ": " + fullScenario.parts());
         }
         return Optional.empty();
     }

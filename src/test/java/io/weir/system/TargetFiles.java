@@ -107,10 +107,13 @@ record TargetFiles(Site site) {
                 .filter(service -> !service.has(Feature.BACKUP))
                 .toList();
         Predicate<Connection> isChanging = connection -> changedServices.contains(connection.plan.service());
-        Predicate<Connection> isReset = isChanging.and(connection -> connection.plan.service().has(Feature.RESET_UNHEALTHY));
+        Predicate<Connection> isReset =
+                isChanging.and(connection -> connection.plan.service().has(Feature.RESET_UNHEALTHY));
         history.log("remove server " + REMOVED_SERVER + " from the target files, then delete the files");
         Period changePeriod = history.begin(
-                Rule.POOL_CHANGES, isChanging.and(connection -> connection.server == REMOVED_SERVER || !HistoryChecker.staysWhenOthersFail(connection)));
+                Rule.POOL_CHANGES,
+                isChanging.and(connection ->
+                        connection.server == REMOVED_SERVER || !HistoryChecker.staysWhenOthersFail(connection)));
         Period resetPeriod = history.begin(
                 Rule.MAY_END,
                 isReset.or(isChanging.and(connection -> connection.plan.kind() == Connection.Kind.UDP))
@@ -120,7 +123,8 @@ record TargetFiles(Site site) {
             changedServices.forEach(service -> new PoolWaiter(site).awaitOutOfService(service, REMOVED_SERVER));
             changedServices.forEach(this::awaitRemovalStored);
         });
-        Period removedPeriod = history.begin(Rule.FORBIDDEN, isChanging.and(connection -> connection.server == REMOVED_SERVER));
+        Period removedPeriod =
+                history.begin(Rule.FORBIDDEN, isChanging.and(connection -> connection.server == REMOVED_SERVER));
         Run.shell("cd " + site.directory + "; rm p*-DEFAULT.* p*-BY_SOURCE.* p*-BY_NAME.*");
         event.run();
         removedPeriod.end();

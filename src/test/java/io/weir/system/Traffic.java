@@ -114,7 +114,9 @@ final class Traffic implements AutoCloseable {
     private long open(Service service, Kind kind) {
         return site.history
                 .connections()
-                .filter(connection -> connection.plan.service() == service && connection.plan.kind() == kind && connection.isOpenAtClient())
+                .filter(connection -> connection.plan.service() == service
+                        && connection.plan.kind() == kind
+                        && connection.isOpenAtClient())
                 .count();
     }
 

@@ -35,7 +35,8 @@ public final class BackgroundProcess implements AutoCloseable {
         List<String> commandLine = new ArrayList<>(List.of("nsenter", "--net=" + namespace, "--"));
         commandLine.addAll(command);
         try {
-            Process process = new ProcessBuilder(commandLine).redirectErrorStream(true).start();
+            Process process =
+                    new ProcessBuilder(commandLine).redirectErrorStream(true).start();
             Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(process::destroy));
             return new BackgroundProcess(process);
         } catch (IOException e) {

@@ -118,12 +118,15 @@ public final class BpfElf {
             if (instruction.opcode() == CALL && instruction.source() == PSEUDO_CALL) {
                 // Find the called function. If the call has an ELF relocation, its immediate operand is relative to the
                 // relocation's symbol. Otherwise the operand is relative to the call instruction.
-                Symbol base = relocation(function.section(), offset).orElse(new Symbol("", 0, function.section(), offset, 0));
-                callees.add(functionAt(base.section(), base.value() + (instruction.immediate() + 1) * INSTRUCTION_BYTES));
+                Symbol base =
+                        relocation(function.section(), offset).orElse(new Symbol("", 0, function.section(), offset, 0));
+                callees.add(
+                        functionAt(base.section(), base.value() + (instruction.immediate() + 1) * INSTRUCTION_BYTES));
             } else if (instruction.opcode() == LOAD_WIDE) {
                 relocation(function.section(), offset)
                         .filter(base -> isText(base.section()))
-                        .ifPresent(base -> callees.add(functionAt(base.section(), base.value() + instruction.immediate())));
+                        .ifPresent(base ->
+                                callees.add(functionAt(base.section(), base.value() + instruction.immediate())));
             }
         }
         return callees.stream().distinct().toList();
@@ -164,7 +167,9 @@ public final class BpfElf {
         return sections.stream()
                 .filter(table -> table.type() == SHT_REL && table.info() == section)
                 .flatMapToInt(table -> IntStream.iterate(
-                        table.offset(), offset -> offset < table.offset() + table.size(), offset -> offset + RELOCATION_BYTES))
+                        table.offset(),
+                        offset -> offset < table.offset() + table.size(),
+                        offset -> offset + RELOCATION_BYTES))
                 .boxed()
                 .collect(Collectors.toMap(file::getInt, offset -> symbols.get(file.getInt(offset + 12))));
     }

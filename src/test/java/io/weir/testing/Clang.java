@@ -18,7 +18,8 @@ public final class Clang {
 
     /** Compiles source text to a BPF object. {@code bpf/} is on the include path. */
     public static byte[] compileBpf(String source, String... flags) {
-        List<String> arguments = new ArrayList<>(List.of("-O2", "-g", "-Wall", "-target", "bpf", "-mcpu=v3", "-I", "bpf"));
+        List<String> arguments =
+                new ArrayList<>(List.of("-O2", "-g", "-Wall", "-target", "bpf", "-mcpu=v3", "-I", "bpf"));
         arguments.addAll(List.of(
                 "-I", "/usr/include/" + System.getProperty("os.arch").replace("amd64", "x86_64") + "-linux-gnu"));
         arguments.addAll(List.of(flags));

@@ -66,7 +66,10 @@ public final class FakeCluster implements Cluster {
         return new ClusterStatus(
                 ClusterStatus.State.RUNNING,
                 Optional.of(SELF),
-                List.of(node(SELF, ClusterNode.State.ALIVE), node(PEER, ClusterNode.State.ALIVE), node(THIRD, thirdState)),
+                List.of(
+                        node(SELF, ClusterNode.State.ALIVE),
+                        node(PEER, ClusterNode.State.ALIVE),
+                        node(THIRD, thirdState)),
                 List.of("10.0.0.12:7946"),
                 true,
                 0,

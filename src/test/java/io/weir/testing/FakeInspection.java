@@ -3,9 +3,9 @@ package io.weir.testing;
 
 import io.weir.model.IpAddress;
 import io.weir.stats.Reason;
+import io.weir.stats.diagnosis.ExplainQuery;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
-import io.weir.stats.diagnosis.ExplainQuery;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;

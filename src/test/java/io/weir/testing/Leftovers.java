@@ -48,7 +48,9 @@ public final class Leftovers {
                 .filter(namespace -> matchesName(name(namespace), name))
                 .toList());
         for (Path directory : List.of(BPF_FS, TEMP_DIR)) {
-            children(directory).stream().filter(path -> matchesName(name(path), name)).forEach(Leftovers::removeTree);
+            children(directory).stream()
+                    .filter(path -> matchesName(name(path), name))
+                    .forEach(Leftovers::removeTree);
         }
         // Also remove the test's files in /run/weir. They are named after the whole BPF pin path, which contains the
         // test's name. So look for the test's name anywhere in a file name.

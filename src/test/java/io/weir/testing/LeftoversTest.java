@@ -25,13 +25,15 @@ class LeftoversTest {
         try {
             createResources(deadName);
             createResources(liveName);
-            Process namespaceProcess = new ProcessBuilder("nsenter", "--net=" + namespace(deadName), "sleep", "600").start();
+            Process namespaceProcess =
+                    new ProcessBuilder("nsenter", "--net=" + namespace(deadName), "sleep", "600").start();
             awaitProcessInNamespace(deadName);
 
             owner.destroyForcibly().waitFor();
             Leftovers.removeOrphans(PREFIX);
 
-            assertThat(namespaceProcess.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(namespaceProcess.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS))
+                    .isTrue();
             assertThat(resourcePaths(deadName)).noneMatch(Files::exists);
             assertThat(resourcePaths(liveName)).allMatch(Files::exists);
         } finally {
@@ -59,7 +61,9 @@ class LeftoversTest {
     private static void awaitProcessInNamespace(String name) {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (Run.command("ip", "netns", "pids", name + "-host").isBlank()) {
-            assertThat(System.nanoTime()).as("timed out waiting for a process in the namespace").isLessThan(deadline);
+            assertThat(System.nanoTime())
+                    .as("timed out waiting for a process in the namespace")
+                    .isLessThan(deadline);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
         }
     }

@@ -73,7 +73,9 @@ final class MetricsHandler extends Handler.Abstract {
     private synchronized Scrape read(long deadlineNanos) {
         if (deadlineNanos - System.nanoTime() > 0) {
             List<MetricFamily> families = metrics.families();
-            long bytes = families.stream().mapToLong(MetricFamily::estimatedHeapBytes).sum();
+            long bytes = families.stream()
+                    .mapToLong(MetricFamily::estimatedHeapBytes)
+                    .sum();
             Optional<HeapShare.Lease> lease = budget.take(bytes, Duration.ofNanos(deadlineNanos - System.nanoTime()));
             if (lease.isPresent()) {
                 return new Scrape(families, lease.get());

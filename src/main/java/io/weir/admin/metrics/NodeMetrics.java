@@ -123,7 +123,10 @@ public record NodeMetrics(
         List<Outage.Ongoing> ongoing = outages.get();
         for (Outage.Kind kind : Outage.Kind.values()) {
             problems.add(
-                    ongoing.stream().filter(item -> item.outage().kind() == kind).count(), kind.word());
+                    ongoing.stream()
+                            .filter(item -> item.outage().kind() == kind)
+                            .count(),
+                    kind.word());
         }
         long free = Runtime.getRuntime().freeMemory();
         long size = Runtime.getRuntime().totalMemory();

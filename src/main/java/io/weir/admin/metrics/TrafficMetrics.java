@@ -153,7 +153,8 @@ final class TrafficMetrics {
             }
         });
         // Only removed targets are left in "rows". Publish their counters, and end the scrape.
-        openedCounts.updateAll(rows, scrape::isConfigured)
+        openedCounts
+                .updateAll(rows, scrape::isConfigured)
                 .forEach((target, row) -> opened.add(row[0], MetricTargets.labelsOf(target)));
     }
 

@@ -57,7 +57,8 @@ final class Schemas {
         predefined.put("Configuration", JsonSchema.object(keys, List.of("proxies")));
         CONFIG_PARTS.forEach(part -> predefined.put(part.name(), part.definition()));
         predefined.put("Targets", GroupKind.definition());
-        List<Object> forms = List.of(recordSchema(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
+        List<Object> forms =
+                List.of(recordSchema(ConnectionView.class), type("array", "description", ShortConnection.FORMAT));
         predefined.put("CompactConnections", array(Map.of("anyOf", forms)));
     }
 

@@ -143,7 +143,8 @@ public record ClusterRoutes(ManagedNode node) {
 
     private void addPeers(List<String> parts, String prefix, Set<NodeId> peers) {
         if (!peers.isEmpty()) {
-            parts.add(prefix + peers.stream().map(node.cluster()::nameOf).sorted().collect(Collectors.joining(", ")));
+            parts.add(
+                    prefix + peers.stream().map(node.cluster()::nameOf).sorted().collect(Collectors.joining(", ")));
         }
     }
 

@@ -255,8 +255,8 @@ public record ConnectionRoutes(ManagedNode node) {
 
     static ConnectionView view(Entry entry, Optional<TranslatedSource> source) {
         Flow flow = entry.flow();
-        Optional<String> target =
-                entry.target().map(endpoint -> endpoint.orPort(flow.target().port()).toString());
+        Optional<String> target = entry.target()
+                .map(endpoint -> endpoint.orPort(flow.target().port()).toString());
         return ConnectionView.of(flow, entry.proxy(), target, source);
     }
 

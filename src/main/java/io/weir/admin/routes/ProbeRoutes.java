@@ -109,8 +109,8 @@ public record ProbeRoutes(ManagedNode node) {
         Endpoint target = TargetRoutes.target(takeText(keys, "target")
                 .orElseThrow(() -> HttpError.invalid("target", "is missing; write " + TargetRoutes.TARGET)));
         Optional<String> proxy = takeText(keys, "proxy");
-        Probe base =
-                proxy.map(name -> configuredProbe(name, target)).orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
+        Probe base = proxy.map(name -> configuredProbe(name, target))
+                .orElseGet(() -> new Probe(target, HealthCheck.DEFAULT));
         HealthCheck check = ConfigParts.healthCheck(keys, base.check());
         if (check.type() == Type.COMMAND) {
             throw HttpError.invalid(

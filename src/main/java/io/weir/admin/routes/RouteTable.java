@@ -37,7 +37,9 @@ public record RouteTable(List<Route> routes) {
 
     public Optional<Route> find(String method, String path) {
         String routeMethod = method.equals("HEAD") ? "GET" : method;
-        return matching(path).filter(route -> route.method().name().equals(routeMethod)).findFirst();
+        return matching(path)
+                .filter(route -> route.method().name().equals(routeMethod))
+                .findFirst();
     }
 
     public Set<String> methods(String path) {

@@ -59,7 +59,8 @@ public final class AdminServer implements AutoCloseable {
 
     private AdminServer(AdminApi settings, ManagedNode node) {
         this.events = new EventStreams(node);
-        this.authenticator = new Authenticator(Authenticator.Policy.of(settings), node.isLocalAddress(), node.refused());
+        this.authenticator =
+                new Authenticator(Authenticator.Policy.of(settings), node.isLocalAddress(), node.refused());
         this.listener = new HttpListener("the admin API", ":admin-api", settings.bind(), settings.port());
         this.tls = settings.tls().map(files -> {
             SslContextFactory.Server factory = new SslContextFactory.Server();

@@ -60,8 +60,7 @@ public final class ApiJson {
         try (JsonParser parser = MAPPER.createParser(body)) {
             return parseSingleValue(parser);
         } catch (JsonProcessingException e) {
-            throw new HttpError(
-                    400, "malformed-json", "the body is not valid JSON: " + reason(e) + location(e));
+            throw new HttpError(400, "malformed-json", "the body is not valid JSON: " + reason(e) + location(e));
         } catch (IOException e) {
             throw new HttpError(400, "malformed-json", "the body could not be read");
         }

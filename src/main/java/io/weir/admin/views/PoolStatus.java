@@ -55,7 +55,8 @@ record PoolStatus(Proxy proxy, GroupName name, Group group, List<TargetStatus> t
             case Weights.Reason.Configured _ -> isRoundRobin() ? ReasonKind.ROUND_ROBIN : ReasonKind.CONFIGURED;
             case Weights.Reason.FewestConnections _ -> ReasonKind.LEAST_CONNECTIONS;
             case Weights.Reason.Redistributed _ -> ReasonKind.REDISTRIBUTED;
-            case Weights.Reason.Excluded excluded -> excluded.isLast() ? ReasonKind.NO_TARGET_LEFT : ReasonKind.EXCLUDED;
+            case Weights.Reason.Excluded excluded ->
+                excluded.isLast() ? ReasonKind.NO_TARGET_LEFT : ReasonKind.EXCLUDED;
             case Weights.Reason.AllFailed _ -> ReasonKind.ALL_FAILED;
             case Weights.Reason.HalfOpen _ -> ReasonKind.HALF_OPEN;
             case Weights.Reason.Recovering _ -> ReasonKind.RECOVERING;

@@ -179,7 +179,8 @@ public final class TargetViews {
         Set<NodeId> checkers = report.map(TargetHealth::checkedBy).orElse(Set.of());
         int limit = node.load().limit(status.index());
         int open = limit > 0 ? node.load().open(status.index()) : 0;
-        Downtime downtime = report.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
+        Downtime downtime =
+                report.map(TargetHealth::target).map(node.downtime()).orElse(Downtime.NONE);
         return new TargetHealthView(
                 PoolStatus.id(status),
                 status.target().destination().text(),
@@ -218,7 +219,8 @@ public final class TargetViews {
 
     private static Optional<Cause> cause(Weights.Reason reason) {
         return switch (reason) {
-            case Weights.Reason.Excluded excluded -> Optional.of(excluded.exclusion().cause());
+            case Weights.Reason.Excluded excluded ->
+                Optional.of(excluded.exclusion().cause());
             case Weights.Reason.AllFailed failed -> Optional.of(failed.own());
             default -> Optional.empty();
         };

@@ -10,7 +10,7 @@ import picocli.CommandLine.ParameterException;
 
 /**
  * Reorders arguments so that "weir -v status" becomes "weir status -v". Otherwise picocli would assign the leading
- * options to {@code rootParser} itself, and the subcommand would never see them.
+ * options to {@code weir} itself, and the subcommand would never see them.
  */
 final class ArgumentOrder {
 

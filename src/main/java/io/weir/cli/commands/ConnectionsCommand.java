@@ -179,8 +179,7 @@ final class ConnectionsCommand extends PrintingCommand {
                 throw e;
             }
             String printed = Plural.of(printer.rowCount(), "connection");
-            throw CommandFailure.failed(
-                    "the list was interrupted after " + printed + ": " + e.getMessage(), e);
+            throw CommandFailure.failed("the list was interrupted after " + printed + ": " + e.getMessage(), e);
         }
         printer.finish();
         return printer.rowCount();

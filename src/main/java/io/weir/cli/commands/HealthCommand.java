@@ -70,7 +70,8 @@ final class HealthCommand extends NodeCommand {
                     (check ? "--check" : "--force") + " needs a single target: give its proxy and its address");
         }
         if (!check && !trial.overrides().isEmpty()) {
-            throw CommandFailure.usage("--" + trial.overrides().keySet().iterator().next() + " requires --check");
+            throw CommandFailure.usage(
+                    "--" + trial.overrides().keySet().iterator().next() + " requires --check");
         }
         refuseIf(force != null && check, "--force and --check cannot be combined: a forced target ignores its checks");
     }

@@ -77,8 +77,7 @@ final class ReloadCommand extends PrintingCommand {
         try {
             node.config(services()).ifPresent(file -> noteIfOtherFile(file, client));
         } catch (CommandFailure e) {
-            note("cannot check whether the node runs this file: "
-                    + e.problems().getFirst());
+            note("cannot check whether the node runs this file: " + e.problems().getFirst());
         }
         return changes;
     }

@@ -32,7 +32,8 @@ abstract class ReplaceConfigCommand extends NodeCommand {
      */
     private static final String MARKER = ";; made from weir revision ";
 
-    private static final Pattern MARKER_LINE = Pattern.compile("^\\h*" + MARKER + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
+    private static final Pattern MARKER_LINE =
+            Pattern.compile("^\\h*" + MARKER + "(\\S+)\\h*(\\R|\\z)", Pattern.MULTILINE);
 
     /** Group 1 matches a control character that is outside EDN strings and comments. */
     private static final Pattern UNQUOTED_CONTROL =

@@ -53,8 +53,7 @@ final class TokenOptions {
             }
         } catch (IOException e) {
             throw CommandFailure.usage(
-                    "--token-file: cannot read " + file + "; give a readable file, or - for standard input",
-                    e);
+                    "--token-file: cannot read " + file + "; give a readable file, or - for standard input", e);
         }
     }
 

@@ -105,7 +105,8 @@ final class TraceCommand extends NodeCommand {
     }
 
     private boolean show(JsonNode event) throws IOException {
-        Optional<Long> reportedOmitted = ViewReader.read(event, OmittedView.class).omitted();
+        Optional<Long> reportedOmitted =
+                ViewReader.read(event, OmittedView.class).omitted();
         if (reportedOmitted.isPresent()) {
             long total = reportedOmitted.get();
             if (total > omitted) {

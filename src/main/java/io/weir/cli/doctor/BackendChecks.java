@@ -100,7 +100,8 @@ public final class BackendChecks {
             }
         }
         // Do not connect to a direct server return backend: it may listen only on the VIP, not on its own address.
-        boolean shouldConnect = backend.hasTcp() && backend.proxy().directReturn().isEmpty();
+        boolean shouldConnect =
+                backend.hasTcp() && backend.proxy().directReturn().isEmpty();
         Optional<String> error = shouldConnect ? Reachability.connectError(backend.endpoint()) : Optional.empty();
         if (error.isPresent()) {
             unreachable.add(backend.endpoint());

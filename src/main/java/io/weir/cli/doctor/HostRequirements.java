@@ -93,8 +93,7 @@ public final class HostRequirements {
         try {
             return TrialLoad.of(HostListeners.expand(desired), ObjectFiles.bundled());
         } catch (DataplaneException e) {
-            String error =
-                    String.valueOf(e.getMessage()).lines().findFirst().orElse("");
+            String error = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             return new TrialLoad(
                     List.of(), List.of("cannot test whether the kernel accepts the BPF programs: " + error));
         }

@@ -74,7 +74,9 @@ public final class PeerChecks {
             case TestHandshake.Success reply -> reply.hasFirstKey() ? List.of() : List.of(warning(stale));
             case TestHandshake.Refused refused ->
                 List.of(problem(
-                        refused.refusal() == LinkRefusal.NO_KEY ? stale : "this host's " + self + " " + refused.reason()));
+                        refused.refusal() == LinkRefusal.NO_KEY
+                                ? stale
+                                : "this host's " + self + " " + refused.reason()));
             case TestHandshake.Unreachable unreachable ->
                 List.of(warning("the weir on this host does not answer at " + self + " (" + unreachable.reason()
                         + "): if :cluster has changed, systemctl restart weir"));

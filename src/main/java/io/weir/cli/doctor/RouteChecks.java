@@ -27,7 +27,8 @@ import java.util.stream.Stream;
  *
  * @param unreachable called for each backend that does not answer ARP or neighbour discovery
  */
-record RouteChecks(Network network, List<IfAddress> addresses, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
+record RouteChecks(
+        Network network, List<IfAddress> addresses, Vrrp vrrp, boolean hasPeers, Consumer<Endpoint> unreachable) {
 
     /** Source addresses for simulated clients behind routers, from the documentation ranges (RFC 5737, RFC 3849). */
     private static final List<IpAddress> REMOTE_CLIENTS = Stream.of(

@@ -79,8 +79,8 @@ final class Sandbox {
         if (address.port() < minPort
                 && !user.equals("root")
                 && !properties.apply("AmbientCapabilities").contains("cap_net_bind_service")) {
-            return Optional.of("the service's user " + user + " may not listen on " + port + ": use port "
-                    + minPort + " or higher");
+            return Optional.of("the service's user " + user + " may not listen on " + port + ": use port " + minPort
+                    + " or higher");
         }
         List<String> listeners = listeningUserIds(address.port());
         return Optional.of("another program listens on " + port + ": use another port; 'ss -ltnp' names the program")

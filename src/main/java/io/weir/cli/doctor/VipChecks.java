@@ -15,11 +15,11 @@ import io.weir.model.Proxy;
 import io.weir.node.bgp.Announcements;
 import io.weir.node.bgp.Bird;
 import io.weir.node.bgp.SourcePrefixes;
+import io.weir.node.host.FilterChecks;
 import io.weir.node.host.Finding;
 import io.weir.node.host.Finding.Level;
 import io.weir.node.host.HeldVips;
 import io.weir.node.host.HostAddresses;
-import io.weir.node.host.FilterChecks;
 import io.weir.node.host.PinLock;
 import io.weir.node.host.StandbyFile;
 import io.weir.node.host.UnansweredAddresses;
@@ -282,7 +282,9 @@ public record VipChecks(Desired desired, List<IfAddress> addresses) {
     }
 
     private Optional<IfAddress> findLocal(IpAddress address) {
-        return addresses.stream().filter(local -> local.address().equals(address)).findFirst();
+        return addresses.stream()
+                .filter(local -> local.address().equals(address))
+                .findFirst();
     }
 
     private Optional<Path> fifo() {

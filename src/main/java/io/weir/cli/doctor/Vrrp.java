@@ -26,7 +26,9 @@ public record Vrrp(boolean isUsed, Map<String, VipRole> roles) {
         boolean isUsed = desired.settings().control().vrrpNotifyFifo().isPresent();
         return new Vrrp(
                 isUsed,
-                isUsed && PinLock.holderPid(pins).isPresent() ? VipWatch.lastKnown(RuntimeFile.ROLES.of(pins)) : Map.of());
+                isUsed && PinLock.holderPid(pins).isPresent()
+                        ? VipWatch.lastKnown(RuntimeFile.ROLES.of(pins))
+                        : Map.of());
     }
 
     boolean isBackupOfAll() {

@@ -115,7 +115,9 @@ public final class LocalServices implements CommandServices {
     /** Like {@link #check}, but returns a capacity error in the result instead of throwing it. */
     Configuration loadForDoctor(Path file) {
         Configuration loaded = Failures.ofConfig(() -> loadEffective(file));
-        return TrialPlan.capacityError(loaded.desired()).map(loaded::withCapacityError).orElseGet(() -> withHostNameWarnings(loaded));
+        return TrialPlan.capacityError(loaded.desired())
+                .map(loaded::withCapacityError)
+                .orElseGet(() -> withHostNameWarnings(loaded));
     }
 
     /** Returns the configuration that the node would run after its next start, which may be a stored revision. */
@@ -154,7 +156,8 @@ public final class LocalServices implements CommandServices {
     @Override
     public Desired effectiveConfig(Desired local, Path file) {
         return local.settings().revisions()
-                ? Failures.of(() -> StoredRevisions.of(local, Optional.of(file))).desired()
+                ? Failures.of(() -> StoredRevisions.of(local, Optional.of(file)))
+                        .desired()
                 : local;
     }
 

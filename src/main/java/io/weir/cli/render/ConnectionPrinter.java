@@ -151,7 +151,9 @@ public final class ConnectionPrinter {
 
     /** Copies the cells into an array of spaces, which is much faster than joining strings. */
     private void printLines(List<String[]> lines) {
-        int width = Arrays.stream(shownColumns).mapToInt(column -> column.width + GAP).sum();
+        int width = Arrays.stream(shownColumns)
+                .mapToInt(column -> column.width + GAP)
+                .sum();
         char[] blank = " ".repeat(width).toCharArray();
         char[] text = new char[lines.size() * blank.length];
         int end = 0;

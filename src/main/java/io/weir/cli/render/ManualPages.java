@@ -91,7 +91,11 @@ public record ManualPages(CommandLine program) {
     }
 
     public static void item(StringBuilder page, String name, String description) {
-        page.append(".TP\n").append(name).append('\n').append(escape(description)).append('\n');
+        page.append(".TP\n")
+                .append(name)
+                .append('\n')
+                .append(escape(description))
+                .append('\n');
     }
 
     private static String names(OptionSpec option) {

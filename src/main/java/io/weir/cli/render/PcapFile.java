@@ -35,9 +35,13 @@ public final class PcapFile implements AutoCloseable {
                 Set.of(StandardOpenOption.WRITE, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         ByteBuffer section = ByteBuffer.allocate(16);
-        writeBlock(SECTION_BLOCK, section.putInt(BYTE_ORDER_MAGIC).putInt(VERSION_1_0).putLong(-1));
+        writeBlock(
+                SECTION_BLOCK,
+                section.putInt(BYTE_ORDER_MAGIC).putInt(VERSION_1_0).putLong(-1));
         ByteBuffer link = ByteBuffer.allocate(8);
-        writeBlock(INTERFACE_BLOCK, link.putShort(LINKTYPE_ETHERNET).putShort((short) 0).putInt(0));
+        writeBlock(
+                INTERFACE_BLOCK,
+                link.putShort(LINKTYPE_ETHERNET).putShort((short) 0).putInt(0));
     }
 
     /** Writes one frame. {@code head} is the captured start of the frame, and {@code length} is its full length. */

@@ -56,7 +56,8 @@ public final class SetupHost implements Network {
     @Override
     public List<IfAddress> addresses() {
         return HostAddresses.assigned().stream()
-                .filter(local -> !local.address().isLoopback() && !local.address().isLinkLocal())
+                .filter(local ->
+                        !local.address().isLoopback() && !local.address().isLinkLocal())
                 .toList();
     }
 
@@ -222,8 +223,7 @@ public final class SetupHost implements Network {
             return Optional.empty();
         } catch (IOException e) {
             throw CommandFailure.failed(
-                    "cannot read " + file + ": run the command as root, or remove the file if it is damaged",
-                    e);
+                    "cannot read " + file + ": run the command as root, or remove the file if it is damaged", e);
         }
     }
 

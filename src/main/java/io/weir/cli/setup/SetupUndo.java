@@ -133,8 +133,8 @@ public final class SetupUndo {
         preCommands.forEach(command -> lines.add("  " + command));
         existingStaleState().forEach(file -> lines.add("  rename " + file + " to " + SetupHost.freeBackupPath(file)));
         record.backups()
-                .forEach((file, backup) -> lines.add(
-                        backup.map(path -> "  restore " + file + " from " + path).orElse("  remove " + file)));
+                .forEach((file, backup) -> lines.add(backup.map(path -> "  restore " + file + " from " + path)
+                        .orElse("  remove " + file)));
         postCommands.forEach(command -> lines.add("  " + command));
         lines.add(
                 "Connections through this host end, unless a peer with Weir takes them over. The current files are kept with the suffix .old, or .old.2 and so on.");
@@ -173,7 +173,8 @@ public final class SetupUndo {
     public void run(boolean runsCommands, PrintWriter out) {
         List<String> failures = new ArrayList<>();
         if (runsCommands) {
-            preCommands.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
+            preCommands.forEach(
+                    command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
             for (Path file : existingStaleState()) {
                 restore(file, Optional.empty());
                 out.println("renamed " + file);
@@ -185,7 +186,8 @@ public final class SetupUndo {
             out.println((backup.isPresent() ? "restored " : "removed ") + file);
         });
         if (runsCommands) {
-            postCommands.forEach(command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
+            postCommands.forEach(
+                    command -> services.run(List.of(command.split(" "))).ifPresent(failures::add));
         } else {
             out.println("No command was run and no stored state was renamed, because --etc is not /etc.");
         }

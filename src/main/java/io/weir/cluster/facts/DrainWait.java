@@ -197,8 +197,9 @@ public final class DrainWait {
     }
 
     private void resend(NodeId peer) {
-        List<Count> local =
-                targets.values().stream().flatMap(counts -> counts.local.stream()).toList();
+        List<Count> local = targets.values().stream()
+                .flatMap(counts -> counts.local.stream())
+                .toList();
         network.sendAll(peer, FactWriter.counts(local));
     }
 

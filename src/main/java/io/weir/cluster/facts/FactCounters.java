@@ -34,6 +34,16 @@ final class FactCounters {
 
     FactCounts counts(long known, long overflows) {
         return new FactCounts(
-                known, sent, received, changed, exchanges, completedSyncs, futureDated, malformed, otherVersion, overflows, 0);
+                known,
+                sent,
+                received,
+                changed,
+                exchanges,
+                completedSyncs,
+                futureDated,
+                malformed,
+                otherVersion,
+                overflows,
+                0);
     }
 }

@@ -208,7 +208,9 @@ public final class FactExchange {
             Conditions conditions = localState.get();
             onDecisions(CurrentDecisions.unreported(conditions, added, store), clock);
             if (added.contains(Kind.FORCED)) {
-                conditions.forced().forEach((target, healthy) -> onOverrides(Map.of(target, Optional.of(healthy)), clock));
+                conditions
+                        .forced()
+                        .forEach((target, healthy) -> onOverrides(Map.of(target, Optional.of(healthy)), clock));
             }
             applyLocally(store.configuredFacts(key -> added.contains(key.kind())));
         }

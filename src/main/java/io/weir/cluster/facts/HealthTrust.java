@@ -85,7 +85,8 @@ final class HealthTrust {
     }
 
     boolean mayShare(Decision decision) {
-        return !(decision instanceof Decision.Checked && assignment.remoteCheckers().containsKey(decision.target()));
+        return !(decision instanceof Decision.Checked
+                && assignment.remoteCheckers().containsKey(decision.target()));
     }
 
     boolean isTrusted(SharedFact.Health fact, ProxyTarget target) {

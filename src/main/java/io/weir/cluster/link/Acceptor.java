@@ -121,8 +121,7 @@ final class Acceptor implements AutoCloseable {
         } catch (DeclinedLinkException declined) {
             LOG.debug("cluster: no connection with {}: {}", from, declined.getMessage());
         } catch (IOException e) {
-            LinkRefusal cause =
-                    e instanceof RefusedLinkException refused ? refused.refusal() : LinkRefusal.TRUNCATED;
+            LinkRefusal cause = e instanceof RefusedLinkException refused ? refused.refusal() : LinkRefusal.TRUNCATED;
             LinkRefusal refusal = client.rejection().orElse(cause);
             if (fromBacklog && refusal == LinkRefusal.TRUNCATED) {
                 LOG.debug("cluster: {} connected before this node was ready, and disconnected", from);

@@ -67,7 +67,8 @@ record Hello(LinkKind kind, byte[] nonce, List<Long> keyIds) {
         byte[] nonce = new byte[NONCE_BYTES];
         rest.get(nonce);
         ByteBuffer ids = readFully(in, Long.BYTES * count);
-        List<Long> keyIds = IntStream.range(0, count).mapToObj(_ -> ids.getLong()).toList();
+        List<Long> keyIds =
+                IntStream.range(0, count).mapToObj(_ -> ids.getLong()).toList();
         return new Hello(kind, nonce, keyIds);
     }
 

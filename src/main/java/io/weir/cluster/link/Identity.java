@@ -97,7 +97,12 @@ public record Identity(
     }
 
     public Identity(
-            NodeId node, UUID bootId, PeerAddress address, Duration uptime, Optional<String> hostName, Readiness readiness) {
+            NodeId node,
+            UUID bootId,
+            PeerAddress address,
+            Duration uptime,
+            Optional<String> hostName,
+            Readiness readiness) {
         this(node, bootId, address, uptime, hostName, readiness, Set.of(Capability.values()));
     }
 
@@ -178,7 +183,9 @@ public record Identity(
             Optional<String> hostName = (flags & HAS_NAME) != 0 ? Optional.of(in.readUTF()) : Optional.empty();
             boolean hasHashes = (flags & HAS_HASHES) != 0;
             Readiness readiness = new Readiness(
-                    (flags & UNREADY) != 0, hasHashes ? readHashes(in) : List.of(), hasHashes ? readHashes(in) : List.of());
+                    (flags & UNREADY) != 0,
+                    hasHashes ? readHashes(in) : List.of(),
+                    hasHashes ? readHashes(in) : List.of());
             int allFlags = flags | (in.available() > 0 ? in.readUnsignedByte() << 8 : 0);
             Set<Capability> capabilities = EnumSet.allOf(Capability.class);
             capabilities.removeIf(cap -> (allFlags & cap.bit) == 0);

@@ -79,7 +79,8 @@ public final class Keyring {
                 continue;
             }
             String prefix = origin + ", line " + (i + 1) + ": ";
-            ClusterKey key = parseKey(line).orElseThrow(() -> new UnusableFileException(prefix + "no key; " + KEY_FORMAT));
+            ClusterKey key =
+                    parseKey(line).orElseThrow(() -> new UnusableFileException(prefix + "no key; " + KEY_FORMAT));
             if (keys.stream().anyMatch(other -> other.id() == key.id())) {
                 throw new UnusableFileException(prefix + "duplicate key; remove it");
             }

@@ -29,7 +29,8 @@ final class LinkRefusals {
         counter.count().incrementAndGet();
         counter.throttle().write(suffix -> {
             String advice = refusal.advice().isEmpty() ? "" : ": " + refusal.advice();
-            LOG.warn("cluster: {} {} and is refused ({}){}{}", peer, refusal.message(), refusal.label(), advice, suffix);
+            LOG.warn(
+                    "cluster: {} {} and is refused ({}){}{}", peer, refusal.message(), refusal.label(), advice, suffix);
         });
     }
 }

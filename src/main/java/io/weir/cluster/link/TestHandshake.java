@@ -57,7 +57,8 @@ public final class TestHandshake {
         socket.setSoTimeout(Dialer.HANDSHAKE_TIMEOUT_MILLIS);
         // The remote node would connect back to the address that we announce. Prevent that by giving its own address.
         Identity self = new Identity(PROBE_ID, UUID.randomUUID(), address, Duration.ZERO);
-        Handshake.IdentityProvider provider = node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());
+        Handshake.IdentityProvider provider =
+                node -> new Identity(PROBE_ID, self.bootId(), node.address(), self.uptime());
         var in = new BufferedInputStream(socket.getInputStream());
         var out = new BufferedOutputStream(socket.getOutputStream());
         return new Handshake(self, security.keyring(), security.requireForwardSecrecy(), new SecureRandom())

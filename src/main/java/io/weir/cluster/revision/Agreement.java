@@ -182,7 +182,8 @@ public final class Agreement {
             }
             peers.send(from, verdict);
         } else {
-            revisions.refusal()
+            revisions
+                    .refusal()
                     .ifPresent(refusal -> peers.send(from, new Verdict(revision.id(), refusal.text(), Map.of())));
         }
     }
@@ -255,7 +256,8 @@ public final class Agreement {
             if (now < pending.deadline) {
                 return;
             }
-            refusal = Optional.of(String.join(", ", awaited) + " is alive but does not answer: see its log, or stop it");
+            refusal =
+                    Optional.of(String.join(", ", awaited) + " is alive but does not answer: see its log, or stop it");
         }
         if (refusal.isEmpty() && !pending.check.isDryRun()) {
             refusal = revisions.add(pending.check.revision(), now); // storing the revision commits it
@@ -279,7 +281,8 @@ public final class Agreement {
             }
         }
         String parent = pending.check.revision().header().parent();
-        return revisions.history()
+        return revisions
+                .history()
                 .head()
                 .filter(head -> !head.id().equals(parent))
                 .map(head -> supersededBy(head.number()));
@@ -291,7 +294,8 @@ public final class Agreement {
                 status.refused().equals(revision.id()) || Revision.numberOf(status.running()) >= revision.number());
         if (awaited.isEmpty() && !isFetching(now) || now >= pending.deadline) {
             List<String> failures = new ArrayList<>();
-            revisions.refusal()
+            revisions
+                    .refusal()
                     .filter(refusal -> refusal.id().equals(revision.id()))
                     .ifPresent(refusal -> failures.add("this node: " + refusal.reason()));
             statuses.forEach((peer, status) -> {
@@ -309,8 +313,8 @@ public final class Agreement {
             verdict.stranded().forEach((proxy, count) -> stranded.merge(proxy, count, Long::sum));
         }
         proposal = Optional.empty();
-        pending.outcome.complete(
-                new Outcome(pending.check.revision().header(), stranded, 1 + pending.verdicts.size(), failures, timedOut));
+        pending.outcome.complete(new Outcome(
+                pending.check.revision().header(), stranded, 1 + pending.verdicts.size(), failures, timedOut));
     }
 
     private void sendStatus(long now) {

@@ -29,7 +29,8 @@ public sealed interface ConfigFrame {
      * @param proposed the id of the node's pending proposal
      * @param isUnready true if the node cannot take over a VIP, for example because it is not ready or is leaving
      */
-    record Status(Set<String> stored, String running, String refused, String refusal, String proposed, boolean isUnready)
+    record Status(
+            Set<String> stored, String running, String refused, String refusal, String proposed, boolean isUnready)
             implements ConfigFrame {
 
         boolean canTakeOver() {
@@ -77,7 +78,14 @@ public sealed interface ConfigFrame {
     private List<String> fields() {
         return switch (this) {
             case Status(var stored, var running, var refused, var refusal, var proposed, var isUnready) ->
-                List.of("status", String.join(" ", stored), running, refused, refusal, proposed, String.valueOf(isUnready));
+                List.of(
+                        "status",
+                        String.join(" ", stored),
+                        running,
+                        refused,
+                        refusal,
+                        proposed,
+                        String.valueOf(isUnready));
             case Check(var revision, var isDryRun) -> List.of("check", revision.encoded(), String.valueOf(isDryRun));
             case Verdict(var id, var refusal, var stranded) -> List.of("verdict", id, refusal, pairs(stranded));
             case Fetch(var ids) -> List.of("want", String.join(" ", ids));
@@ -134,7 +142,9 @@ public sealed interface ConfigFrame {
             case "copy" -> new FetchReply(Revision.parse(fields.get(1)));
             case "serves" ->
                 new ConfigHash(
-                        fields.get(1), Boolean.parseBoolean(fields.get(2)), words(fields.size() > 3 ? fields.get(3) : ""));
+                        fields.get(1),
+                        Boolean.parseBoolean(fields.get(2)),
+                        words(fields.size() > 3 ? fields.get(3) : ""));
             case "discovers" -> new DiscoveryHashes(parsePairs(fields.get(1), hash -> hash, (first, _) -> first));
             case "show" -> new TextRequest();
             case "served" -> new TextReply(fields.get(1));

@@ -52,7 +52,8 @@ public final class RevisionFiles implements RevisionStore {
         this.record = record;
         idsOnDisk().forEach(this::load);
         this.lastEntry = record.read();
-        lastEntry.filter(entry -> history().get(entry.id()).isEmpty())
+        lastEntry
+                .filter(entry -> history().get(entry.id()).isEmpty())
                 .flatMap(this::recover)
                 .ifPresent(revision -> {
                     LOG.warn("the file of revision {} is lost or damaged; a copy is used", revision.id());
@@ -236,7 +237,8 @@ public final class RevisionFiles implements RevisionStore {
         Optional<Revision> parent = history().get(revision.header().parent()).flatMap(header -> find(header.id()));
         inUse = new HashMap<>(Map.of(revision.id(), revision));
         parent.ifPresent(found -> inUse.put(found.id(), found));
-        lastEntry = Optional.of(new RunRecord.Entry(revision.id(), revision.header().textHash(), unresolved, ""));
+        lastEntry =
+                Optional.of(new RunRecord.Entry(revision.id(), revision.header().textHash(), unresolved, ""));
         record.write(revision, unresolved);
     }
 

@@ -44,7 +44,8 @@ public interface RevisionStore {
     default List<Header> candidates(long wallMs) {
         History history = history();
         Optional<Header> newest = history.head()
-                .map(head -> isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
+                .map(head ->
+                        isOverdue(head, wallMs) ? history.get(head.parent()).orElse(head) : head);
         // fallback() is present if the newest revision failed to apply. In that case, prefer the revision that last
         // ran. Both lastRun() and fallback() record its id, but a full disk can leave fallback() out of date.
         Optional<String> fallback = fallback().map(id -> lastRun().orElse(id));

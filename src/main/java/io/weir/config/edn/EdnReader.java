@@ -50,7 +50,9 @@ public final class EdnReader {
             return reader.document();
         } catch (SyntaxException invalid) {
             // A string that spans lines probably lacks its closing quote. Report that instead of the follow-up error.
-            throw reader.openStringLine > 0 ? new SyntaxException(reader.openStringLine, SyntaxHints.MISSING_QUOTE) : invalid;
+            throw reader.openStringLine > 0
+                    ? new SyntaxException(reader.openStringLine, SyntaxHints.MISSING_QUOTE)
+                    : invalid;
         }
     }
 

@@ -74,8 +74,8 @@ final class Draft {
             });
         }
         groups.forEach((key, group) -> listenerGroups(group, key.routing())
-                .forEach(subset -> services.add(
-                        new Service(origin, Forms.uniqueName(name, serviceNames), subset, key.routing(), options, lists))));
+                .forEach(subset -> services.add(new Service(
+                        origin, Forms.uniqueName(name, serviceNames), subset, key.routing(), options, lists))));
     }
 
     /**

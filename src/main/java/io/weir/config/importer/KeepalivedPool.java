@@ -62,7 +62,8 @@ final class KeepalivedPool {
             String script = notifyCases.values().stream()
                     .collect(Collectors.joining(" ", "case \"$WEIR_TARGET $WEIR_STATUS\" in ", " esac"));
             List<String> command = List.of("/bin/sh", "-c", script);
-            notifyCases.keySet()
+            notifyCases
+                    .keySet()
                     .forEach(line -> pool.options.put("notify", draft.command(line, "notify-" + name, command)));
         }
         return pool;

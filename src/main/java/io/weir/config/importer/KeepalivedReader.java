@@ -66,7 +66,8 @@ public final class KeepalivedReader {
             throw new UncheckedIOException("cannot read " + failure.getMessage(), new IOException(failure));
         }
         return new Unexpanded(
-                reader.topLevel, reader.text.stream().map(line -> words(line, true)).toList());
+                reader.topLevel,
+                reader.text.stream().map(line -> words(line, true)).toList());
     }
 
     List<Directive> directives(Path file, List<String> lines) {
@@ -89,8 +90,8 @@ public final class KeepalivedReader {
                 text.add(lines.get(i));
                 isContinued = KeepalivedMacros.endsInBackslash(lines.get(i));
             }
-            for (String expanded :
-                    macros.map(expander -> expander.expand(line, joined.toString())).orElse(List.of(joined.toString()))) {
+            for (String expanded : macros.map(expander -> expander.expand(line, joined.toString()))
+                    .orElse(List.of(joined.toString()))) {
                 List<String> words = words(expanded, true);
                 if (!words.isEmpty() && Patterns.matches(words.getFirst(), "include[rmwba]?")) {
                     include(new Directive(draft.remarks, line, words(expanded, false)), depth);

@@ -65,7 +65,8 @@ record NamePattern(String domain, boolean matchesApex, boolean isWildcard) {
 
     boolean matches(String name) {
         int prefixLength = name.length() - domain.length();
-        return name.endsWith(domain) && (prefixLength == 0 ? matchesApex : isWildcard && name.charAt(prefixLength - 1) == '.');
+        return name.endsWith(domain)
+                && (prefixLength == 0 ? matchesApex : isWildcard && name.charAt(prefixLength - 1) == '.');
     }
 
     void warnIfWildcard(Directive origin) {

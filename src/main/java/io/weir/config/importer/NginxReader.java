@@ -24,13 +24,15 @@ record NginxReader(Draft draft, Path main) {
 
     private void include(Directive include, List<Directive> out, int depth, Optional<Directive> parent) {
         List<Path> files = InputFiles.glob(main, include);
-        if (files.isEmpty() && parent.filter(block -> block.is("server|geo|map")).isPresent()) {
+        if (files.isEmpty()
+                && parent.filter(block -> block.is("server|geo|map")).isPresent()) {
             include.breaks(
                     "no file on this host matches, and such files may keep clients out; import on the host that has them, or remove this line");
         } else if (files.isEmpty() && !include.word(1).contains("modules")) {
             include.differs(Remarks.NO_MATCH);
         }
-        files.forEach(file -> new Parser(file, draft.files.readReferenced(file)).block(out, depth + 1, Optional.empty()));
+        files.forEach(
+                file -> new Parser(file, draft.files.readReferenced(file)).block(out, depth + 1, Optional.empty()));
     }
 
     private final class Parser {

@@ -258,8 +258,11 @@ final class NginxServer {
         RuleList<NginxServer> servers = new RuleList<>();
         byName.forEach(named -> servers.add(Condition.of(named.pattern), named.server));
         // Always apply the default server's allow/deny rules: nginx checks access before it selects a server by SNI.
-        Routing.Rules dispatch = connection ->
-                servers.firstMatch(connection).orElse(this).rules.poolOf(connection).filter(_ -> isAllowed(connection));
+        Routing.Rules dispatch = connection -> servers.firstMatch(connection)
+                .orElse(this)
+                .rules
+                .poolOf(connection)
+                .filter(_ -> isAllowed(connection));
         return Routing.of(listener, keys, dispatch, pass);
     }
 

@@ -200,7 +200,9 @@ final class ProxyText {
                 .filter(pool -> pool.servers.size() > 1)
                 .orElseGet(() -> Collections.max(pools, Comparator.comparingInt(pool -> pool.servers.size())));
         Map<String, String> options = new LinkedHashMap<>();
-        KEY_ORDER.stream().filter(primary.options::containsKey).forEach(key -> options.put(key, primary.options.get(key)));
+        KEY_ORDER.stream()
+                .filter(primary.options::containsKey)
+                .forEach(key -> options.put(key, primary.options.get(key)));
         options.putAll(primary.options);
         options.putAll(service.options());
         for (Pool pool : pools) {

@@ -44,8 +44,7 @@ final class CheckOptionKeys {
                             .toList(),
                     lines -> lines.stream()
                             .map(line -> (line + (line.contains(": ") ? "" : ": ")).split(": ", 2))
-                            .collect(Collectors.toMap(
-                                    parts -> parts[0], parts -> parts[1], (a, b) -> a + ", " + b)));
+                            .collect(Collectors.toMap(parts -> parts[0], parts -> parts[1], (a, b) -> a + ", " + b)));
 
     private static final Kind<String> METHOD = Kind.text("[A-Z]{1,20}", "write a method such as \"HEAD\"");
     private static final Kind<String> QUERY = Kind.parsed(HostName::parse, "write a DNS name as a string");

@@ -99,7 +99,8 @@ public final class ClusterKeys {
         if (parsed.pingTimeout().compareTo(parsed.pingInterval()) > 0) {
             keys.refuse(
                     "ping-timeout-ms",
-                    parsed.pingTimeout().toMillis() + " is above the interval; it is at most the ping-interval-ms, here "
+                    parsed.pingTimeout().toMillis()
+                            + " is above the interval; it is at most the ping-interval-ms, here "
                             + parsed.pingInterval().toMillis());
         }
         return parsed;

@@ -114,8 +114,7 @@ public final class ListenKeys {
                         CommonKinds.PORT_RANGE,
                         "required unless `:ports` is set",
                         listen -> Optional.of(listen.ports().getFirst()).filter(_ -> !listen.hasPorts()));
-        Optional<List<PortRange>> list = keys.key(
-                        "ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
+        Optional<List<PortRange>> list = keys.key("ports", "several ports or ranges, such as `[443 \"10000-10100\"]`")
                 .maybe(
                         CommonKinds.PORT_RANGES,
                         "required unless `:port` is set",

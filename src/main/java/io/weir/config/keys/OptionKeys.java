@@ -48,9 +48,7 @@ final class OptionKeys {
             T fallback = option.defaultValue();
             return keys.skipIfMissing(name)
                     ? fallback
-                    : set(
-                            option,
-                            keys.key(name, help).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
+                    : set(option, keys.key(name, help).omitDefault(kind, fallback, "", proxy -> proxy.option(option)));
         }
 
         <T> Optional<T> maybe(Kind<T> kind, String defaultDoc, ProxyOption<Optional<T>> option) {

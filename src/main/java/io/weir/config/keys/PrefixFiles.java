@@ -72,8 +72,7 @@ public final class PrefixFiles {
      */
     public static <T> T withSource(Function<Path, Prefixes> source, Supplier<T> parser) {
         Map<Path, Prefixes> cache = new HashMap<>();
-        return ScopedValue.where(
-                        SOURCE, ref -> cache.computeIfAbsent(ref.file().orElseThrow(), source))
+        return ScopedValue.where(SOURCE, ref -> cache.computeIfAbsent(ref.file().orElseThrow(), source))
                 .call(parser::get);
     }
 

@@ -60,8 +60,8 @@ public final class ProxyKeys {
 
         TargetKinds(GroupKind group) {
             this.group = group;
-            sourceRoutes =
-                    Kind.vectorOf(RouteKeys.sourceRoute(group), "write a vector of {:source \"10.0.0.0/8\" :target {…}}");
+            sourceRoutes = Kind.vectorOf(
+                    RouteKeys.sourceRoute(group), "write a vector of {:source \"10.0.0.0/8\" :target {…}}");
             sniRoutes = Kind.vectorOf(
                     RouteKeys.sniRoute(group), "write a vector of {:sni-hostname \"example.com\" :target {…}}");
         }
@@ -81,8 +81,7 @@ public final class ProxyKeys {
     private Optional<Proxy> read(Keys<Proxy> keys) {
         Optional<String> name = keys.key("name", "unique name, 1–64 characters of `[A-Za-z0-9._-]`")
                 .required(CommonKinds.NAME, CommonKinds.NAME_HINT, Proxy::name);
-        Optional<Listen> listen =
-                keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.HINT, Proxy::listen);
+        Optional<Listen> listen = keys.key("listen", "").required(ListenKeys.STRUCTURE, ListenKeys.HINT, Proxy::listen);
         OptionKeys options = new OptionKeys(keys);
         options.key("local-clients", "also serve clients that run on this host").flag(ProxyOption.LOCAL_CLIENTS);
         Optional<HealthCheck> check = options.key(

@@ -52,7 +52,8 @@ public final class SettingsKeys {
                         .flag(Settings::statsEnabled),
                 timeouts(keys.part(Settings::timeouts)),
                 startup.key("max-connections", "size of the flow table, which tracks connections")
-                        .optional(Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
+                        .optional(
+                                Kind.integer("connections are", 1, Settings.MAX_CONNECTIONS), Settings::maxConnections),
                 keys.key("xdp-mode", "how Weir attaches to interfaces")
                         .optional(Kind.oneOf(XdpMode.class), Settings::xdpMode),
                 keys.key("reply-interfaces", "interfaces that receive the targets' replies, such as `[\"eth1\"]`")

@@ -254,7 +254,9 @@ public final class TargetKeys {
     }
 
     private static Optional<Endpoint> endpoint(Target target) {
-        return target.destination() instanceof Destination.Fixed(Endpoint value) ? Optional.of(value) : Optional.empty();
+        return target.destination() instanceof Destination.Fixed(Endpoint value)
+                ? Optional.of(value)
+                : Optional.empty();
     }
 
     private static Optional<String> hostName(Target target) {

@@ -112,8 +112,8 @@ public final class IneffectiveSettings {
                 .map(Target::weight)
                 .toList();
         return Rules.wrongSum(weights).stream()
-                .filter(sum ->
-                        Math.abs(sum - 100) <= SUM_TOLERANCE && Set.copyOf(weights).size() > 1)
+                .filter(sum -> Math.abs(sum - 100) <= SUM_TOLERANCE
+                        && Set.copyOf(weights).size() > 1)
                 .mapToObj(sum -> "proxy '" + proxy.name() + "' has the weights " + weights + ", which sum to " + sum
                         + ": they count relative to each other. If they are meant as percentages, correct one");
     }

@@ -169,7 +169,8 @@ public final class Keys<R> {
             this.help = help;
         }
 
-        private <T> void declare(Kind<T> kind, Optional<T> fallback, String defaultDoc, Function<R, Optional<T>> value) {
+        private <T> void declare(
+                Kind<T> kind, Optional<T> fallback, String defaultDoc, Function<R, Optional<T>> value) {
             if (collector != null) {
                 collector.accept(new Key<>(name, kind, value, fallback, defaultDoc, help, restart));
             }

@@ -47,7 +47,8 @@ record ConfigurationDraft(SetupRequest request, InterfacePlacement layout) {
     private String proxy(IpAddress vip) {
         // In a pair, omit the interface name unless the user gave one. The peer gets a copy of this file, and its
         // interface names may differ.
-        boolean namesInterface = request.peer().isEmpty() || request.clientInterface().isPresent();
+        boolean namesInterface =
+                request.peer().isEmpty() || request.clientInterface().isPresent();
         return """
                     {:name "%s"
                        :listen {%s%s :address "%s" :protocols [:%s]}%s

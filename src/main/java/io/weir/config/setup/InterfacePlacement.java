@@ -45,7 +45,8 @@ final class InterfacePlacement {
         request.gateways().forEach(gateway -> requireHostAddress(gateway, Part.GATEWAYS));
         request.targets().forEach(target -> requireHostAddress(target.address(), Part.TARGETS));
         request.peer().ifPresent(peer -> requireHostAddress(peer, Part.PEER));
-        request.vips().forEach(vip -> vipDevices.put(vip, request.clientInterface().orElseGet(() -> clientInterface(vip))));
+        request.vips()
+                .forEach(vip -> vipDevices.put(vip, request.clientInterface().orElseGet(() -> clientInterface(vip))));
         vipDevices.values().forEach(this::requireAddress);
         request.targets().forEach(this::requireBackend);
         localAddress = request.peer().map(this::ownAddress);
@@ -63,7 +64,8 @@ final class InterfacePlacement {
 
     /** Returns the addresses that must be added to an interface. VIPs that BGP announces need no interface. */
     List<IfAddress> serviceAddresses() {
-        Stream<IfAddress> vips = vipDevices.entrySet().stream().map(vip -> IfAddress.single(vip.getValue(), vip.getKey()));
+        Stream<IfAddress> vips =
+                vipDevices.entrySet().stream().map(vip -> IfAddress.single(vip.getValue(), vip.getKey()));
         return request.usesBgp()
                 ? sources
                 : Stream.concat(vips, sources.stream()).toList();
@@ -93,7 +95,9 @@ final class InterfacePlacement {
 
     /** The addresses of all load balancers, sorted so that every host computes the same order. */
     List<IpAddress> nodes() {
-        return Stream.concat(localAddress.stream(), request.peers().stream()).sorted().toList();
+        return Stream.concat(localAddress.stream(), request.peers().stream())
+                .sorted()
+                .toList();
     }
 
     private IpAddress addressOnRouterLink(IpAddress router) {
@@ -164,7 +168,8 @@ final class InterfacePlacement {
     }
 
     private void requireAddress(String interfaceName) {
-        if (network.addresses().stream().noneMatch(local -> local.interfaceName().equals(interfaceName))) {
+        if (network.addresses().stream()
+                .noneMatch(local -> local.interfaceName().equals(interfaceName))) {
             throw new SetupException(
                     "the interface " + interfaceName + " has no address: bring it up first, or name"
                             + " another one with --interface",

@@ -78,8 +78,9 @@ public final class RoutedSources {
         if (!carriesReplies(router)) {
             return " && net !~ [ " + prefixes + " ]";
         }
-        boolean carriesClients =
-                network.interfaceTo(router).filter(placement.vipDevices::containsValue).isPresent();
+        boolean carriesClients = network.interfaceTo(router)
+                .filter(placement.vipDevices::containsValue)
+                .isPresent();
         return carriesClients ? "" : " && net ~ [ " + prefixes + " ]";
     }
 
@@ -126,7 +127,8 @@ public final class RoutedSources {
     public static List<String> ofJoiningNode(Settings peer, List<IpAddress> sources) {
         String retryHint = ". The token is used up, so run 'weir cluster invite' again";
         for (Cidr prefix : peer.sourceNetworks()) {
-            if (sources.stream().noneMatch(source -> source.family() == prefix.address().family())) {
+            if (sources.stream()
+                    .noneMatch(source -> source.family() == prefix.address().family())) {
                 throw new SetupException(
                         "this node needs an address of its own in " + prefix + ": add --source-address" + retryHint);
             }
@@ -136,8 +138,8 @@ public final class RoutedSources {
             Cidr prefix = peer.sourceNetworks().stream()
                     .filter(candidate -> candidate.contains(address))
                     .findFirst()
-                    .orElseThrow(() -> new SetupException(
-                            address + " is not in the cluster's :source-networks " + peer.sourceNetworks() + retryHint));
+                    .orElseThrow(() -> new SetupException(address + " is not in the cluster's :source-networks "
+                            + peer.sourceNetworks() + retryHint));
             if (peer.sourceAddresses().contains(address)) {
                 throw new SetupException(
                         address + " is the inviting node's source address: name another one in " + prefix + retryHint);

@@ -87,7 +87,8 @@ public final class Setup {
      */
     public List<String> sourceWarnings() {
         List<String> warnings = new ArrayList<>();
-        for (IpAddress source : placement.sources.stream().map(IfAddress::address).toList()) {
+        for (IpAddress source :
+                placement.sources.stream().map(IfAddress::address).toList()) {
             Optional<String> fixed = SourceWarnings.staticAddress(source, network);
             if (fixed.isPresent() && request.isPair()) {
                 warnings.add(fixed.get());
@@ -110,7 +111,8 @@ public final class Setup {
      */
     public List<String> addressesToAdd(List<String> added) {
         return staticAddresses()
-                .filter(own -> isOnLink(own.address()) && (!network.hasAddress(own.address()) || added.contains(own.text())))
+                .filter(own ->
+                        isOnLink(own.address()) && (!network.hasAddress(own.address()) || added.contains(own.text())))
                 .map(IfAddress::text)
                 .toList();
     }
@@ -137,9 +139,10 @@ public final class Setup {
 
     /** Returns the {@code weir setup} options for the peer host. Omits interface names, which may differ there. */
     public Optional<String> peerOptions() {
-        Stream<IpAddress> peers =
-                Stream.concat(placement.localAddress.stream(), request.peers().stream().skip(1));
-        return placement.localAddress.map(_ -> options(peers.toList()) + RoutedSources.placeholders(request.sourceNetworks()));
+        Stream<IpAddress> peers = Stream.concat(
+                placement.localAddress.stream(), request.peers().stream().skip(1));
+        return placement.localAddress.map(
+                _ -> options(peers.toList()) + RoutedSources.placeholders(request.sourceNetworks()));
     }
 
     private String options(List<IpAddress> peers) {

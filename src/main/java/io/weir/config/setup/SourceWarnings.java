@@ -57,7 +57,8 @@ public final class SourceWarnings {
         List<IfAddress> subnets = onLink.map(List::of)
                 .orElseGet(() -> network.addresses().stream()
                         .filter(local -> link.equals(Optional.of(local.interfaceName())))
-                        .filter(local -> local.hasNeighbours() && local.address().family() == source.family())
+                        .filter(local ->
+                                local.hasNeighbours() && local.address().family() == source.family())
                         .toList());
         if (subnets.isEmpty()
                 || subnets.stream().anyMatch(local -> local.network().contains(source))) {

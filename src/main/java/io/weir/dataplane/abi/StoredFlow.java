@@ -95,7 +95,8 @@ public final class StoredFlow {
         if (family == IpAddress.Family.V4) {
             return new IpAddress(IpAddress.Family.V4, 0, get(v4Field));
         }
-        int secondSlot = recordOffset | SLOTS.width(); // an IPv6 record fills two slots; the second has the full addresses
+        int secondSlot =
+                recordOffset | SLOTS.width(); // an IPv6 record fills two slots; the second has the full addresses
         return new IpAddress(
                 IpAddress.Family.V6,
                 v6Field.get(bucket, secondSlot, 0) << 32 | v6Field.get(bucket, secondSlot, 1),

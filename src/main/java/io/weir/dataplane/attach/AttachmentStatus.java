@@ -60,7 +60,8 @@ final class AttachmentStatus {
 
     void rename(String oldName, String newName) {
         Optional.ofNullable(attachments.remove(oldName)).ifPresent(attachment -> attachments.put(newName, attachment));
-        Optional.ofNullable(programsBefore.remove(oldName)).ifPresent(programs -> programsBefore.put(newName, programs));
+        Optional.ofNullable(programsBefore.remove(oldName))
+                .ifPresent(programs -> programsBefore.put(newName, programs));
     }
 
     void remove(String name) {
@@ -77,8 +78,8 @@ final class AttachmentStatus {
             readKernel(indices);
         }
         Map<String, Attachment> all = new HashMap<>(attachments);
-        BiConsumer<String, String> addWarning = (name, text) ->
-                all.computeIfPresent(name, (_, known) -> new Attachment(known.mode(), known.reason() + "; but " + text));
+        BiConsumer<String, String> addWarning = (name, text) -> all.computeIfPresent(
+                name, (_, known) -> new Attachment(known.mode(), known.reason() + "; but " + text));
         downInterfaces.forEach(name -> addWarning.accept(name, "the interface is down"));
         programsBefore.forEach(
                 (name, ids) -> addWarning.accept(name, "program " + String.join(", ", ids) + RUNS_FIRST));

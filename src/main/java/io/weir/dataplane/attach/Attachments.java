@@ -176,7 +176,8 @@ public final class Attachments {
         int index = hook.interfaceIndex();
         HostLinks host = HostLinks.read();
         NetworkLink link = link(host, name, index);
-        Attachment chosen = ModeChoice.loadOrFallBack(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
+        Attachment chosen =
+                ModeChoice.loadOrFallBack(link, hook.mode(), ModeChoice.of(host, link, hook.mode()), objects);
         boolean isNew = mode(pins, tc, name, index).isEmpty();
         owned.claim(name, index);
         try {
@@ -212,7 +213,8 @@ public final class Attachments {
         if (oldMode.filter(chosen.mode()::equals).isPresent()) {
             return chosen;
         }
-        Optional<DataplaneException> conflict = oldMode.isEmpty() ? XdpHook.foreignProgramError(link) : Optional.empty();
+        Optional<DataplaneException> conflict =
+                oldMode.isEmpty() ? XdpHook.foreignProgramError(link) : Optional.empty();
         if (conflict.isPresent()) {
             if (mode != XdpMode.AUTO) {
                 throw conflict.get();

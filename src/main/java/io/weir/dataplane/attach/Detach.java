@@ -61,7 +61,8 @@ public final class Detach {
     private static void releaseNextHops(HostRecord record, List<String> messages) {
         int released = record.others().isEmpty() ? NextHopNeighbours.releaseAll() : 0;
         if (released > 0) {
-            messages.add("released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
+            messages.add(
+                    "released " + Plural.of(released, "neighbour", "neighbours") + " that the kernel kept resolved");
         }
     }
 

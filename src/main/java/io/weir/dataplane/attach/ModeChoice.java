@@ -112,7 +112,8 @@ public final class ModeChoice {
      * @return {@code chosen}, or TC if loading fails in {@code :auto} mode
      * @throws DataplaneException if loading fails in any other mode
      */
-    public static Attachment loadOrFallBack(NetworkLink link, XdpMode configured, Attachment chosen, BpfObjects objects) {
+    public static Attachment loadOrFallBack(
+            NetworkLink link, XdpMode configured, Attachment chosen, BpfObjects objects) {
         if (chosen.mode() == XdpMode.TC) {
             return chosen;
         }

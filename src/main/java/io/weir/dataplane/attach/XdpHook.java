@@ -57,7 +57,8 @@ record XdpHook(PinDirectory pins, BpfObjects objects) {
         Map<NetworkLink, XdpMode> uppers = new LinkedHashMap<>();
         host.uppers(link).stream()
                 .filter(upper -> withXdp.contains(upper.name()))
-                .forEach(upper -> mode(pins, upper.name(), upper.index()).ifPresent(upperMode -> uppers.put(upper, upperMode)));
+                .forEach(upper ->
+                        mode(pins, upper.name(), upper.index()).ifPresent(upperMode -> uppers.put(upper, upperMode)));
         uppers.keySet().forEach(upper -> detach(upper.name()));
         try {
             createLink(link, mode);

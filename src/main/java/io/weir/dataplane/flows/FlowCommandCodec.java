@@ -67,7 +67,8 @@ public final class FlowCommandCodec {
 
     void write(byte[] command, int operation, int owner, FlowRecord flow, SourceTable sources) {
         Flow.Peer target = new Flow.Peer(flow.target().address(), flow.target().port());
-        writeEndpoints(command, flow.client(), flow.vip(), target, flow.protocol().number());
+        writeEndpoints(
+                command, flow.client(), flow.vip(), target, flow.protocol().number());
         FlowOrder.AGE.set(command, toJiffies(flow.ageMillis()));
         FlowOrder.IDLE.set(command, toJiffies(flow.idleMillis()));
         FlowOrder.OWNER.setByte(command, owner);

@@ -16,9 +16,9 @@ import io.weir.linux.net.RoutingTable;
 import io.weir.model.Flow;
 import io.weir.model.IpAddress;
 import io.weir.stats.IndexLookup;
+import io.weir.stats.diagnosis.ExplainQuery;
 import io.weir.stats.diagnosis.Inspection;
 import io.weir.stats.diagnosis.Prediction;
-import io.weir.stats.diagnosis.ExplainQuery;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Locale;
@@ -69,7 +69,8 @@ public final class KernelInspection implements Inspection, AutoCloseable {
         DiagnosisAbi.Question.INTERFACE.set(struct, interfaceIndex);
         int nameOffset = HelloAbi.SniKey.NAME.offset();
         query.serverName().ifPresent(name -> struct.setString(DiagnosisAbi.Question.NAME.offset() + nameOffset, name));
-        query.wildcard().ifPresent(name -> struct.setString(DiagnosisAbi.Question.WILDCARD.offset() + nameOffset, name));
+        query.wildcard()
+                .ifPresent(name -> struct.setString(DiagnosisAbi.Question.WILDCARD.offset() + nameOffset, name));
         return struct;
     }
 
@@ -128,7 +129,9 @@ public final class KernelInspection implements Inspection, AutoCloseable {
     @Override
     public OptionalInt interfaceTo(IpAddress address) {
         try (RoutingTable routes = new RoutingTable()) {
-            return routes.isLocal(address.bytes()) ? OptionalInt.of(LOOPBACK_IFINDEX) : routes.interfaceTo(address.bytes());
+            return routes.isLocal(address.bytes())
+                    ? OptionalInt.of(LOOPBACK_IFINDEX)
+                    : routes.interfaceTo(address.bytes());
         }
     }
 

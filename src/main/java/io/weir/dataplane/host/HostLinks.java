@@ -24,7 +24,8 @@ import java.util.stream.Stream;
  * @param features the XDP features of each interface's driver, by index
  * @param tagStripping the indices of the interfaces that strip VLAN tags in hardware
  */
-public record HostLinks(Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> features, Set<Integer> tagStripping) {
+public record HostLinks(
+        Map<Integer, NetworkLink> links, Map<Integer, XdpFeatures> features, Set<Integer> tagStripping) {
 
     private static final String BOND = "bond";
     private static final String VLAN = "vlan";

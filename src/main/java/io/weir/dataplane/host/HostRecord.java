@@ -133,7 +133,8 @@ public final class HostRecord {
         return allPinPaths().stream()
                 .filter(other -> !other.equals(pins.root()))
                 .map(HostRecord::new)
-                .filter(other -> other.namespace().filter(currentNamespace()::equals).isPresent())
+                .filter(other ->
+                        other.namespace().filter(currentNamespace()::equals).isPresent())
                 .toList();
     }
 

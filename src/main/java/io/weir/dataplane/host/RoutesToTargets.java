@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.dataplane.host;
 
-import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.InterfaceAddresses;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;

@@ -49,8 +49,8 @@ public record Sysctls(HostRecord record, Consumer<String> report) {
     /** The size of the read buffer: enough for an ip_local_reserved_ports value that lists every second port. */
     private static final int MAX_VALUE_BYTES = 200_000;
 
-    private static final Pattern CHANGEABLE =
-            Pattern.compile("ipv[46]/conf/" + HostRecord.INTERFACE_REGEX + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE_REGEX
+    private static final Pattern CHANGEABLE = Pattern.compile(
+            "ipv[46]/conf/" + HostRecord.INTERFACE_REGEX + "/forwarding|ipv4/conf/" + HostRecord.INTERFACE_REGEX
                     + "/(route_localnet|arp_announce)|ipv4/conf/" + LOOPBACK + "/accept_local");
 
     static Path root(Path mounted) {

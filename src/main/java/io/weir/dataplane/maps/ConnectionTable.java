@@ -49,8 +49,8 @@ final class ConnectionTable {
         }
         Set<Integer> knownProxies = services.proxies();
         Map<Integer, Boolean> cache = new HashMap<>();
-        IntPredicate isKnown =
-                target -> cache.computeIfAbsent(target, _ -> targets.find(target).isPresent());
+        IntPredicate isKnown = target ->
+                cache.computeIfAbsent(target, _ -> targets.find(target).isPresent());
         connections.removeIf((key, value) -> {
             boolean isConfigured = knownProxies.contains(TargetAbi.ConnectionKey.PROXY.getInt(key))
                     && isKnown.test(TargetAbi.ConnectionKey.TARGET.getInt(key));

@@ -288,7 +288,8 @@ public record Counters(BpfMaps maps) implements DataPathCounts {
     public Map<Place, Long> sourcePorts() {
         Map<Place, Long> counts = new HashMap<>();
         BpfMap map = maps.map(MapShape.CONNECTIONS);
-        map.forEach((key, value) -> counts.put(proxyTarget(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
+        map.forEach((key, value) ->
+                counts.put(proxyTarget(key), Math.max(0, sum(map, value, ConnectionCounts.PORTS, 0))));
         return counts;
     }
 

@@ -85,7 +85,8 @@ public final class SourceTable {
         if (numbers.size() == FlowAbi.SOURCE_VIP - 1) {
             Set<Integer> inUse = used.get();
             numbers.values()
-                    .removeIf(number -> !inUse.contains(number) && System.nanoTime() - issuedAtNanos[number] >= GRACE_NANOS);
+                    .removeIf(number ->
+                            !inUse.contains(number) && System.nanoTime() - issuedAtNanos[number] >= GRACE_NANOS);
         }
         Set<Integer> taken = Set.copyOf(numbers.values());
         return IntStream.range(1, FlowAbi.SOURCE_VIP)

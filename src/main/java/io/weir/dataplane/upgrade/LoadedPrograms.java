@@ -35,7 +35,8 @@ public record LoadedPrograms(
      * @param listenInterfaces the names of the client-facing interfaces
      * @param onStep called after each step of the {@link Takeover}
      */
-    public record Options(ObjectFiles files, TcHook.Kind kind, Set<String> listenInterfaces, Consumer<Takeover.Step> onStep) {}
+    public record Options(
+            ObjectFiles files, TcHook.Kind kind, Set<String> listenInterfaces, Consumer<Takeover.Step> onStep) {}
 
     public static LoadedPrograms load(Settings settings, Options options) {
         HostRecord record = new HostRecord(settings.pinPath());
@@ -70,7 +71,8 @@ public record LoadedPrograms(
             BpfObjects objects = BpfObjects.startLoading(options.files(), sizes, adopted);
             try {
                 // Start loading the XDP programs now, so that the verifier runs while the rest of the node starts.
-                ModeChoice.programs(options.listenInterfaces(), settings.xdpMode()).forEach(objects::preload);
+                ModeChoice.programs(options.listenInterfaces(), settings.xdpMode())
+                        .forEach(objects::preload);
                 if (opened.stream().anyMatch(set -> !set.maps().isEmpty())) {
                     // Wait for the verifier now. If it rejects a program, the running data path is still untouched.
                     objects.awaitPrograms();

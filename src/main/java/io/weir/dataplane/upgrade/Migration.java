@@ -276,7 +276,8 @@ final class Migration {
                     && !isAtOrAfter(created, switchTime)
                     && !isAtOrAfter(seen, switchTime)
                     && migrations.stream()
-                            .noneMatch(other -> other.flows.contains(stored.client(), stored.vip(), stored.protocol()))) {
+                            .noneMatch(
+                                    other -> other.flows.contains(stored.client(), stored.vip(), stored.protocol()))) {
                 batch.add(FlowRecordReader.flow(stored, OldFlow.NO_TOTALS, OldFlow.Translation.of(stored)));
             }
             return true;

@@ -26,6 +26,8 @@ interface OldFlowReader {
 
     /** Chooses the reader for the old maps. Their names show which flow format they use. */
     static OldFlowReader of(MapSets.Opened source) {
-        return source.maps().containsKey(MapShape.FLOWS) ? new FlowRecordReader(source) : new PairedEntryReader(source.maps());
+        return source.maps().containsKey(MapShape.FLOWS)
+                ? new FlowRecordReader(source)
+                : new PairedEntryReader(source.maps());
     }
 }

@@ -135,7 +135,8 @@ final class PairedEntryReader implements OldFlowReader {
             this.key = arena.allocate(table.keySize(), 8);
             this.value = arena.allocate(table.valueSize(), 8);
             this.counters = arena.allocate(16, 8);
-            this.busyJiffies = BUSY_SECONDS * Jiffies.calibrate(now, System.nanoTime()).hz();
+            this.busyJiffies =
+                    BUSY_SECONDS * Jiffies.calibrate(now, System.nanoTime()).hz();
         }
 
         boolean lookup(Flow.Peer source, Flow.Peer destination, int protocol) {

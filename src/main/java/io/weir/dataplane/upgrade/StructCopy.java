@@ -37,7 +37,8 @@ record StructCopy(List<Range> ranges) {
     static StructCopy of(Btf.Struct oldStruct, Layout layout, Set<String> skipped) {
         List<Range> ranges = new ArrayList<>();
         for (Field field : layout.fields()) {
-            oldStruct.field(field.name())
+            oldStruct
+                    .field(field.name())
                     .filter(old -> !skipped.contains(field.name()))
                     .filter(old -> old.size() == field.width() || isResized(old, field))
                     .ifPresent(old -> ranges.add(new Range(old.offset(), field.offset(), bytes(old, field))));
@@ -67,7 +68,8 @@ record StructCopy(List<Range> ranges) {
     static Optional<StructCopy> exact(Btf.Struct oldStruct, Layout layout) {
         boolean newMatches = layout.fields().stream()
                 .filter(field -> !field.name().startsWith("pad"))
-                .allMatch(field -> oldStruct.field(field.name())
+                .allMatch(field -> oldStruct
+                        .field(field.name())
                         .filter(old -> old.size() == field.width() && old.count() == field.count())
                         .isPresent());
         boolean oldMatches = oldStruct.fields().stream()

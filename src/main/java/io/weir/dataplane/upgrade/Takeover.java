@@ -296,7 +296,9 @@ public final class Takeover implements AutoCloseable {
             Counters.Expiry before = counters.expiry();
             long deadlineNanos = System.nanoTime() + EVICTION_TIMEOUT_NANOS;
             Counters.Expiry latest = before;
-            while (latest.flows() > limit && latest.rounds() - before.rounds() < 2 && System.nanoTime() < deadlineNanos) {
+            while (latest.flows() > limit
+                    && latest.rounds() - before.rounds() < 2
+                    && System.nanoTime() < deadlineNanos) {
                 LockSupport.parkNanos(EVICTION_PAUSE_NANOS);
                 latest = counters.expiry();
             }

@@ -55,7 +55,8 @@ public record CheckResults(
     HealthStatus health(ProxyTarget target, long now) {
         Report report = reports.get(target);
         HealthStatus localResult = local.get(target);
-        if (report != null && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
+        if (report != null
+                && (report.fact.manual() || report.awaitsCheck || localResult == null && report.peer.isPresent())) {
             Status status = report.fact.healthy() ? Status.HEALTHY : Status.UNHEALTHY;
             return new HealthStatus(status, report.fact.error(), now, report.peer);
         }

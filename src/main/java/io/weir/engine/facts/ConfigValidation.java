@@ -81,7 +81,8 @@ final class ConfigValidation {
             neededBytes += budget.need(name.getKey(), name.getValue().size());
         }
         for (var source : observed.sources().entrySet()) {
-            neededBytes += budget.need(source.getKey(), source.getValue().members().size());
+            neededBytes +=
+                    budget.need(source.getKey(), source.getValue().members().size());
         }
         if (neededBytes > budget.bytes()) {
             throw new RefusedException(Reason.NO_ROOM, budget.shortage(neededBytes));

@@ -60,12 +60,14 @@ final class ConfiguredTargets {
             }
         }
         Set<ProxyTarget> missing = new HashSet<>();
-        byProxy.forEach((proxy, endpoints) -> endpoints.forEach(endpoint -> missing.add(new ProxyTarget(proxy, endpoint))));
+        byProxy.forEach(
+                (proxy, endpoints) -> endpoints.forEach(endpoint -> missing.add(new ProxyTarget(proxy, endpoint))));
         return missing;
     }
 
     private static Set<Endpoint> unused(Proxy before, Proxy updated, Observed observed) {
-        boolean hasSameRoutes = before.sourceRoutes() == updated.sourceRoutes() && before.sniRoutes() == updated.sniRoutes();
+        boolean hasSameRoutes =
+                before.sourceRoutes() == updated.sourceRoutes() && before.sniRoutes() == updated.sniRoutes();
         Set<Endpoint> unused = hasSameRoutes
                 ? candidates(List.of(before.defaultGroup()), List.of(updated.defaultGroup()), observed)
                 : candidates(groups(before), groups(updated), observed);

@@ -124,7 +124,8 @@ public sealed interface Event {
      *     handshakes may have no entry.
      * @param remaining the number of connections that each draining target still has
      */
-    record CountersRead(Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)
+    record CountersRead(
+            Map<Endpoint, Tally> tallies, Map<ProxyTarget, Sample> samples, Map<ProxyTarget, Long> remaining)
             implements Event {
         public CountersRead {
             samples = Map.copyOf(samples);

@@ -29,8 +29,7 @@ public record Observed(
         Map<String, List<IpAddress>> former,
         Map<String, Listing> sources) {
 
-    public static final Observed EMPTY =
-            new Observed(Optional.empty(), Optional.empty(), Map.of(), Map.of(), Map.of());
+    public static final Observed EMPTY = new Observed(Optional.empty(), Optional.empty(), Map.of(), Map.of(), Map.of());
 
     public Observed {
         names = Map.copyOf(names);

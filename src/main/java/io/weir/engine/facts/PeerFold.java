@@ -20,8 +20,8 @@ final class PeerFold {
     private PeerFold() {}
 
     static State apply(State state, ClusterUpdate update, Map<ProxyTarget, Long> connections, long now) {
-        State next =
-                state.with(update.drainPeers().map(state.peers()::withDrainPeers).orElse(state.peers()));
+        State next = state.with(
+                update.drainPeers().map(state.peers()::withDrainPeers).orElse(state.peers()));
         if (next.desired().isEmpty()) {
             return next;
         }

@@ -156,8 +156,8 @@ public record State(
         Set<String> unchecked = desired.map(State::checkedProxies).orElseGet(HashSet::new);
         unchecked.removeAll(checked);
         if (!unchecked.isEmpty()) {
-            changed = changed.with(changed.checks.filter(
-                    target -> !unchecked.contains(target.proxy()) || !checks.hasStatus(target, HealthTrack.Status.UNKNOWN)));
+            changed = changed.with(changed.checks.filter(target ->
+                    !unchecked.contains(target.proxy()) || !checks.hasStatus(target, HealthTrack.Status.UNKNOWN)));
         }
         if (checked.isEmpty()) {
             return changed;

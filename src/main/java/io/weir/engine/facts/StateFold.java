@@ -71,8 +71,10 @@ public final class StateFold {
             case Event.Steer steer -> state.withSteering(steer.proxy(), steer.steering());
             case Event.ForceCircuit force -> TargetFold.forceCircuit(state, force, now);
             case Event.HealthChanged changed -> HealthFold.applyChecks(state, changed, now);
-            case Event.ChecksFailed failed -> state.desired().isEmpty() ? state : TargetFold.addFailures(state, failed, now);
-            case Event.CountersRead counts -> state.desired().isEmpty() ? state : TargetFold.addCounts(state, counts, now);
+            case Event.ChecksFailed failed ->
+                state.desired().isEmpty() ? state : TargetFold.addFailures(state, failed, now);
+            case Event.CountersRead counts ->
+                state.desired().isEmpty() ? state : TargetFold.addCounts(state, counts, now);
             case Event.LinksChanged changed -> state.with(state.observed().withLinks(changed.links()));
             case Event.PathsChanged changed -> state.with(state.observed().withPaths(changed.interfaces()));
             case Event.NetworkChanged _, Event.ReplicasStored _ -> state; // the class Reconciliation handles these

@@ -143,8 +143,8 @@ final class Reconciliation {
     }
 
     private State apply(State before, Event event, long now) {
-        Map<ProxyTarget, Long> connections =
-                plan.map(last -> counts.initialCounts(event, before, last.ids())).orElse(Map.of());
+        Map<ProxyTarget, Long> connections = plan.map(last -> counts.initialCounts(event, before, last.ids()))
+                .orElse(Map.of());
         return StateFold.fold(before, event, connections, now);
     }
 

@@ -95,7 +95,8 @@ record GroupPlan(List<PlannedTarget> targets, Set<Endpoint> backups, TableSpec v
                 List<Endpoint> endpoints = server.endpoints();
                 // If the target has no address in the VIP's family, tunnel across families (such as IPv4 in IPv6).
                 if (vipFamily.isPresent()
-                        && endpoints.stream().noneMatch(address -> address.address().family() == vipFamily.get())) {
+                        && endpoints.stream()
+                                .noneMatch(address -> address.address().family() == vipFamily.get())) {
                     tunnelled.addAll(endpoints);
                 }
                 if (server.tier() > 0) {

@@ -84,7 +84,8 @@ public final class ImagePlanner {
         installed.replicaTargets().forEach(target -> targets.retain(target, now));
         findSuccessors();
         Set<GroupKey> freedKeys = groups.assignIds();
-        Set<Integer> freedTargets = targets.freeIdle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
+        Set<Integer> freedTargets =
+                targets.freeIdle(installed.idleTargets(), ReuseDelay.targetMs(state.settings()), now);
         ListenerPorts listenerPorts = new ListenerPorts(previous.ids());
         listenerPorts.mark(proxyParts.added.proxies(), proxyParts.claimed);
         listenerPorts.expire(state, installed.idleTargets(), now);

@@ -60,7 +60,8 @@ final class ListenerPorts {
             }
             if (entry.idleSince() == Ids.IN_USE) {
                 put(port, new ListenerPort(entry.bits(), withUnconfigured(entry.targets()), now));
-            } else if (ReuseDelay.hasElapsed(entry.idleSince(), delayMs, now) && idleTargets.containsAll(entry.targets())) {
+            } else if (ReuseDelay.hasElapsed(entry.idleSince(), delayMs, now)
+                    && idleTargets.containsAll(entry.targets())) {
                 ports.remove(port);
                 changed.set(port.first(), port.last() + 1);
             }

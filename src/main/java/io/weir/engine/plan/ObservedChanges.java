@@ -41,7 +41,10 @@ public record ObservedChanges(
                 changed(before.links().orElse(Map.of()), after.links().orElse(Map.of())),
                 hosts(before.observed(), after.observed()),
                 reweighted(before, after),
-                !oldSettings.control().loadBalancing().equals(newSettings.control().loadBalancing()),
+                !oldSettings
+                        .control()
+                        .loadBalancing()
+                        .equals(newSettings.control().loadBalancing()),
                 !oldSettings.sourceAddresses().equals(newSettings.sourceAddresses()));
     }
 

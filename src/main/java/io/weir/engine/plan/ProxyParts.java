@@ -195,7 +195,8 @@ final class ProxyParts {
                 return last;
             }
             GroupPart old = last == null ? null : last.group();
-            GroupPart group = group(route.group(), route.sessionPersistence(), !matches.isEmpty(), old, route::hostname);
+            GroupPart group =
+                    group(route.group(), route.sessionPersistence(), !matches.isEmpty(), old, route::hostname);
             return new RoutePart<>(group, matches, new SniRouteStatus(route, group.status()));
         }
 
@@ -249,7 +250,8 @@ final class ProxyParts {
                 GroupKind kind = isUsed ? new GroupKind(table(plan.v4()), table(plan.v6())) : NO_TABLES;
                 return new GroupPart(group, persistent, isUsed, kind, status);
             } catch (RefusedException full) {
-                String context = "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
+                String context =
+                        "proxy '" + proxy.name() + (route.get().isEmpty() ? "'" : "', route for " + route.get());
                 throw RefusedException.noRoom(context + ": " + full.getMessage(), full.retryAfterMs());
             }
         }

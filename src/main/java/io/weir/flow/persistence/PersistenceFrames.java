@@ -49,7 +49,8 @@ public final class PersistenceFrames {
                 ByteBuffer.allocate(1 + entries.size() * MAX_ENTRY_BYTES).put(VERSION);
         for (PersistenceEntry entry : entries) {
             byte[] client = entry.key().client().address().bytes();
-            byte[] server = entry.server().map(target -> target.address().bytes()).orElse(new byte[0]);
+            byte[] server =
+                    entry.server().map(target -> target.address().bytes()).orElse(new byte[0]);
             out.putInt(entry.key().group()).put((byte) client.length).put(client);
             out.put((byte) entry.key().client().prefixLength());
             out.put((byte) server.length).put(server);

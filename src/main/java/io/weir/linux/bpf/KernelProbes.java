@@ -84,7 +84,8 @@ public final class KernelProbes {
     /** Returns the loaded program's descriptor, or -errno. */
     private static int load(long... instructions) {
         MemorySegment code = MemorySegment.ofArray(instructions);
-        return LOAD.call(PROG_TYPE_SCHED_CLS, MemorySegment.NULL, "GPL", code, (long) instructions.length, MemorySegment.NULL);
+        return LOAD.call(
+                PROG_TYPE_SCHED_CLS, MemorySegment.NULL, "GPL", code, (long) instructions.length, MemorySegment.NULL);
     }
 
     /** Encodes a struct bpf_insn for a little-endian host. The source register is r0. */

@@ -25,8 +25,7 @@ record Entry(Path path, int mode, int user, int group, int hardLinks) {
 
     static Optional<Entry> of(Path path) throws IOException {
         try {
-            Map<String, Object> stat =
-                    Files.readAttributes(path, "unix:mode,uid,gid,nlink", LinkOption.NOFOLLOW_LINKS);
+            Map<String, Object> stat = Files.readAttributes(path, "unix:mode,uid,gid,nlink", LinkOption.NOFOLLOW_LINKS);
             return Optional.of(new Entry(
                     path, number(stat, "mode"), number(stat, "uid"), number(stat, "gid"), number(stat, "nlink")));
         } catch (NoSuchFileException missing) {

@@ -296,7 +296,8 @@ public final class OwnFiles {
         Optional<Entry> writable =
                 entry.filter(OwnFiles::isOwn).filter(owned -> owned.isWritableByUntrusted(Trust.CURRENT));
         if (writable.isPresent()) {
-            Files.setAttribute(writable.get().path(), "unix:mode", writable.get().mode() & 0755, NOFOLLOW_LINKS);
+            Files.setAttribute(
+                    writable.get().path(), "unix:mode", writable.get().mode() & 0755, NOFOLLOW_LINKS);
         }
     }
 

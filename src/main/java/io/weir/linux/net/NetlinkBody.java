@@ -34,7 +34,9 @@ public final class NetlinkBody {
     }
 
     NetlinkBody put(int type, byte[] value) {
-        buffer.putShort((short) (HEADER_BYTES + value.length)).putShort((short) type).put(value);
+        buffer.putShort((short) (HEADER_BYTES + value.length))
+                .putShort((short) type)
+                .put(value);
         buffer.position(NetlinkMessage.aligned(buffer.position()));
         return this;
     }

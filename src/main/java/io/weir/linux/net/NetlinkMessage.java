@@ -38,7 +38,8 @@ public record NetlinkMessage(int type, ByteBuffer body) {
             if (length < NLMSG_HDRLEN || pos + length > datagram.length) {
                 break;
             }
-            messages.add(new NetlinkMessage(buffer.getShort(pos + 4), slice(buffer, pos + NLMSG_HDRLEN, length - NLMSG_HDRLEN)));
+            messages.add(new NetlinkMessage(
+                    buffer.getShort(pos + 4), slice(buffer, pos + NLMSG_HDRLEN, length - NLMSG_HDRLEN)));
             pos += aligned(length);
         }
         return messages;

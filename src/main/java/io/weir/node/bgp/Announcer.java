@@ -80,7 +80,8 @@ public final class Announcer {
         announcements.set(settings.routeTable(), prefixes);
         sources.stream()
                 .filter(source -> !status.sources().contains(source))
-                .forEach(source -> LOG.info("the source prefix {} is {}", source.prefix(), stateText(source.withheld())));
+                .forEach(source ->
+                        LOG.info("the source prefix {} is {}", source.prefix(), stateText(source.withheld())));
         if (!vips.equals(status.vips())) {
             vips.stream()
                     .filter(vip -> !status.vips().contains(vip))

@@ -136,8 +136,7 @@ public final class Bird {
             return "this user may not query BIRD at " + socket
                     + ", so its sessions are not known: usermod -aG bird weir, then systemctl restart weir";
         }
-        String cause =
-                e instanceof ClosedChannelException ? "silent for " + TIMEOUT_SECONDS + " s" : e.getMessage();
+        String cause = e instanceof ClosedChannelException ? "silent for " + TIMEOUT_SECONDS + " s" : e.getMessage();
         return "BIRD does not answer at " + socket + " (" + cause
                 + "), and without it no VIP is announced: systemctl restart bird";
     }

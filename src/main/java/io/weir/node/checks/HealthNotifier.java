@@ -72,7 +72,8 @@ public final class HealthNotifier {
             if (status.proxy().option(ProxyOption.NOTIFY).isPresent()) {
                 if (reportedDown.size() > CLEANUP_SIZE && TargetSource.isUsedBy(status.proxy())) {
                     Set<ProxyTarget> current = status.proxyTargets().collect(Collectors.toSet());
-                    reportedDown.removeIf(target -> target.proxy().equals(status.proxy().name()) && !current.contains(target));
+                    reportedDown.removeIf(
+                            target -> target.proxy().equals(status.proxy().name()) && !current.contains(target));
                 }
                 for (ProxyTarget target : status.proxyTargets().toList()) {
                     notifyIfChanged(status.proxy(), target, state);
@@ -84,14 +85,16 @@ public final class HealthNotifier {
     private void notifyIfChanged(Proxy proxy, ProxyTarget target, State state) throws InterruptedException {
         Adjustment adjustment = state.adjustment(target);
         boolean isDown = adjustment.hasFailed();
-        if (adjustment.origin() != UnhealthyOrigin.NONE || !(isDown ? reportedDown.add(target) : reportedDown.remove(target))) {
+        if (adjustment.origin() != UnhealthyOrigin.NONE
+                || !(isDown ? reportedDown.add(target) : reportedDown.remove(target))) {
             return;
         }
         String name = proxy.option(ProxyOption.NOTIFY).orElseThrow();
         Map<String, String> environment = Program.environment(proxy.name(), target.endpoint());
         environment.put("WEIR_STATUS", isDown ? "unhealthy" : "healthy");
         environment.put("WEIR_ERROR", isDown ? state.checks().error(target) : "");
-        List<String> command = state.desired().orElseThrow().settings().commands().get(name);
+        List<String> command =
+                state.desired().orElseThrow().settings().commands().get(name);
         if (command == null) {
             return;
         }

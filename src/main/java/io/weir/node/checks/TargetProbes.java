@@ -84,7 +84,9 @@ public final class TargetProbes implements Probes, LocalChecks, AutoCloseable {
         Snapshot next = engine.awaitAfter(lastSnapshot.generation(), MAX_WAIT);
         CheckResults before = lastResults;
         lastResults = engine.state().checks();
-        if (!next.hasProxiesOf(lastSnapshot.proxies()) || !next.settings().equals(lastSnapshot.settings()) || lastResults != before) {
+        if (!next.hasProxiesOf(lastSnapshot.proxies())
+                || !next.settings().equals(lastSnapshot.settings())
+                || lastResults != before) {
             update();
         }
         names.resolveIfHostsFileChanged();

@@ -128,7 +128,8 @@ public final class AddressHook {
     }
 
     private boolean isStillNeeded(Job job) {
-        return desiredJob().filter(latest -> latest.command.equals(job.command) && latest.addresses.containsAll(job.addresses))
+        return desiredJob()
+                .filter(latest -> latest.command.equals(job.command) && latest.addresses.containsAll(job.addresses))
                 .isPresent();
     }
 

@@ -184,7 +184,9 @@ public final class Discovery implements AutoCloseable {
         if (!isStarted && !isClosed) {
             isStarted = true;
             names.start();
-            scheduler.every("discovery", POLL_INTERVAL, this::poll).every("discovery-store", POLL_INTERVAL, this::store);
+            scheduler
+                    .every("discovery", POLL_INTERVAL, this::poll)
+                    .every("discovery-store", POLL_INTERVAL, this::store);
         }
         List<WatchedSource> added = new ArrayList<>();
         for (TargetSource source : sources) {
@@ -252,7 +254,8 @@ public final class Discovery implements AutoCloseable {
         long neededBytes = budget.need(source, size);
         for (Map.Entry<String, Listing> other : lists.entrySet()) {
             if (!other.getKey().equals(source)) {
-                neededBytes += budget.need(other.getKey(), other.getValue().members().size());
+                neededBytes +=
+                        budget.need(other.getKey(), other.getValue().members().size());
             }
         }
         return neededBytes > budget.bytes() ? Optional.of(budget.shortage(neededBytes)) : Optional.empty();

@@ -49,7 +49,8 @@ final class Entries {
         for (List<Service> samePriority : services.stream()
                 .collect(Collectors.groupingBy(Service::priority, TreeMap::new, Collectors.toList()))
                 .values()) {
-            int maxWeight = samePriority.stream().mapToInt(Service::weight).max().orElse(0);
+            int maxWeight =
+                    samePriority.stream().mapToInt(Service::weight).max().orElse(0);
             boolean hasZero = samePriority.stream().anyMatch(service -> service.weight() == 0);
             for (Service service : samePriority) {
                 // An SRV answer may list only some of a host's addresses. Suspect this if all of the host's IPv4 or

@@ -67,7 +67,8 @@ final class ListingsFile {
                 List<String> fields = List.of(line.split(" "));
                 Endpoint endpoint = Endpoint.parse(fields.get(0));
                 Optional<String> host = fields.stream().skip(3).findFirst();
-                members.add(new Member(endpoint, Integer.parseInt(fields.get(1)), Integer.parseInt(fields.get(2)), host));
+                members.add(
+                        new Member(endpoint, Integer.parseInt(fields.get(1)), Integer.parseInt(fields.get(2)), host));
             } else {
                 throw new IllegalArgumentException("a line is damaged");
             }

@@ -47,7 +47,8 @@ final class PolledFile {
                 || !before.equals(attributesAtRead) && !isSameFile(before, attributesAtPoll);
         unstablePolls = isStable ? 0 : unstablePolls + 1;
         if (unstablePolls >= MAX_UNSTABLE_POLLS) {
-            return new ReadResult.Failed(path + " is being written continuously: write a temporary file, and rename it");
+            return new ReadResult.Failed(
+                    path + " is being written continuously: write a temporary file, and rename it");
         }
         if (!isStable || !isDue && attributesAtPoll.equals(attributesAtRead)) {
             return new ReadResult.Skipped();

@@ -152,7 +152,8 @@ final class WatchedSource {
         Supplier<Set<Integer>> ports =
                 () -> known.stream().map(member -> member.endpoint().port()).collect(Collectors.toSet());
         // If a poll is already running, queue this one behind it. The running poll may miss a recent edit.
-        return pendingRead.orElseGet(() -> CompletableFuture.completedFuture(new ReadResult.Skipped()))
+        return pendingRead
+                .orElseGet(() -> CompletableFuture.completedFuture(new ReadResult.Skipped()))
                 .thenApplyAsync(_ -> polled.poll(isUrgent, isDue, ports), fileReader);
     }
 
@@ -225,7 +226,8 @@ final class WatchedSource {
             List<Member> next = Entries.members(entries.get(), host -> addresses.getOrDefault(host, List.of()));
             Optional<String> refusal = next.size() > Group.MAX_TARGETS
                     ? Optional.of("it has " + next.size() + " targets: list at most " + Group.MAX_TARGETS)
-                    : heapError.apply(next.size())
+                    : heapError
+                            .apply(next.size())
                             .filter(_ -> next.size() > members().size());
             if (refusal.isEmpty() && (!next.isEmpty() || entries.get().isEmpty())) {
                 setMembers(next, now);

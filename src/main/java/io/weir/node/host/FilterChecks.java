@@ -148,7 +148,8 @@ public record FilterChecks(Optional<Firewall> firewall, List<IfAddress> addresse
         String traffic = "the replies of the target " + target + ", which the data path does not handle on " + via;
         return dropAdvice(listen, target, traffic, protocol -> {
             String state = protocol.equals("tcp") ? "invalid" : "new";
-            return new FirewallPacket("forward", family, protocol, via, Optional.of(oif), port, Optional.empty(), state);
+            return new FirewallPacket(
+                    "forward", family, protocol, via, Optional.of(oif), port, Optional.empty(), state);
         });
     }
 

@@ -1,9 +1,9 @@
 package io.weir.node.host;
 
 import io.weir.config.setup.Network.IfAddress;
+import io.weir.linux.net.InterfaceAddresses;
 import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.NetworkLink;
-import io.weir.linux.net.InterfaceAddresses;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;

@@ -1,7 +1,7 @@
 package io.weir.node.host;
 
-import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.InterfaceAddresses;
+import io.weir.linux.net.NetworkInterfaces;
 import io.weir.linux.net.RoutingTable;
 import io.weir.model.Cidr;
 import io.weir.model.Endpoint;

@@ -53,8 +53,7 @@ public final class InferredRoles implements VipWatch.Inference {
     }
 
     private static Stream<List<String>> keepalivedCommandLine(long pid) {
-        List<String> argv =
-                List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
+        List<String> argv = List.of(KernelFile.text("/proc/" + pid + "/cmdline").split("\0", -1));
         return argv.getFirst().matches("(.*/)?keepalived") && Trust.isTrustedProcess(pid)
                 ? Stream.of(argv)
                 : Stream.empty();

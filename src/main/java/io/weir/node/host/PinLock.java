@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  */
 public record PinLock(Path path, LockFile.HeldLock lock, boolean isAdopted) implements AutoCloseable {
 
-    private static final LockFile FILE = new LockFile(OwnFiles.RUN_DIR.resolve("pins.lock"), OwnFiles.RUN_DIR.resolve("lock"));
+    private static final LockFile FILE =
+            new LockFile(OwnFiles.RUN_DIR.resolve("pins.lock"), OwnFiles.RUN_DIR.resolve("lock"));
 
     /** @throws IllegalStateException if this or another process holds the lock, or the lock file cannot be used */
     public static PinLock acquire(Path pinPath) {
@@ -42,12 +43,13 @@ public record PinLock(Path path, LockFile.HeldLock lock, boolean isAdopted) impl
             throw new IllegalStateException(
                     "a load balancer of this process runs on " + pinPath + ": close it first", e);
         } catch (AccessDeniedException e) {
-            String advice =
-                    "run it as root, or make this user the owner of the directory (chown -R USER " + OwnFiles.RUN_DIR + ")";
+            String advice = "run it as root, or make this user the owner of the directory (chown -R USER "
+                    + OwnFiles.RUN_DIR + ")";
             throw new IllegalStateException("cannot write " + e.getMessage() + ": " + advice, e);
         } catch (IOException e) {
             throw new IllegalStateException(
-                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN_DIR, e);
+                    "cannot lock " + pinPath + ": " + e.getMessage() + "; weir needs to write to " + OwnFiles.RUN_DIR,
+                    e);
         }
     }
 

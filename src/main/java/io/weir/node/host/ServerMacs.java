@@ -63,7 +63,8 @@ public final class ServerMacs {
         learn(servers.values().stream().flatMap(Set::stream).collect(Collectors.toSet()));
         Map<IpAddress, List<byte[]>> macs = new HashMap<>();
         servers.forEach((vip, addresses) -> macs.put(
-                vip, addresses.stream().map(knownMacs::get).filter(Objects::nonNull).toList()));
+                vip,
+                addresses.stream().map(knownMacs::get).filter(Objects::nonNull).toList()));
         dataplane.accept(macs);
     }
 

@@ -137,7 +137,8 @@ record SourceChecks(
     Stream<Finding> risks(Supplier<Optional<Set<IpAddress>>> floatingIps) {
         boolean hasPeer = settings.control().cluster().enabled()
                 || settings.control().vrrpNotifyFifo().isPresent();
-        Stream<String> failoverRisks = uses().filter(_ -> hasPeer).flatMap(use -> failoverRisk(use, floatingIps).stream());
+        Stream<String> failoverRisks =
+                uses().filter(_ -> hasPeer).flatMap(use -> failoverRisk(use, floatingIps).stream());
         return Stream.of(failoverRisks.distinct(), repliesLeaveHost(), missingHairpin().stream())
                 .flatMap(lines -> lines.map(Finding::warning));
     }

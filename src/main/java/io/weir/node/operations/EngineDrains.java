@@ -83,7 +83,8 @@ record EngineDrains(Engine engine, Commands commands) implements Drains {
                 if (remaining.isNegative()) {
                     break;
                 }
-                snapshot = engine.awaitAfter(snapshot.generation(), remaining.compareTo(MAX_WAIT) < 0 ? remaining : MAX_WAIT);
+                snapshot = engine.awaitAfter(
+                        snapshot.generation(), remaining.compareTo(MAX_WAIT) < 0 ? remaining : MAX_WAIT);
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();

@@ -71,7 +71,9 @@ record EngineHealth(Engine engine, Commands commands, Probes probes) implements 
 
     @Override
     public boolean isHealthy(String proxy, Endpoint target) {
-        return find(proxy, target).orElseThrow(() -> unknownTarget(proxy, target, "")).isHealthy();
+        return find(proxy, target)
+                .orElseThrow(() -> unknownTarget(proxy, target, ""))
+                .isHealthy();
     }
 
     @Override

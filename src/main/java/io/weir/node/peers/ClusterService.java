@@ -90,7 +90,8 @@ public final class ClusterService implements AutoCloseable {
         NodeId self = desired.nodeId()
                 .map(NodeId::new)
                 .orElseGet(() -> NodeIdFile.of(StateDirectory.file("node-id", pinPath)));
-        return Optional.of(new ClusterService(self, AdvertisedAddress.resolveAuto(desired), ReadyFile.isReady(pinPath)));
+        return Optional.of(
+                new ClusterService(self, AdvertisedAddress.resolveAuto(desired), ReadyFile.isReady(pinPath)));
     }
 
     private static Keyring keyring(Cluster settings) {
@@ -251,7 +252,8 @@ public final class ClusterService implements AutoCloseable {
             throws InterruptedException {
         Snapshot before = snapshot;
         snapshot = engine.awaitAfter(before.generation(), Duration.ofSeconds(1));
-        if (!snapshot.targets().equals(before.targets()) || !snapshot.proxyNames().equals(before.proxyNames())) {
+        if (!snapshot.targets().equals(before.targets())
+                || !snapshot.proxyNames().equals(before.proxyNames())) {
             replication.configured();
             targets.onTargetsChanged(before, snapshot);
         }

@@ -127,9 +127,8 @@ final class ConfigComparison {
     }
 
     private Outage outage(ListingComparison.Difference diff) {
-        String text =
-                membership.nameOf(diff.peer()) + " and this node discover different targets from " + diff.source()
-                        + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server";
+        String text = membership.nameOf(diff.peer()) + " and this node discover different targets from " + diff.source()
+                + ", so a failover would change the service: compare 'weir status' on both, and give them the same file or DNS server";
         return new Outage(Outage.Kind.TARGETS_DIFFER, diff.peer().name() + " " + diff.source(), text);
     }
 

@@ -33,7 +33,8 @@ final class OrphanWait {
         if (pendingQuery.isDone() && pendingQuery.join().isPresent()) {
             lastResult = pendingQuery.join();
             long delay = lastResult.equals(NOT_QUERIED) ? 0 : RETRY_MILLIS;
-            Executor delayed = CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
+            Executor delayed =
+                    CompletableFuture.delayedExecutor(delay, TimeUnit.MILLISECONDS, Thread.ofVirtual()::start);
             pendingQuery = CompletableFuture.supplyAsync(query, delayed)
                     .exceptionally(e -> Optional.of("cannot query the peers: " + e));
         }

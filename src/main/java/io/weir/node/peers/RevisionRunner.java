@@ -134,7 +134,8 @@ final class RevisionRunner implements Runner {
     }
 
     Desired withRevision(Desired local) {
-        return running.map(revision -> read(revision, local.settings())).orElse(new Desired(List.of(), local.settings()));
+        return running.map(revision -> read(revision, local.settings()))
+                .orElse(new Desired(List.of(), local.settings()));
     }
 
     /**
@@ -144,7 +145,8 @@ final class RevisionRunner implements Runner {
      * @throws ConfigException with all errors in the text
      */
     Built build(String text, String name, Optional<Revision> head) {
-        Map<Path, StoredList> byFile = StoredList.extract(head.map(Revision::text).orElse(""), name);
+        Map<Path, StoredList> byFile =
+                StoredList.extract(head.map(Revision::text).orElse(""), name);
         StoredList.extract(text, name).forEach((file, list) -> {
             requireIntact(list, name);
             byFile.merge(file, list, (old, given) -> old.checksum() == given.checksum() ? old : given);
@@ -247,8 +249,8 @@ final class RevisionRunner implements Runner {
     public Optional<String> run(Revision revision) {
         try {
             Desired before = active();
-            Desired desired = validated.filter(
-                            last -> last.id.equals(revision.id()) && last.local.equals(before.settings()))
+            Desired desired = validated
+                    .filter(last -> last.id.equals(revision.id()) && last.local.equals(before.settings()))
                     .map(Validated::desired)
                     .orElseGet(() -> read(revision, before.settings()));
             validated = Optional.empty();
@@ -257,8 +259,8 @@ final class RevisionRunner implements Runner {
             engine.allowUnresolved(restoredHosts);
             engine.replace(desired);
             running = Optional.of(revision);
-            optionalHosts =
-                    Stream.concat(optionalHosts.stream(), restoredHosts.stream()).collect(Collectors.toSet());
+            optionalHosts = Stream.concat(optionalHosts.stream(), restoredHosts.stream())
+                    .collect(Collectors.toSet());
             saveForNextStart(revision, desired);
             Revision.Origin origin = revision.header().origin();
             LOG.info("revision {} by {} is active: {}", revision.header().number(), origin.author(), origin.note());

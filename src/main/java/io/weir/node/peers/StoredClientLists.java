@@ -31,7 +31,8 @@ public record StoredClientLists(Path file) {
     public Map<Path, Prefixes> read() {
         Map<Path, Prefixes> lists = new TreeMap<>();
         try {
-            StoredList.extract(lineFile().text(), file.toString()).forEach((path, list) -> lists.put(path, list.prefixes()));
+            StoredList.extract(lineFile().text(), file.toString())
+                    .forEach((path, list) -> lists.put(path, list.prefixes()));
         } catch (ConfigException | IllegalArgumentException e) {
             LOG.debug("the lists in {} cannot be used", file, e);
         }
@@ -41,7 +42,8 @@ public record StoredClientLists(Path file) {
     /** Saves the lists. If that fails, removes the old file, so that a restart cannot restore outdated lists. */
     public void write(Collection<Prefixes> lists) {
         String text = StoredList.embed("", lists.stream().map(StoredList::of).toList());
-        if (text.isEmpty() || !lineFile().update(text.lines().toList(), "a restart has no copy of the lists of clients")) {
+        if (text.isEmpty()
+                || !lineFile().update(text.lines().toList(), "a restart has no copy of the lists of clients")) {
             lineFile().remove();
         }
     }

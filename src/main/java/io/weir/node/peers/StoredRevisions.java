@@ -62,7 +62,8 @@ public record StoredRevisions(
 
     /** Whether the node has ever stored a revision. If so, the proxies in its configuration file are ignored. */
     public static boolean exist(Path pinPath) {
-        return Files.isDirectory(directory(pinPath)) || !runRecord(pinPath).files().isEmpty();
+        return Files.isDirectory(directory(pinPath))
+                || !runRecord(pinPath).files().isEmpty();
     }
 
     /**
@@ -136,7 +137,9 @@ public record StoredRevisions(
             Path needed = lost.map(last -> directory.resolve(last.id())).orElseGet(damaged::getLast);
             problem = needed + (Files.exists(needed) ? " is damaged or of a later version" : " is missing")
                     + ": copy that file";
-        } else if (initial.isEmpty() && files.lastEntry().isEmpty() && !record.files().isEmpty()) {
+        } else if (initial.isEmpty()
+                && files.lastEntry().isEmpty()
+                && !record.files().isEmpty()) {
             problem = directory + " has no revision: copy that directory";
         } else {
             return;
@@ -191,8 +194,8 @@ public record StoredRevisions(
                             + " differs from the stored list, which is used at startup: 'weir reload' loads the file");
                 }
             } catch (IllegalArgumentException e) {
-                warnings.add(e.getMessage()
-                        + "; 'weir reload' refuses such a file, and the stored list is used at startup");
+                warnings.add(
+                        e.getMessage() + "; 'weir reload' refuses such a file, and the stored list is used at startup");
             }
         });
         return warnings;

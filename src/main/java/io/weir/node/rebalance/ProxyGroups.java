@@ -61,7 +61,8 @@ final class ProxyGroups {
         this.state = state;
         this.loads = loads;
         Proxy proxy = status.proxy();
-        status.allTargets().forEach(target -> target.endpoint().ifPresent(endpoint -> indices.put(endpoint, target.index())));
+        status.allTargets()
+                .forEach(target -> target.endpoint().ifPresent(endpoint -> indices.put(endpoint, target.index())));
         defaultGroup =
                 add(new GroupName(proxy.name(), Optional.empty()), proxy.defaultGroup(), proxy.sessionPersistence());
         for (var routed : status.routes()) {

@@ -116,7 +116,8 @@ final class Rebalance implements RunningRebalance {
         }
         // Reset at most half of the excess connections per step. This lets us see where the clients reconnect, and
         // correct the weights before the next step.
-        List<String> clients = resetLongestIdle(Imbalance.capTotal(surplus, Math.min((int) tokens, Math.ceilDiv(remaining, 2))));
+        List<String> clients =
+                resetLongestIdle(Imbalance.capTotal(surplus, Math.min((int) tokens, Math.ceilDiv(remaining, 2))));
         if (!clients.isEmpty()) {
             tokens -= clients.size();
             lastResetMs = nowMs;
@@ -136,7 +137,8 @@ final class Rebalance implements RunningRebalance {
             return List.of();
         }
         var selected = groups.longestIdle(node.flows(), limits);
-        List<Flow> flows = selected.values().stream().flatMap(Collection::stream).toList();
+        List<Flow> flows =
+                selected.values().stream().flatMap(Collection::stream).toList();
         node.flows().end(flows);
         selected.forEach((member, ended) -> member.reset += ended.size());
         return flows.stream().map(flow -> flow.client().toString()).toList();

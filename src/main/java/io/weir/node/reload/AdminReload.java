@@ -58,8 +58,7 @@ public record AdminReload(Reload reload, ConfigSource source) implements Managed
         } catch (DataplaneException e) {
             throw HttpError.unavailable(
                     "dataplane",
-                    "the kernel refused the change, and the previous configuration stays in effect: "
-                            + e.getMessage());
+                    "the kernel refused the change, and the previous configuration stays in effect: " + e.getMessage());
         } catch (IllegalStateException e) {
             throw new HttpError(409, "not-possible", String.valueOf(e.getMessage()));
         }

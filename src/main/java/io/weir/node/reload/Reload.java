@@ -264,7 +264,8 @@ public final class Reload {
         }
 
         public Optional<String> warning() {
-            return diffToFile().filter(diff -> !diff.isEmpty())
+            return diffToFile()
+                    .filter(diff -> !diff.isEmpty())
                     .map(
                             diff -> "the node's file lacks " + Plural.of(diff.size(), "change")
                                     + " made through an API, which a reload or a restart would undo: 'weir cluster diff' shows the differences");

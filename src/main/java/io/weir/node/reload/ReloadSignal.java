@@ -50,7 +50,8 @@ public final class ReloadSignal {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             Optional<ReloadRecord.Entry> entry = ReloadRecord.read(file)
-                    .filter(found -> found.number() > lastNumber && found.result().isPresent());
+                    .filter(found ->
+                            found.number() > lastNumber && found.result().isPresent());
             if (entry.isPresent()) {
                 return entry;
             }

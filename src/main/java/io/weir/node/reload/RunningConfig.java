@@ -30,8 +30,7 @@ public record RunningConfig(Desired desired, boolean showsSecrets) {
 
     public List<Change> changesTo(Desired next) {
         // The admin API hides command arguments from read-only callers. Do not report hidden arguments as changed.
-        Map<String, List<String>> commands =
-                new LinkedHashMap<>(next.settings().commands());
+        Map<String, List<String>> commands = new LinkedHashMap<>(next.settings().commands());
         commands.replaceAll((name, argv) -> {
             List<String> hidden = Secrets.withoutArguments(argv);
             return hidden.equals(desired.settings().commands().get(name)) ? hidden : argv;

@@ -68,7 +68,12 @@ record StateLines(long offset, long startMs) {
         OptionalLong endedAt = drain.endedAt();
         String outcome = drain instanceof Drain.Completed ? "completed" : "timeout";
         String state = endedAt.isEmpty() ? "draining" : line(outcome, endedAt.getAsLong() + offset);
-        return line(progress.since() + offset, progress.timeout().toMillis(), progress.initial(), progress.current(), state);
+        return line(
+                progress.since() + offset,
+                progress.timeout().toMillis(),
+                progress.initial(),
+                progress.current(),
+                state);
     }
 
     private String circuit(Circuit circuit) {

@@ -60,11 +60,7 @@ public final class StateStore implements AutoCloseable {
      * @param isAdopted whether this process took over BPF programs and maps that an earlier process had pinned
      */
     public StateStore(
-            Path pinPath,
-            Optional<Path> configFile,
-            boolean isAdopted,
-            Engine engine,
-            Optional<SharedFacts> cluster) {
+            Path pinPath, Optional<Path> configFile, boolean isAdopted, Engine engine, Optional<SharedFacts> cluster) {
         this(
                 StateDirectory.file("state", pinPath),
                 RuntimeFile.HEALTH.path(pinPath),
@@ -73,8 +69,7 @@ public final class StateStore implements AutoCloseable {
                 cluster);
     }
 
-    StateStore(
-            Path stateFile, Path healthFile, StateFile.Origin origin, Engine engine, Optional<SharedFacts> cluster) {
+    StateStore(Path stateFile, Path healthFile, StateFile.Origin origin, Engine engine, Optional<SharedFacts> cluster) {
         long now = engine.now();
         StateLines format = new StateLines(System.currentTimeMillis() - now, now);
         this.engine = engine;

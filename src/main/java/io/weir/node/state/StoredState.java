@@ -99,7 +99,8 @@ record StoredState(
 
     Conditions shareable() {
         Map<ProxyTarget, Drain> confirmed = new HashMap<>(drains);
-        confirmed.keySet()
+        confirmed
+                .keySet()
                 .removeIf(target ->
                         inherited.contains(target) && !facts.containsKey(new FactKey(target, SharedFact.Kind.DRAIN)));
         return event().conditions().withDrains(confirmed);

@@ -46,7 +46,9 @@ public final class Frame {
     public boolean isIcmp() {
         try {
             int offset = ipHeaderOffset();
-            return word(offset - 2) == IPV4 ? octet(offset + 9) == 1 : word(offset - 2) == IPV6 && octet(offset + 6) == 58;
+            return word(offset - 2) == IPV4
+                    ? octet(offset + 9) == 1
+                    : word(offset - 2) == IPV6 && octet(offset + 6) == 58;
         } catch (IndexOutOfBoundsException truncated) {
             return false;
         }
@@ -104,7 +106,8 @@ public final class Frame {
     }
 
     private IpAddress address(int offset, boolean isV4) {
-        return IpAddress.ofBytes(Arrays.copyOfRange(head, Objects.checkIndex(offset, head.length), offset + (isV4 ? 4 : 16)));
+        return IpAddress.ofBytes(
+                Arrays.copyOfRange(head, Objects.checkIndex(offset, head.length), offset + (isV4 ? 4 : 16)));
     }
 
     private int octet(int offset) {

@@ -28,7 +28,9 @@ abstract class MetricsFixture {
 
     static final Endpoint TARGET_1 = Endpoint.of("10.0.0.1", 8080);
     static final Endpoint TARGET_2 = Endpoint.of("fe80::2%eth0", 8080);
-    static final String[] TARGET_1_FORWARD_LABELS = {"target_ip", "10.0.0.1", "target_port", "8080", "direction", "forward"};
+    static final String[] TARGET_1_FORWARD_LABELS = {
+        "target_ip", "10.0.0.1", "target_port", "8080", "direction", "forward"
+    };
 
     final FakeCounts counts = new FakeCounts();
     private final CheckLatencies checkLatencies = new CheckLatencies();
@@ -37,9 +39,18 @@ abstract class MetricsFixture {
             .sniRoute("api.example.com")
             .proxy(2, "guarded", 1, TARGET_1)
             .proxyWithHostname(3, "named", Snapshots.NAME_NEEDING_ESCAPES)
-            .circuits(
-                    Map.of(proxyTarget("guarded", TARGET_1), new Circuit.Open(0, true, 0, "opened"), proxyTarget("web", TARGET_1), Circuit.CLOSED))
-            .conditions(Map.of(proxyTarget("web", TARGET_1), Status.UNHEALTHY, proxyTarget("web", TARGET_2), Status.UNKNOWN), Map.of())
+            .circuits(Map.of(
+                    proxyTarget("guarded", TARGET_1),
+                    new Circuit.Open(0, true, 0, "opened"),
+                    proxyTarget("web", TARGET_1),
+                    Circuit.CLOSED))
+            .conditions(
+                    Map.of(
+                            proxyTarget("web", TARGET_1),
+                            Status.UNHEALTHY,
+                            proxyTarget("web", TARGET_2),
+                            Status.UNKNOWN),
+                    Map.of())
             .build();
     final ReloadCounts reloads = new ReloadCounts(1_000.5);
     ClusterStatus cluster = Cluster.NONE.status();

@@ -60,9 +60,11 @@ class MetricsServerTest {
         return send(server, method, path, headers);
     }
 
-    private HttpResponse<String> send(MetricsServer metricsServer, String method, String path, String... headers) throws Exception {
-        HttpRequest.Builder request =
-                HttpRequest.newBuilder(URI.create(metricsServer.url()).resolve(path)).method(method, BodyPublishers.noBody());
+    private HttpResponse<String> send(MetricsServer metricsServer, String method, String path, String... headers)
+            throws Exception {
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create(metricsServer.url()).resolve(path))
+                .method(method, BodyPublishers.noBody());
         if (headers.length > 0) {
             request.headers(headers);
         }

@@ -111,9 +111,12 @@ class MetricsTest extends MetricsFixture {
         reloads.succeeded(ReloadCounts.Result.APPLIED, 2_000);
         reloads.failed(ReloadCounts.Result.REFUSED, List.of("a typo"));
 
-        assertThat(scrape().value("lb_config_reloads_total", "result", "applied")).isEqualTo(1);
-        assertThat(scrape().value("lb_config_reloads_total", "result", "refused")).isEqualTo(1);
-        assertThat(scrape().value("lb_config_reloads_total", "result", "failed")).isZero();
+        assertThat(scrape().value("lb_config_reloads_total", "result", "applied"))
+                .isEqualTo(1);
+        assertThat(scrape().value("lb_config_reloads_total", "result", "refused"))
+                .isEqualTo(1);
+        assertThat(scrape().value("lb_config_reloads_total", "result", "failed"))
+                .isZero();
         assertThat(scrape().value("lb_config_last_reload_successful")).isZero();
         assertThat(scrape().value("lb_config_last_reload_success_timestamp_seconds"))
                 .isEqualTo(2_000);
@@ -133,7 +136,8 @@ class MetricsTest extends MetricsFixture {
         assertThat(page.value("lb_info", "version", "1.2.3-\"x\\y\"")).isEqualTo(1);
         assertThat(page.value("lb_xdp_mode", "interface", Snapshots.NAME_NEEDING_ESCAPES, "mode", "native"))
                 .isZero();
-        assertThat(page.value("lb_dns_resolution_status", "proxy_name", "named", "hostname", Snapshots.NAME_NEEDING_ESCAPES))
+        assertThat(page.value(
+                        "lb_dns_resolution_status", "proxy_name", "named", "hostname", Snapshots.NAME_NEEDING_ESCAPES))
                 .isZero();
     }
 
@@ -217,7 +221,10 @@ class MetricsTest extends MetricsFixture {
         assertThat(scrape().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
                 .isEqualTo(5);
 
-        snapshot = new Snapshots().proxy(4, "web", 1, TARGET_1).sniRoute("a.example").build();
+        snapshot = new Snapshots()
+                .proxy(4, "web", 1, TARGET_1)
+                .sniRoute("a.example")
+                .build();
         counts.hellos.put(4, Map.of(HelloOutcome.NOT_TLS, 2L));
         assertThat(scrape().value("lb_tls_hellos_total", "proxy_name", "web", "outcome", "not_tls"))
                 .isEqualTo(7);

@@ -25,17 +25,23 @@ class TargetMetricsTest extends MetricsFixture {
         assertThat(page.value("lb_bytes_total", TARGET_1_FORWARD_LABELS)).isEqualTo(1000);
         assertThat(page.value("lb_bytes_total", "target_ip", "10.0.0.1", "target_port", "8080", "direction", "reverse"))
                 .isEqualTo(500);
-        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(8);
-        assertThat(value(page, "lb_new_connections_total", proxyTarget("guarded", TARGET_1))).isEqualTo(4);
-        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_2))).isZero();
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_1)))
+                .isEqualTo(8);
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("guarded", TARGET_1)))
+                .isEqualTo(4);
+        assertThat(value(page, "lb_new_connections_total", proxyTarget("web", TARGET_2)))
+                .isZero();
     }
 
     @Test
     void open_connections_are_reported_per_proxy_and_target() {
         Exposition page = scrape();
-        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_1))).isEqualTo(2);
-        assertThat(value(page, "lb_backend_connections", proxyTarget("guarded", TARGET_1))).isEqualTo(1);
-        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_2))).isZero();
+        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_1)))
+                .isEqualTo(2);
+        assertThat(value(page, "lb_backend_connections", proxyTarget("guarded", TARGET_1)))
+                .isEqualTo(1);
+        assertThat(value(page, "lb_backend_connections", proxyTarget("web", TARGET_2)))
+                .isZero();
     }
 
     @Test
@@ -72,16 +78,21 @@ class TargetMetricsTest extends MetricsFixture {
 
     @Test
     void the_health_metric_prefers_a_manual_override_to_the_check_result() {
-        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1))).isZero();
-        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2))).isEqualTo(1);
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1)))
+                .isZero();
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2)))
+                .isEqualTo(1);
 
         snapshot = new Snapshots()
                 .proxy(1, "web", 1, TARGET_1, TARGET_2)
                 .conditions(
-                        Map.of(proxyTarget("web", TARGET_1), Status.UNHEALTHY), Map.of(proxyTarget("web", TARGET_1), true, proxyTarget("web", TARGET_2), false))
+                        Map.of(proxyTarget("web", TARGET_1), Status.UNHEALTHY),
+                        Map.of(proxyTarget("web", TARGET_1), true, proxyTarget("web", TARGET_2), false))
                 .build();
-        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1))).isEqualTo(1);
-        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2))).isZero();
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_1)))
+                .isEqualTo(1);
+        assertThat(value(scrape(), "lb_backend_health", proxyTarget("web", TARGET_2)))
+                .isZero();
     }
 
     @Test
@@ -137,7 +148,8 @@ class TargetMetricsTest extends MetricsFixture {
         counts.put(1, 0, 2);
         counts.putConnections(1, 1, 1, 0);
         assertThat(scrape().value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(12);
-        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(9);
+        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1)))
+                .isEqualTo(9);
 
         snapshot = new Snapshots().proxy(1, "web", 1, TARGET_3).build();
         counts.put(1, 0, 5);
@@ -158,9 +170,13 @@ class TargetMetricsTest extends MetricsFixture {
 
     @Test
     void a_removed_target_is_reported_while_it_has_connections() {
-        snapshot = new Snapshots().proxy(1, "web", 2, TARGET_2).removedTarget(1, TARGET_1).build();
+        snapshot = new Snapshots()
+                .proxy(1, "web", 2, TARGET_2)
+                .removedTarget(1, TARGET_1)
+                .build();
         assertThat(scrape().value("lb_packets_total", TARGET_1_FORWARD_LABELS)).isEqualTo(10);
-        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1))).isEqualTo(8);
+        assertThat(value(scrape(), "lb_new_connections_total", proxyTarget("web", TARGET_1)))
+                .isEqualTo(8);
     }
 
     @Test

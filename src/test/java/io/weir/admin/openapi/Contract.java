@@ -42,7 +42,9 @@ final class Contract {
 
     void assertMatchesSchema(JsonNode schema, JsonNode value, String description) {
         Schema compiledSchema = compiledSchemas.computeIfAbsent(schema, this::compile);
-        assertThat(compiledSchema.validate(value)).as(() -> description + " " + value).isEmpty();
+        assertThat(compiledSchema.validate(value))
+                .as(() -> description + " " + value)
+                .isEmpty();
     }
 
     private Schema compile(JsonNode schema) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.weir.admin.HiddenSecrets;
 import io.weir.admin.AdminFixture;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.views.ApiJson;
@@ -254,9 +254,12 @@ class ContractTest {
             HttpResponse<String> response = fixture.send(call.method(), call.path(), body);
             assertThat(response.statusCode()).as(call + response.body()).isEqualTo(call.status());
             JsonNode operation = contract.operation(call.method(), call.template());
-            body.ifPresent(json -> contract.assertMatchesSchema(Contract.requestSchema(operation), parse(json), call.toString()));
+            body.ifPresent(json ->
+                    contract.assertMatchesSchema(Contract.requestSchema(operation), parse(json), call.toString()));
             contract.assertMatchesSchema(
-                    contract.responseSchema(operation, response.statusCode()), AdminFixture.json(response), call.toString());
+                    contract.responseSchema(operation, response.statusCode()),
+                    AdminFixture.json(response),
+                    call.toString());
         }
         assertThat(untestedRoutes).containsExactly("GET /api/v1/events"); // EventsTest covers this endless stream
     }

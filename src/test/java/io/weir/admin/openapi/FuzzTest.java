@@ -3,8 +3,8 @@ package io.weir.admin.openapi;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.HiddenSecrets;
 import io.weir.admin.AdminFixture;
+import io.weir.admin.HiddenSecrets;
 import io.weir.admin.routes.Route;
 import io.weir.admin.routes.RouteTable;
 import io.weir.admin.routes.Shape;
@@ -147,7 +147,8 @@ class FuzzTest {
                     .orElseGet(
                             // All routes have the same error schema, so pick any route.
                             () -> contract.operation("GET", "/api/v1/status"));
-            contract.assertMatchesSchema(contract.responseSchema(operation, status), AdminFixture.json(response), description);
+            contract.assertMatchesSchema(
+                    contract.responseSchema(operation, status), AdminFixture.json(response), description);
         }
     }
 

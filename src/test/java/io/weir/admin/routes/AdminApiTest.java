@@ -61,14 +61,19 @@ class AdminApiTest {
 
     @Test
     void a_proxy_can_be_read_from_the_config_endpoint_and_posted_back() {
-        JsonNode proxyConfig = AdminFixture.json(fixture.get("/api/v1/config")).path("proxies").get(0);
-        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web")).path("config")).isEqualTo(proxyConfig);
+        JsonNode proxyConfig =
+                AdminFixture.json(fixture.get("/api/v1/config")).path("proxies").get(0);
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web")).path("config"))
+                .isEqualTo(proxyConfig);
 
         fixture.delete("/api/v1/proxies/web");
         HttpResponse<String> response = fixture.post("/api/v1/proxies", proxyConfig.toString());
 
         assertThat(response.statusCode()).isEqualTo(201);
-        assertThat(AdminFixture.json(fixture.get("/api/v1/config")).path("proxies").get(0)).isEqualTo(proxyConfig);
+        assertThat(AdminFixture.json(fixture.get("/api/v1/config"))
+                        .path("proxies")
+                        .get(0))
+                .isEqualTo(proxyConfig);
     }
 
     @Test
@@ -80,8 +85,8 @@ class AdminApiTest {
         assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web/routes")).findValuesAsText("source"))
                 .contains("192.168.0.0/16", "10.20.0.0/16");
 
-        JsonNode replaced = AdminFixture.json(
-                fixture.put("/api/v1/proxies/web/routes/10.20.0.0%2F16/targets", "[{\"ip\": \"10.0.0.6\", \"port\": 80}]"));
+        JsonNode replaced = AdminFixture.json(fixture.put(
+                "/api/v1/proxies/web/routes/10.20.0.0%2F16/targets", "[{\"ip\": \"10.0.0.6\", \"port\": 80}]"));
         assertThat(replaced.path("targets").get(0).path("target-id").asText()).isEqualTo("10.0.0.6:80");
 
         assertThat(fixture.delete(added.headers().firstValue("Location").orElseThrow())
@@ -94,7 +99,8 @@ class AdminApiTest {
 
     @Test
     void targets_of_a_proxy_are_replaced() {
-        JsonNode proxy = AdminFixture.json(fixture.put("/api/v1/proxies/web/targets", "{\"ip\": \"10.0.0.9\", \"port\": 80}"));
+        JsonNode proxy =
+                AdminFixture.json(fixture.put("/api/v1/proxies/web/targets", "{\"ip\": \"10.0.0.9\", \"port\": 80}"));
 
         assertThat(proxy.path("targets").findValuesAsText("target-id")).containsExactly("10.0.0.9:80");
         assertThat(proxy.path("targets").get(0).path("effective-weight").asInt())
@@ -118,14 +124,17 @@ class AdminApiTest {
     void statistics_can_be_enabled_through_the_api() {
         assertThat(fixture.put("/api/v1/statistics", "{\"enabled\": true}").statusCode())
                 .isEqualTo(200);
-        assertThat(AdminFixture.json(fixture.get("/api/v1/status")).path("stats-enabled").asBoolean())
+        assertThat(AdminFixture.json(fixture.get("/api/v1/status"))
+                        .path("stats-enabled")
+                        .asBoolean())
                 .isTrue();
     }
 
     @Test
     void source_and_backend_rate_limits_are_set_separately_but_deleted_together() {
         fixture.post("/api/v1/rate-limits/source", "{\"requests-per-sec\": 100, \"burst\": 200}");
-        JsonNode limits = AdminFixture.json(fixture.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
+        JsonNode limits = AdminFixture.json(
+                fixture.post("/api/v1/rate-limits/backend", "{\"requests-per-sec\": 7, \"burst\": 9}"));
 
         assertThat(limits).isEqualTo(AdminFixture.json(fixture.get("/api/v1/rate-limits")));
         assertThat(limits.toString())
@@ -178,7 +187,9 @@ class AdminApiTest {
     @Test
     void a_duplicate_proxy_name_and_a_listener_conflict_have_different_error_codes() {
         fixture.post("/api/v1/proxies", API_PROXY);
-        assertThat(AdminFixture.json(fixture.post("/api/v1/proxies", API_PROXY)).path("code").asText())
+        assertThat(AdminFixture.json(fixture.post("/api/v1/proxies", API_PROXY))
+                        .path("code")
+                        .asText())
                 .isEqualTo("duplicate-name");
         HttpResponse<String> conflict = fixture.post("/api/v1/proxies", API_PROXY.replace("\"api\"", "\"other\""));
         assertThat(conflict.statusCode()).isEqualTo(409);
@@ -228,7 +239,8 @@ class AdminApiTest {
         HttpResponse<String> head = fixture.send("HEAD", "/api/v1/status", Optional.empty());
         assertThat(head.statusCode()).isEqualTo(200);
         assertThat(head.body()).isEmpty();
-        assertThat(fixture.send("HEAD", "/api/v1/proxies/none", Optional.empty()).statusCode())
+        assertThat(fixture.send("HEAD", "/api/v1/proxies/none", Optional.empty())
+                        .statusCode())
                 .isEqualTo(404);
 
         HttpResponse<String> options = fixture.send("OPTIONS", "/api/v1/proxies", Optional.empty());
@@ -243,9 +255,11 @@ class AdminApiTest {
         assertThat(fixture.post("/api/v1/proxies", API_PROXY, "Content-Type", "text/plain")
                         .statusCode())
                 .isEqualTo(415);
-        assertThat(fixture.post("/api/v1/proxies", "[" + " ".repeat(5 << 20) + "]").statusCode())
+        assertThat(fixture.post("/api/v1/proxies", "[" + " ".repeat(5 << 20) + "]")
+                        .statusCode())
                 .isEqualTo(413);
-        assertThat(fixture.post("/api/v1/proxies", "[".repeat(2000)).statusCode()).isEqualTo(400);
+        assertThat(fixture.post("/api/v1/proxies", "[".repeat(2000)).statusCode())
+                .isEqualTo(400);
     }
 
     @Test

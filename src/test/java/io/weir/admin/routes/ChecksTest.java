@@ -95,7 +95,8 @@ class ChecksTest {
     void an_invalid_check_is_refused_with_the_json_path_of_the_bad_field(String body, String path) {
         var response = fixture.post("/api/v1/checks", body);
         assertThat(response.statusCode()).as(response.body()).isEqualTo(422);
-        assertThat(AdminFixture.json(response).path("details").findValuesAsText("path")).contains(path);
+        assertThat(AdminFixture.json(response).path("details").findValuesAsText("path"))
+                .contains(path);
     }
 
     @Test

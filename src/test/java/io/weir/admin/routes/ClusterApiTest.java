@@ -140,7 +140,8 @@ class ClusterApiTest {
         fixture.cluster.join();
         JsonNode result = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));
         assertThat(result.path("success").asBoolean()).isTrue();
-        assertThat(result.path("message").asText()).isEqualTo("facts and connections compared: in sync with lb-2, lb-3");
+        assertThat(result.path("message").asText())
+                .isEqualTo("facts and connections compared: in sync with lb-2, lb-3");
 
         fixture.cluster.setLaggingPeers(FakeCluster.THIRD);
         JsonNode timedOutResult = AdminFixture.json(fixture.post("/api/v1/cluster/sync", ""));

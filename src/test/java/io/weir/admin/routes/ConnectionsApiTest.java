@@ -61,7 +61,9 @@ class ConnectionsApiTest {
 
     @Test
     void filters_select_the_matching_connections() {
-        assertThat(AdminFixture.json(fixture.get("/api/v1/connections/count")).path("count").asInt())
+        assertThat(AdminFixture.json(fixture.get("/api/v1/connections/count"))
+                        .path("count")
+                        .asInt())
                 .isEqualTo(10);
         assertThat(AdminFixture.json(fixture.get("/api/v1/connections/count?target=10.0.0.1:8080"))
                         .path("count")

@@ -3,8 +3,8 @@ package io.weir.admin.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.weir.admin.LargeAdminFixture;
 import io.weir.admin.AdminFixture;
+import io.weir.admin.LargeAdminFixture;
 import io.weir.engine.Snapshot;
 import io.weir.model.Endpoint;
 import java.io.ByteArrayInputStream;

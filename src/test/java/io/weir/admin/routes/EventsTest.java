@@ -111,7 +111,9 @@ class EventsTest {
             assertThat(healthEvent.path("target-id").asText()).isEqualTo("10.0.0.1:8080");
             assertThat(healthEvent.path("state").asText()).isEqualTo("unhealthy");
             assertThat(reader.nextEvent().path("type").asText()).isEqualTo("weights-updated");
-            assertThat(AdminFixture.json(fixture.get("/api/v1/status")).at("/events/streams").asInt())
+            assertThat(AdminFixture.json(fixture.get("/api/v1/status"))
+                            .at("/events/streams")
+                            .asInt())
                     .isEqualTo(1);
         }
     }
@@ -122,7 +124,9 @@ class EventsTest {
             fixture.admin.prepareReload(AdminFixture.NO_AUTH).run();
             forceHealth(false);
             reader.readUntil("event: weights"); // the API keys are unchanged, so the stream continues
-            fixture.admin.prepareReload(AdminFixture.settings(Optional.of("correct-horse"))).run();
+            fixture.admin
+                    .prepareReload(AdminFixture.settings(Optional.of("correct-horse")))
+                    .run();
             reader.readUntil("0"); // a zero-length chunk ends the HTTP response
         }
         assertThat(fixture.get("/api/v1/events").statusCode()).isEqualTo(401);
@@ -236,7 +240,8 @@ class EventsTest {
     void dns_events_are_streamed_to_a_client_that_subscribes_to_them() throws IOException {
         try (EventReader reader = new EventReader("?kinds=dns")) {
             List<IpAddress> addresses = List.of(IpAddress.parse("10.0.0.1"), IpAddress.parse("2001:db8::1"));
-            fixture.lookups.tell(new NameStatus("app.example", addresses, Optional.of(Instant.EPOCH), 0, Optional.empty()));
+            fixture.lookups.tell(
+                    new NameStatus("app.example", addresses, Optional.of(Instant.EPOCH), 0, Optional.empty()));
             JsonNode resolvedEvent = reader.nextEvent();
             assertThat(resolvedEvent.path("type").asText()).isEqualTo("dns-resolved");
             assertThat(resolvedEvent.path("detail").asText()).isEqualTo("app.example: 10.0.0.1, 2001:db8::1");
@@ -245,7 +250,8 @@ class EventsTest {
                     new NameStatus("app.example", addresses, Optional.of(Instant.EPOCH), 1, Optional.of("timeout")));
             JsonNode failedEvent = reader.nextEvent();
             assertThat(failedEvent.path("type").asText()).isEqualTo("dns-failed");
-            assertThat(failedEvent.path("detail").asText()).isEqualTo("app.example: timeout; still 10.0.0.1, 2001:db8::1");
+            assertThat(failedEvent.path("detail").asText())
+                    .isEqualTo("app.example: timeout; still 10.0.0.1, 2001:db8::1");
         }
     }
 
@@ -278,7 +284,9 @@ class EventsTest {
     }
 
     private long droppedStreams() {
-        return AdminFixture.json(fixture.get("/api/v1/status")).at("/events/dropped").asLong();
+        return AdminFixture.json(fixture.get("/api/v1/status"))
+                .at("/events/dropped")
+                .asLong();
     }
 
     @Test

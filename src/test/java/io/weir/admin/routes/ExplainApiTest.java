@@ -12,7 +12,8 @@ class ExplainApiTest {
 
     @Test
     void the_output_of_weir_explain_does_not_suggest_running_weir_explain() {
-        try (AdminFixture fixture = new AdminFixture(AdminFixture.NO_AUTH, AdminFixture.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
+        try (AdminFixture fixture = new AdminFixture(
+                AdminFixture.NO_AUTH, AdminFixture.WEB.replace(":name \"web\"", ":name \"web\" :mode :full-nat"))) {
             for (Failure failure : Failure.values()) {
                 fixture.failures.add(failure, 40_000, Instant.now());
             }

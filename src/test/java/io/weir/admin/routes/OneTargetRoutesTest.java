@@ -57,8 +57,8 @@ class OneTargetRoutesTest {
     void the_api_refuses_to_add_a_target_file_and_names_the_command_to_use_instead() {
         assertThat(fixture.post(TARGETS_PATH + "file:new.txt", "").body()).contains("'weir reload'");
 
-        fixture.operations.replace(
-                ConfigFile.parse(AdminFixture.WEB.replace("{:proxies", "{:settings {:revisions true} :proxies"), "web.edn"));
+        fixture.operations.replace(ConfigFile.parse(
+                AdminFixture.WEB.replace("{:proxies", "{:settings {:revisions true} :proxies"), "web.edn"));
         assertThat(fixture.post(TARGETS_PATH + "file:new.txt", "").body())
                 .contains("'weir edit' or 'weir apply'")
                 .doesNotContain("reload");
@@ -71,7 +71,9 @@ class OneTargetRoutesTest {
         fixture.operations.replace(
                 ConfigFile.parse(AdminFixture.WEB.replace(":ip \"10.0.0.2\" :port 8080", ":srv \"a\""), "web.edn"));
 
-        assertThat(List.of(fixture.delete(TARGETS_PATH + "10.0.0.23:8080"), fixture.put(TARGETS_PATH + "10.0.0.23:8080?weight=1", "")))
+        assertThat(List.of(
+                        fixture.delete(TARGETS_PATH + "10.0.0.23:8080"),
+                        fixture.put(TARGETS_PATH + "10.0.0.23:8080?weight=1", "")))
                 .allSatisfy(response -> {
                     assertThat(response.statusCode()).isEqualTo(422);
                     assertThat(response.body()).contains("comes from srv:a", "'weir drain 10.0.0.23:8080'");

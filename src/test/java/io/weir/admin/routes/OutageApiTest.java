@@ -21,10 +21,12 @@ class OutageApiTest {
             fixture.outages =
                     List.of(new Ongoing(new Outage(Kind.PEER_DEAD, "lb-2", "lb-2 is dead"), Duration.ofSeconds(4)));
             assertThat(fixture.get("/ready").statusCode()).isEqualTo(200);
-            assertThat(AdminFixture.json(fixture.get("/api/v1/status")).path("outages")).hasToString("""
+            assertThat(AdminFixture.json(fixture.get("/api/v1/status")).path("outages"))
+                    .hasToString("""
                     [{"kind":"peer_dead","subject":"lb-2","message":"lb-2 is dead","stops-traffic":false,"since-ms":4000}]""");
 
-            fixture.outages = List.of(new Ongoing(new Outage(Kind.FORWARDING_OFF, "", "it is off", true), Duration.ZERO));
+            fixture.outages =
+                    List.of(new Ongoing(new Outage(Kind.FORWARDING_OFF, "", "it is off", true), Duration.ZERO));
             HttpResponse<String> response = fixture.get("/ready");
             assertThat(response.statusCode()).isEqualTo(503);
             assertThat(response.body()).contains("it is off");

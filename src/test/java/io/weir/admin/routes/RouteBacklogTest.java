@@ -20,7 +20,8 @@ class RouteBacklogTest {
     private void publishBatch(int changeCount, String name) {
         Group group = new Group(List.of(Target.of(Endpoint.parse("10.0.0.1:443"))));
         feed.tell(Collections.nCopies(
-                changeCount, new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
+                changeCount,
+                new RouteChange("web", RouteChange.Kind.SNI, name, RouteChange.Action.ADDED, group, false)));
     }
 
     @Test

@@ -56,12 +56,15 @@ class ShortConnectionTest {
         //
         // A faulty decoder might fill in a missing field from an earlier connection. To catch that, reverse the list,
         // so that the connections that have a field come first.
-        List<Integer> combinations = IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
+        List<Integer> combinations =
+                IntStream.range(0, 8 << SHARED_FIELD_COUNT).boxed().toList().reversed();
         Page page = Page.of(
                 combinations.stream().map(ShortConnectionTest::entry).toList(),
                 combinations.stream()
-                        .map(bits ->
-                                ifSet(bits, SHARED_FIELD_COUNT + 1, new TranslatedSource(Events.peer("10.0.0.9", bits), false)))
+                        .map(bits -> ifSet(
+                                bits,
+                                SHARED_FIELD_COUNT + 1,
+                                new TranslatedSource(Events.peer("10.0.0.9", bits), false)))
                         .toList(),
                 Optional.empty());
         List<ConnectionView> expected = IntStream.range(0, combinations.size())

@@ -31,11 +31,13 @@ class SniRouteRoutesTest {
         HttpResponse<String> added = fixture.post(ROUTES, routeJson("*.Bücher.example.", false));
         String location = added.headers().firstValue("Location").orElseThrow();
         assertThat(location).isEqualTo(ROUTES + "/*.xn--bcher-kva.example");
-        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web")).path("sni-routes")).containsExactly(AdminFixture.json(added));
+        assertThat(AdminFixture.json(fixture.get("/api/v1/proxies/web")).path("sni-routes"))
+                .containsExactly(AdminFixture.json(added));
 
         assertThat(fixture.put(location, routeJson("*.bücher.example", true)).statusCode())
                 .isEqualTo(200);
-        JsonNode changed = AdminFixture.json(fixture.put(location + "/targets", "{\"ip\": \"10.0.0.8\", \"port\": 443}"));
+        JsonNode changed =
+                AdminFixture.json(fixture.put(location + "/targets", "{\"ip\": \"10.0.0.8\", \"port\": 443}"));
         assertThat(changed.at("/config/session-persistence").asBoolean()).isTrue();
         assertThat(changed.at("/targets/0/address").asText()).isEqualTo("10.0.0.8:443");
         assertThat(fixture.dataplane.writes).noneMatch(Write.RemoveRoute.class::isInstance);
@@ -68,9 +70,11 @@ class SniRouteRoutesTest {
         fixture.addSniRoute();
         fixture.dataplane.takeWrites();
 
-        assertRefused(fixture.post(ROUTES, routeJson("API.example.com.", false)), 409, "two routes for api.example.com");
+        assertRefused(
+                fixture.post(ROUTES, routeJson("API.example.com.", false)), 409, "two routes for api.example.com");
         assertRefused(fixture.post(ROUTES, routeJson("a.example:443", false)), 422, "has a port");
-        assertRefused(fixture.post(ROUTES, routeJson("a.example", false).replace("10.0.0.9", "2001:db8::9")), 422, "family");
+        assertRefused(
+                fixture.post(ROUTES, routeJson("a.example", false).replace("10.0.0.9", "2001:db8::9")), 422, "family");
         assertRefused(fixture.put(ROUTES + "/api.example.com", routeJson("b.example", false)), 422, "the path names");
         assertRefused(fixture.delete(ROUTES + "/b.example"), 404, "no SNI route for b.example");
         assertRefused(fixture.delete(ROUTES + "/192.0.2.1"), 422, "is an IP address");

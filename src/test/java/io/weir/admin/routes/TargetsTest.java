@@ -36,7 +36,8 @@ class TargetsTest {
 
     @Test
     void forcing_a_target_down_removes_its_weight_until_the_override_is_released() {
-        JsonNode health = AdminFixture.json(fixture.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"unhealthy\"}"));
+        JsonNode health =
+                AdminFixture.json(fixture.put("/api/v1/health/web/10.0.0.1:8080", "{\"status\": \"unhealthy\"}"));
 
         assertThat(health.path("original-weights").valueStream().map(JsonNode::asInt))
                 .containsExactly(70, 30, 100);
@@ -82,13 +83,17 @@ class TargetsTest {
         assertThat(circuit.path("held").asBoolean()).isTrue();
 
         fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/reset", Optional.empty());
-        assertThat(AdminFixture.json(fixture.get("/api/v1/circuits")).get(0).path("state").asText())
+        assertThat(AdminFixture.json(fixture.get("/api/v1/circuits"))
+                        .get(0)
+                        .path("state")
+                        .asText())
                 .isEqualTo("closed");
     }
 
     @Test
     void the_pools_summary_shows_every_pool_and_only_the_tripped_circuit_breakers() {
-        assertThat(AdminFixture.json(fixture.get("/api/v1/pools")).path("circuits")).isEmpty();
+        assertThat(AdminFixture.json(fixture.get("/api/v1/pools")).path("circuits"))
+                .isEmpty();
         fixture.send("POST", "/api/v1/circuits/10.0.0.1:8080/open", Optional.empty());
 
         JsonNode summary = AdminFixture.json(fixture.get("/api/v1/pools"));
@@ -114,7 +119,8 @@ class TargetsTest {
 
     @Test
     void a_health_check_or_dns_lookup_can_be_run_on_demand() {
-        JsonNode check = AdminFixture.json(fixture.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
+        JsonNode check =
+                AdminFixture.json(fixture.send("POST", "/api/v1/health/web/10.0.0.1:8080/check", Optional.empty()));
         assertThat(check.path("success").asBoolean()).isTrue();
         assertThat(check.path("latency-ms").asDouble()).isEqualTo(3.0);
         JsonNode lookup = AdminFixture.json(fixture.send("POST", "/api/v1/dns/app.example/resolve", Optional.empty()));

@@ -49,9 +49,12 @@ class WeightsApiTest {
     @Test
     void a_query_parameter_selects_the_sni_route_or_source_route_for_a_weight_change() {
         fixture.addSniRoute();
-        fixture.post(PROXY_PATH + "routes", "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
+        fixture.post(
+                PROXY_PATH + "routes",
+                "{\"source\": \"10.7.0.0/16\", \"target\": {\"ip\": \"10.0.0.9\", \"port\": 443}}");
 
-        assertThat(putWeight("10.0.0.9:443?weight=6&sni-hostname=API.example.com")).isEqualTo(200);
+        assertThat(putWeight("10.0.0.9:443?weight=6&sni-hostname=API.example.com"))
+                .isEqualTo(200);
         assertThat(putWeight("10.0.0.9:443?weight=7&source=10.7.0.0/16")).isEqualTo(200);
         assertThat(putWeight("10.0.0.9:443?weight=8")).isEqualTo(404);
         assertThat(putWeight("10.0.0.9:443?weight=8&source=10.8.0.0/16")).isEqualTo(404);

@@ -43,13 +43,22 @@ class AccessTest {
 
     private AdminApi settings(
             Optional<String> key, Optional<Path> keyFile, Optional<Path> readOnlyKeyFile, List<String> origins) {
-        return new AdminApi(true, AdminFixture.NO_AUTH.bind(), 0, key, keyFile, readOnlyKeyFile, Optional.empty(), Optional.of(origins));
+        return new AdminApi(
+                true,
+                AdminFixture.NO_AUTH.bind(),
+                0,
+                key,
+                keyFile,
+                readOnlyKeyFile,
+                Optional.empty(),
+                Optional.of(origins));
     }
 
     @Test
     void the_key_is_accepted_in_the_x_api_key_header_or_as_a_bearer_token() {
         try (AdminFixture fixture = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
-            assertThat(fixture.get("/api/v1/status", "X-API-Key", KEY).statusCode()).isEqualTo(200);
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", KEY).statusCode())
+                    .isEqualTo(200);
             assertThat(fixture.get("/api/v1/status", "Authorization", "Bearer " + KEY)
                             .statusCode())
                     .isEqualTo(200);
@@ -74,7 +83,8 @@ class AccessTest {
     @Test
     void a_read_only_key_cannot_make_changes() throws IOException {
         Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
-        try (AdminFixture fixture = new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
+        try (AdminFixture fixture = new AdminFixture(
+                settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
             assertThat(fixture.get("/api/v1/status", "X-API-Key", "only-for-reading")
                             .statusCode())
                     .isEqualTo(200);
@@ -104,7 +114,8 @@ class AccessTest {
     @ValueSource(strings = {"GET", "HEAD", "POST", "OPTIONS"})
     void a_read_only_key_cannot_write_through_the_method_override_header(String method) throws IOException {
         Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
-        try (AdminFixture fixture = new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
+        try (AdminFixture fixture = new AdminFixture(
+                settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()))) {
             HttpResponse<String> response = fixture.send(
                     method,
                     "/api/v1/proxies/web",
@@ -125,14 +136,17 @@ class AccessTest {
         try (AdminFixture fixture = new AdminFixture(settings)) {
             Files.writeString(key, "the-second-key\n");
             fixture.admin.prepareReload(settings).run();
-            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-first-key").statusCode())
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-first-key")
+                            .statusCode())
                     .isEqualTo(401);
-            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key")
+                            .statusCode())
                     .isEqualTo(200);
 
             Files.writeString(key, "short\n");
             assertThatThrownBy(() -> fixture.admin.prepareReload(settings)).isInstanceOf(IllegalStateException.class);
-            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key").statusCode())
+            assertThat(fixture.get("/api/v1/status", "X-API-Key", "the-second-key")
+                            .statusCode())
                     .isEqualTo(200);
         }
     }
@@ -304,8 +318,10 @@ class AccessTest {
         AdminApi settings =
                 settings(Optional.of(KEY), Optional.empty(), Optional.empty(), List.of("https://ops.example"));
         try (AdminFixture fixture = new AdminFixture(settings)) {
-            HttpResponse<String> allowedResponse = fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://ops.example");
-            assertThat(allowedResponse.headers().firstValue("Access-Control-Allow-Origin")).contains("https://ops.example");
+            HttpResponse<String> allowedResponse =
+                    fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://ops.example");
+            assertThat(allowedResponse.headers().firstValue("Access-Control-Allow-Origin"))
+                    .contains("https://ops.example");
             HttpResponse<String> preflight = fixture.send(
                     "OPTIONS",
                     "/api/v1/proxies/web",
@@ -315,11 +331,13 @@ class AccessTest {
                     "Access-Control-Request-Method",
                     "DELETE");
             assertThat(preflight.statusCode()).isEqualTo(204);
-            assertThat(preflight.headers()
+            assertThat(preflight
+                            .headers()
                             .firstValue("Access-Control-Allow-Methods")
                             .orElseThrow())
                     .contains("DELETE");
-            HttpResponse<String> foreignResponse = fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://evil.example");
+            HttpResponse<String> foreignResponse =
+                    fixture.get("/api/v1/status", "X-API-Key", KEY, "Origin", "https://evil.example");
             assertThat(foreignResponse.headers().firstValue("Access-Control-Allow-Origin"))
                     .isEmpty();
         }
@@ -350,7 +368,8 @@ class AccessTest {
         try (AdminFixture fixture = new AdminFixture()) {
             assertThat(statusLine(fixture, "GET /api/v1/status HTTP/1.1\r\nHost: a b\r\n\r\n"))
                     .startsWith("HTTP/1.1 400");
-            assertThat(statusLine(fixture, "GET / HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(10_000) + "\r\n\r\n"))
+            assertThat(statusLine(
+                            fixture, "GET / HTTP/1.1\r\nHost: localhost\r\nX: " + "x".repeat(10_000) + "\r\n\r\n"))
                     .startsWith("HTTP/1.1 431");
         }
     }
@@ -359,8 +378,8 @@ class AccessTest {
     void a_read_only_key_cannot_see_the_arguments_of_external_health_check_commands() throws IOException {
         Path readOnlyKeyFile = writePrivateFile("read-only", "only-for-reading\n");
         String config = "{:proxies [] :settings {:commands {\"db\" [\"/bin/check\" \"-p\" \"s3cret\"]}}}";
-        try (AdminFixture fixture =
-                new AdminFixture(settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()), config)) {
+        try (AdminFixture fixture = new AdminFixture(
+                settings(Optional.of(KEY), Optional.empty(), Optional.of(readOnlyKeyFile), List.of()), config)) {
             assertThat(AdminFixture.json(fixture.get("/api/v1/config", "X-API-Key", "only-for-reading"))
                             .at("/settings/commands/db"))
                     .hasToString("[\"/bin/check\",\"***\"]");

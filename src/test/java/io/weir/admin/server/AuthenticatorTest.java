@@ -112,7 +112,8 @@ class AuthenticatorTest {
     })
     void if_no_api_key_is_configured_write_requests_from_unlisted_foreign_origins_are_refused(
             String allowedOrigin, String origin, Access access, String expected) {
-        assertThat(outcome(authenticator(Optional.empty(), allowedOrigin), access, caller("127.0.0.1", "Origin", origin)))
+        assertThat(outcome(
+                        authenticator(Optional.empty(), allowedOrigin), access, caller("127.0.0.1", "Origin", origin)))
                 .isEqualTo(expected);
     }
 
@@ -155,7 +156,8 @@ class AuthenticatorTest {
     @Test
     void the_error_message_does_not_reveal_the_rejected_api_key() {
         Authenticator authenticator = authenticator(Optional.of(KEY));
-        assertThatThrownBy(() -> authenticator.authorize(Access.READ, caller(REMOTE_ADDRESS, "X-API-Key", "another-systems-key")))
+        assertThatThrownBy(() -> authenticator.authorize(
+                        Access.READ, caller(REMOTE_ADDRESS, "X-API-Key", "another-systems-key")))
                 .hasMessage("the key is not valid");
     }
 }

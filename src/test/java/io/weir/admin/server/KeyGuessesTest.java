@@ -49,7 +49,9 @@ class KeyGuessesTest {
         assertThat(attempt("198.51.100.7", KEY)).isEqualTo(LOCKED_OUT);
         nowNanos += TimeUnit.SECONDS.toNanos(1);
         assertThat(attempt("198.51.100.7", KEY)).isEqualTo(ACCEPTED);
-        assertThat(attempt("198.51.100.7", KEY)).as("the right key does not count towards the limit").isEqualTo(ACCEPTED);
+        assertThat(attempt("198.51.100.7", KEY))
+                .as("the right key does not count towards the limit")
+                .isEqualTo(ACCEPTED);
     }
 
     @Test

@@ -66,7 +66,9 @@ class KnownParametersTest {
                 HttpResponse<String> response =
                         fixture.send(route.method().name(), path, Optional.of("{\"target\": \"10.0.0.1:8080\"}"));
 
-                assertThat(response.statusCode()).as(route.method() + " " + path).isEqualTo(422);
+                assertThat(response.statusCode())
+                        .as(route.method() + " " + path)
+                        .isEqualTo(422);
                 assertThat(response.body()).contains("this path takes no body");
             }
         }

@@ -39,7 +39,8 @@ class LargeRequestsTest {
             HttpResponse<String> response =
                     fixture.post("/api/v1/config?dry-run=true", "{\"proxies\":[" + "{},".repeat(1_300_000) + "{}]}");
             assertThat(response.statusCode()).isEqualTo(413);
-            assertThat(AdminFixture.json(response).path("error").asText()).isEqualTo("the body has more than 1000000 values");
+            assertThat(AdminFixture.json(response).path("error").asText())
+                    .isEqualTo("the body has more than 1000000 values");
         }
     }
 
@@ -58,7 +59,8 @@ class LargeRequestsTest {
                 {"name": "large", "listen": {"interfaces": ["eth0"], "port": 81}, "default-target": %s, "source-routes": %s}
                 """.formatted(targets, routes));
         assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(AdminFixture.json(response).path("error").asText()).contains("MiB of heap, and the heap is limited to");
+        assertThat(AdminFixture.json(response).path("error").asText())
+                .contains("MiB of heap, and the heap is limited to");
         assertThat(fixture.operations.proxies().list()).isEmpty();
     }
 }

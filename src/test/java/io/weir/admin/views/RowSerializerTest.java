@@ -46,8 +46,8 @@ class RowSerializerTest {
 
     private Object randomValue(Type type) throws ReflectiveOperationException {
         if (type instanceof ParameterizedType generic) {
-            Optional<Object> element =
-                    Optional.of(randomValue(generic.getActualTypeArguments()[0])).filter(_ -> random.nextBoolean());
+            Optional<Object> element = Optional.of(randomValue(generic.getActualTypeArguments()[0]))
+                    .filter(_ -> random.nextBoolean());
             return generic.getRawType() == List.class ? element.stream().toList() : element;
         }
         Class<?> rawClass = (Class<?>) type;

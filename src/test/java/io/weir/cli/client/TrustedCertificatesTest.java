@@ -141,7 +141,8 @@ class TrustedCertificatesTest {
                 Optional.empty(),
                 Optional.empty()))) {
             String[] nodeOptions = {"--url", node.admin.url(), "--key-file", readOnlyKeyFile.toString()};
-            assertThat(run("status", nodeOptions[0], nodeOptions[1], nodeOptions[2], nodeOptions[3])).isEqualTo(ExitCode.DONE);
+            assertThat(run("status", nodeOptions[0], nodeOptions[1], nodeOptions[2], nodeOptions[3]))
+                    .isEqualTo(ExitCode.DONE);
             assertThat(run("drain", "10.0.0.1:8080", nodeOptions[0], nodeOptions[1], nodeOptions[2], nodeOptions[3]))
                     .isEqualTo(ExitCode.UNSUPPORTED);
             assertThat(err.toString())

@@ -354,7 +354,8 @@ class CliTest {
         "--state, established, 1",
         "--state, closing, 0"
     })
-    void connection_filters_also_apply_when_reading_the_pinned_flow_table(String option, String value, int expectedRows) {
+    void connection_filters_also_apply_when_reading_the_pinned_flow_table(
+            String option, String value, int expectedRows) {
         assertThat(run("connections", "--pin-path", "/pins", option, value)).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines()).hasSize(1 + expectedRows);
     }

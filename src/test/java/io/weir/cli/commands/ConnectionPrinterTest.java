@@ -109,7 +109,8 @@ class ConnectionPrinterTest {
             });
             String notFoundBody = fixture.get("/api/v1/connections/newer").body();
             stubResponse(firstPageOnly, "connections/compact", 404, notFoundBody);
-            stubResponse(firstPageOnly, "status", 200, fixture.get("/api/v1/status").body());
+            stubResponse(
+                    firstPageOnly, "status", 200, fixture.get("/api/v1/status").body());
             firstPageOnly.start();
             String url = "http://127.0.0.1:" + firstPageOnly.getAddress().getPort();
             StringWriter err = new StringWriter();
@@ -134,7 +135,8 @@ class ConnectionPrinterTest {
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.flows.add(3);
             stubResponse(node, "status", 200, fixture.get("/api/v1/status").body());
-            stubResponse(node, "connections", 200, fixture.get("/api/v1/connections").body());
+            stubResponse(
+                    node, "connections", 200, fixture.get("/api/v1/connections").body());
             stubResponse(node, "connections/compact", status, "{\"code\":\"refused\",\"error\":\"refused\"}");
             node.start();
             String url = "http://127.0.0.1:" + node.getAddress().getPort();

@@ -109,7 +109,8 @@ class ConnectionsCommandTest extends NodeCommandFixture {
                 "--proxy web --limit 2    | 2 | --limit and --delete cannot be combined: all matching connections are ended",
                 "--all --yes --pin-path / | 2 | --pin-path and --delete cannot be combined: only a running node can end connections",
             })
-    void an_invalid_delete_command_prints_an_error_and_ends_no_connections(String options, int exitCode, String expectedError) {
+    void an_invalid_delete_command_prints_an_error_and_ends_no_connections(
+            String options, int exitCode, String expectedError) {
         fixture.flows.add(30);
 
         assertThat(run(("connections --delete " + options).split(" "))).isEqualTo(exitCode);

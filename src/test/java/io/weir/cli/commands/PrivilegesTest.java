@@ -36,7 +36,8 @@ class PrivilegesTest {
     @Test
     void sufficient_capabilities_are_accepted() {
         assertThat(Privileges.missing(procStatus("0", ALL, ALL))).isEmpty();
-        assertThat(Privileges.missing(procStatus("999", "000000c000001000", ALL))).isEmpty();
+        assertThat(Privileges.missing(procStatus("999", "000000c000001000", ALL)))
+                .isEmpty();
         assertThat(Privileges.missing(procStatus("0", "0000000000201000", ALL)))
                 .as("CAP_SYS_ADMIN includes CAP_BPF and CAP_PERFMON")
                 .isEmpty();

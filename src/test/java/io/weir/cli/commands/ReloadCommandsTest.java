@@ -46,7 +46,9 @@ class ReloadCommandsTest extends NodeCommandFixture {
         String file = Files.createFile(directory.resolve("node.edn")).toString();
         try (AdminFixture nodeWithKey = new AdminFixture(AdminFixture.settings(Optional.of(KEY)))) {
             String url = nodeWithKey.admin.url();
-            services.files.put(file, configWithAdminApi(":port " + URI.create(url).getPort() + " :api-key-file \"" + keyFile + "\""));
+            services.files.put(
+                    file,
+                    configWithAdminApi(":port " + URI.create(url).getPort() + " :api-key-file \"" + keyFile + "\""));
             services.environment.put("WEIR_URL", "");
             assertThat(run("reload", "-c", file)).as(err.toString()).isEqualTo(ExitCode.DONE);
             assertThat(out.toString()).startsWith("settings.udp-timeout-sec: 60 -> 30");
@@ -71,7 +73,8 @@ class ReloadCommandsTest extends NodeCommandFixture {
     @Test
     void the_check_command_with_the_diff_option_shows_what_a_reload_would_change() throws IOException {
         services.files.put(
-                "other.edn", ConfigFile.parse(AdminFixture.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
+                "other.edn",
+                ConfigFile.parse(AdminFixture.WEB.replace("70", "60").replace("30", "40"), "other.edn"));
 
         assertThat(run("check", "-c", "other.edn", "--diff")).as(err.toString()).isEqualTo(ExitCode.DONE);
         assertThat(out.toString().lines().skip(1).filter(line -> !line.startsWith("warning")))
@@ -79,7 +82,8 @@ class ReloadCommandsTest extends NodeCommandFixture {
                         "proxies[web].default-target[10.0.0.1:8080].weight: 70 -> 60",
                         "proxies[web].default-target[10.0.0.2:8080].weight: 30 -> 40");
 
-        JsonNode changes = runJson("check", "-c", "other.edn", "--diff", "--json").path("changes");
+        JsonNode changes =
+                runJson("check", "-c", "other.edn", "--diff", "--json").path("changes");
         assertThat(changes).hasSize(2);
         assertThat(changes.get(1).path("after").asText()).isEqualTo("40");
 

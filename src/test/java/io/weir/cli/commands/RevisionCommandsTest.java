@@ -26,7 +26,8 @@ class RevisionCommandsTest extends NodeCommandFixture {
 
     @Test
     void a_printed_revision_has_no_control_characters_and_parses_to_the_same_configuration() throws IOException {
-        String text = AdminFixture.WEB.replaceFirst(":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
+        String text = AdminFixture.WEB.replaceFirst(
+                        ":name \"web\"", "$0 :health-check {:type :tcp :send \"a\033[2J\233b\"}\f")
                 + "; \033]0;title\007\n";
         fixture.configurations.storedRevision =
                 Revision.of(Optional.empty(), new Revision.Origin("root", "lb-1", 1, ""), 0, List.of(), text);
@@ -35,7 +36,8 @@ class RevisionCommandsTest extends NodeCommandFixture {
         assertThat(out.toString()).contains("; \\u001b]0;title\\u0007\n").doesNotContain("\033", "\233");
         assertThat(ConfigFile.parse(out.toString(), "")).isEqualTo(ConfigFile.parse(text, ""));
 
-        assertThat(runJson("history", "current", "--json").path("text").asText()).isEqualTo(text);
+        assertThat(runJson("history", "current", "--json").path("text").asText())
+                .isEqualTo(text);
         assertThat(out.toString()).doesNotContain("\033", "\233");
     }
 
@@ -208,10 +210,17 @@ class RevisionCommandsTest extends NodeCommandFixture {
                 ""));
 
         assertThat(run("target", "remove", "web", target, "--if-needed")).isEqualTo(ExitCode.DONE);
-        assertThat(changedTargets()).extracting(remaining -> remaining.destination().text()).containsExactly("10.0.0.2:any");
+        assertThat(changedTargets())
+                .extracting(remaining -> remaining.destination().text())
+                .containsExactly("10.0.0.2:any");
     }
 
     private List<Target> changedTargets() {
-        return fixture.configurations.changedConfig.proxies().getFirst().defaultGroup().targets();
+        return fixture.configurations
+                .changedConfig
+                .proxies()
+                .getFirst()
+                .defaultGroup()
+                .targets();
     }
 }

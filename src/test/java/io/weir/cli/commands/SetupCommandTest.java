@@ -84,7 +84,8 @@ class SetupCommandTest {
      */
     @Test
     void setup_prompts_only_for_missing_options() {
-        assertThat(setupWithInput(";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
+        assertThat(setupWithInput(
+                        ";10.0.0.1;10.9.9.9;10.0.0.254;y", "--vip", "192.0.2.80", "--udp", "--peer", "10.0.0.252"))
                 .isZero();
         assertThat(services.prompts).hasSize(4).last().asString().endsWith("[10.9.9.9]: ");
         assertThat(out.toString())
@@ -97,16 +98,26 @@ class SetupCommandTest {
     void setup_refuses_a_local_backend_for_a_failover_pair_in_nat_mode(String localAddress, String error) {
         assertThat(setupWithInput("y", "--vip", "192.0.2.80", "--target", localAddress + ":8080"))
                 .isZero();
-        assertThat(services.writtenFiles.values()).anyMatch(text -> text.contains("{:ip \"" + localAddress + "\" :port 8080}"));
+        assertThat(services.writtenFiles.values())
+                .anyMatch(text -> text.contains("{:ip \"" + localAddress + "\" :port 8080}"));
         assertThat(setupWithInput(
-                        "y", "--vip", "192.0.2.80", "--target", localAddress, "--peer", "10.0.0.252", "--gateway", "10.0.0.254"))
+                        "y",
+                        "--vip",
+                        "192.0.2.80",
+                        "--target",
+                        localAddress,
+                        "--peer",
+                        "10.0.0.252",
+                        "--gateway",
+                        "10.0.0.254"))
                 .isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains(error);
     }
 
     @Test
     void an_invalid_command_line_option_aborts_the_interactive_setup() {
-        assertThat(setupWithInput("192.0.2.80;;;10.0.0.1;", "--interface", "eth7")).isEqualTo(ExitCode.USAGE);
+        assertThat(setupWithInput("192.0.2.80;;;10.0.0.1;", "--interface", "eth7"))
+                .isEqualTo(ExitCode.USAGE);
         assertThat(err.toString()).contains("eth7 has no address");
     }
 

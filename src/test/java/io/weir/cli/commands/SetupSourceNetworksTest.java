@@ -91,7 +91,8 @@ class SetupSourceNetworksTest extends SetupFixture {
     }
 
     private String invitingNodeConfig() {
-        assertThat(setup(TWO_ARM_OPTIONS + "--shared --source-address 10.9.0.1/28")).isZero();
+        assertThat(setup(TWO_ARM_OPTIONS + "--shared --source-address 10.9.0.1/28"))
+                .isZero();
         String config = writtenFile("weir/weir.edn");
         services.writtenFiles.clear();
         return config;

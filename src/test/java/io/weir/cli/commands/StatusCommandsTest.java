@@ -58,9 +58,9 @@ class StatusCommandsTest extends NodeCommandFixture {
                         "OTHER PACKETS  VERDICT  PACKETS",
                         "no_target      dropped        7");
         assertThat(out.toString())
-                .containsPattern(
-                        "\\Aweir 1\\.2\\.3 at \\Q" + fixture.admin.url() + "\\E, up \\d+ s\nthe configuration is applied\n"
-                                + "warning: the firewall drops something: accept it\n\nweb\n")
+                .containsPattern("\\Aweir 1\\.2\\.3 at \\Q" + fixture.admin.url()
+                        + "\\E, up \\d+ s\nthe configuration is applied\n"
+                        + "warning: the firewall drops something: accept it\n\nweb\n")
                 .doesNotContain("INTERFACE")
                 .containsPattern("10.0.0.3:8080 +web +open +\\d+ s +opened by the operator")
                 .containsPattern("VRRP INSTANCE +ROLE +SINCE\nclients +master ");

@@ -29,7 +29,9 @@ class TargetCommandsTest extends NodeCommandFixture {
             fixture.activeConnections.set(0);
         });
 
-        assertThat(run("drain", FIRST_TARGET.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST_TARGET.toString(), "--wait"))
+                .as(err.toString())
+                .isEqualTo(ExitCode.DONE);
         connectionCloser.join();
 
         assertThat(out.toString())
@@ -52,10 +54,14 @@ class TargetCommandsTest extends NodeCommandFixture {
             fixture.activeConnections.set(0);
         });
 
-        assertThat(run("drain", FIRST_TARGET.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST_TARGET.toString(), "--wait"))
+                .as(err.toString())
+                .isEqualTo(ExitCode.DONE);
         connectionCloser.join();
         assertThat(out.toString()).containsPattern("web +completed +0 +2 ");
-        assertThat(run("drain", FIRST_TARGET.toString(), "--wait")).as(err.toString()).isEqualTo(ExitCode.DONE);
+        assertThat(run("drain", FIRST_TARGET.toString(), "--wait"))
+                .as(err.toString())
+                .isEqualTo(ExitCode.DONE);
     }
 
     @Test
@@ -65,7 +71,8 @@ class TargetCommandsTest extends NodeCommandFixture {
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0, "/", exchange -> {
                     int requestNumber = requests.incrementAndGet();
                     exchange.getRequestBody().readAllBytes();
-                    if (requestNumber == 1 || requestNumber > 5) { // requests 2 to 5 get no answer, as if the node had just died
+                    if (requestNumber == 1
+                            || requestNumber > 5) { // requests 2 to 5 get no answer, as if the node had just died
                         String status = requestNumber == 1 ? "draining" : "completed";
                         exchange.sendResponseHeaders(200, 0);
                         exchange.getResponseBody()
@@ -94,7 +101,8 @@ class TargetCommandsTest extends NodeCommandFixture {
         fixture.operations.drains().undrain("web", FIRST_TARGET);
 
         Thread undrainThread = Thread.ofVirtual().start(() -> {
-            Await.until("the drain is under way", () -> fixture.operations.drains().isDraining(FIRST_TARGET));
+            Await.until(
+                    "the drain is under way", () -> fixture.operations.drains().isDraining(FIRST_TARGET));
             fixture.operations.drains().undrain("web", FIRST_TARGET);
         });
         assertThat(run("drain", FIRST_TARGET.toString(), "--wait")).isEqualTo(ExitCode.FAILED);
@@ -111,7 +119,8 @@ class TargetCommandsTest extends NodeCommandFixture {
                 .endsWith("\nnot counted yet: the connections at lb-2, lb-3\n");
 
         assertThat(run("undrain", FIRST_TARGET.toString())).isEqualTo(ExitCode.DONE);
-        assertThat(run("drain", FIRST_TARGET.toString(), "--wait", "--timeout", "1")).isEqualTo(ExitCode.FAILED);
+        assertThat(run("drain", FIRST_TARGET.toString(), "--wait", "--timeout", "1"))
+                .isEqualTo(ExitCode.FAILED);
         assertThat(out.toString())
                 .startsWith("10.0.0.1:8080 gets no new connections; 0 left so far; still counting at lb-2, lb-3\n")
                 .containsPattern("web +timeout +0 ")
@@ -154,7 +163,8 @@ class TargetCommandsTest extends NodeCommandFixture {
                         .path("forced")
                         .asBoolean(true))
                 .isFalse();
-        assertThat(run("health", "web", FIRST_TARGET.toString(), "--force", "auto")).isEqualTo(ExitCode.DONE);
+        assertThat(run("health", "web", FIRST_TARGET.toString(), "--force", "auto"))
+                .isEqualTo(ExitCode.DONE);
         assertThat(runJson("health", "--json")
                         .get(0)
                         .path("effective-weights")

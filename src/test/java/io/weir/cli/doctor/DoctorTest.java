@@ -67,6 +67,7 @@ class DoctorTest {
 
     @Test
     void doctor_reports_an_unknown_interface_in_a_link_local_backend_address() {
-        assertThat(Reachability.connectError(Endpoint.parse("[fe80::1%none0]:80"))).contains("there is no interface none0");
+        assertThat(Reachability.connectError(Endpoint.parse("[fe80::1%none0]:80")))
+                .contains("there is no interface none0");
     }
 }

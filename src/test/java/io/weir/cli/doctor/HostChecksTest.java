@@ -69,7 +69,8 @@ class HostChecksTest {
     @Test
     void doctor_checks_the_kernel_by_probing_features_instead_of_by_version_number() throws IOException {
         write("sys/kernel/btf/vmlinux", "");
-        assertThat(checkKernel("5.14.0-503.el9", Optional.of(List.of())).level()).isEqualTo(Finding.Level.GOOD);
+        assertThat(checkKernel("5.14.0-503.el9", Optional.of(List.of())).level())
+                .isEqualTo(Finding.Level.GOOD);
         assertThat(checkKernel("6.12.0", Optional.of(List.of(KernelFeature.TIMERS))))
                 .isEqualTo(Finding.problem("this kernel, 6.12.0, lacks BPF timers: install a newer kernel;"
                         + " Linux 6.1 has all required features"));

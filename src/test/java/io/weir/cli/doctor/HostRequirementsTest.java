@@ -61,10 +61,12 @@ class HostRequirementsTest {
         String apiSettings = ":admin-api {:enabled %s :api-key-file \"" + key + "\"}";
         assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true)))
                 .anyMatch(line -> line.contains("the key file " + key + " does not exist"));
-        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(false))).noneMatch(line -> line.contains("key file"));
+        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(false)))
+                .noneMatch(line -> line.contains("key file"));
         Files.writeString(key, "0123456789\n");
         Files.setPosixFilePermissions(key, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true))).noneMatch(line -> line.contains("key file"));
+        assertThat(missingRequirements("\"lo\"", apiSettings.formatted(true)))
+                .noneMatch(line -> line.contains("key file"));
         String certificate = directory.resolve("cert.pem").toString();
         assertThat(missingRequirements(
                         "\"lo\"",
@@ -81,8 +83,8 @@ class HostRequirementsTest {
         }
         assertThat(missingRequirements(
                         "\"lo\"",
-                        ":admin-api {:enabled true :api-key-file \"" + fullKey + "\" :read-only-key-file \"" + readOnlyKey
-                                + "\"}"))
+                        ":admin-api {:enabled true :api-key-file \"" + fullKey + "\" :read-only-key-file \""
+                                + readOnlyKey + "\"}"))
                 .filteredOn(line -> line.contains("key file"))
                 .containsExactly(
                         "the key file " + fullKey + " can be read by everyone: chmod o= " + fullKey,
@@ -92,16 +94,19 @@ class HostRequirementsTest {
     @Test
     void an_unusable_keyring_is_reported_if_the_cluster_is_enabled() throws Exception {
         Path keyring = directory.resolve("keyring");
-        String clusterSettings = ":cluster {:enabled %s :bind-address \"10.0.0.251\" :keyring-file \"" + keyring + "\"}";
+        String clusterSettings =
+                ":cluster {:enabled %s :bind-address \"10.0.0.251\" :keyring-file \"" + keyring + "\"}";
         assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .anyMatch(line -> line.startsWith("the keyring " + keyring + " does not exist"));
-        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(false))).noneMatch(line -> line.contains("keyring"));
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(false)))
+                .noneMatch(line -> line.contains("keyring"));
         Files.writeString(keyring, "00".repeat(32));
         Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r--r--"));
         assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
                 .anyMatch(line -> line.contains("is open to everyone: chmod o= " + keyring));
         Files.setPosixFilePermissions(keyring, java.nio.file.attribute.PosixFilePermissions.fromString("rw-r-----"));
-        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true))).noneMatch(line -> line.contains("keyring"));
+        assertThat(missingRequirements("\"lo\"", clusterSettings.formatted(true)))
+                .noneMatch(line -> line.contains("keyring"));
     }
 
     private static List<String> missingRequirements(String interfaces, String settings) {

@@ -34,7 +34,8 @@ class KeepalivedHostChecksTest {
     void doctor_suggests_a_fix_if_selinux_would_restrict_a_keepalived_script(
             String enforce, String command, String replacement) throws IOException {
         write("sys/fs/selinux/enforce", enforce);
-        List<String> warnings = selinuxWarnings(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
+        List<String> warnings =
+                selinuxWarnings(write("keepalived.conf", "vrrp_script weir {\n script \"" + command + "\"\n}"));
         if (replacement == null) {
             assertThat(warnings).isEmpty();
         } else {

@@ -44,7 +44,8 @@ class NetworkdChecksTest {
                                 : "systemd-networkd manages eth0 and may remove 192.0.2.80 when it restarts: write "
                                         + advice
                                         + " under [Network] in /etc/systemd/network/10-eth0.network.d/weir.conf");
-        assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", isFloating).isPresent())
+        assertThat(networkd.of(IpAddress.parse("2001:db8::80"), "eth0", isFloating)
+                        .isPresent())
                 .as("none of these settings protects an IPv6 VIP from removal")
                 .isEqualTo(state.equals("configured"));
         assertThat(networkd.of(vip, "eth1", isFloating)).isEmpty();

@@ -44,7 +44,8 @@ class ServiceChecksTest {
                             :cluster {:enabled true :bind-port 17946 :keyring-file "%s"}}}""".formatted(
                 Files.createFile(directory.resolve("api-key")), Files.createFile(directory.resolve("keyring"))));
         properties.put(
-                "ExecStart weir.service", "{ path=/usr/bin/weir ; argv[]=/usr/bin/weir run -c " + configFile + " ; }\n");
+                "ExecStart weir.service",
+                "{ path=/usr/bin/weir ; argv[]=/usr/bin/weir run -c " + configFile + " ; }\n");
         properties.put("WorkingDirectory weir.service", "/var/lib/weir\n");
         properties.put("RuntimeDirectory weir.service", "weir\n");
         properties.put("LogsDirectory weir.service", "weir\n");
@@ -55,7 +56,8 @@ class ServiceChecksTest {
     }
 
     private List<Finding> runChecks() {
-        return serviceChecks().examine(configFile, ConfigFile.read(configFile).desired().settings());
+        return serviceChecks()
+                .examine(configFile, ConfigFile.read(configFile).desired().settings());
     }
 
     private List<String> startErrors(String settings) {

@@ -43,7 +43,8 @@ class UnhealthyTargetsTest {
 
     @Test
     void doctor_does_not_report_an_unhealthy_target_a_second_time() {
-        assertThat(findings(2, 2, "", Set.of(List.of("web", "10.0.0.2:80")))).containsExactly(warning(FAILURE_MESSAGE + ADVICE));
+        assertThat(findings(2, 2, "", Set.of(List.of("web", "10.0.0.2:80"))))
+                .containsExactly(warning(FAILURE_MESSAGE + ADVICE));
     }
 
     @Test
@@ -96,7 +97,8 @@ class UnhealthyTargetsTest {
      *
      * @param unhealthyCount the number of targets that fail their health checks
      */
-    private static List<Finding> findings(int targetCount, int unhealthyCount, String proxyOptions, Set<List<String>> alreadyReported) {
+    private static List<Finding> findings(
+            int targetCount, int unhealthyCount, String proxyOptions, Set<List<String>> alreadyReported) {
         String proxies = """
                 :proxies [{:name "web" :listen {:interfaces ["eth0"] :port 80} :health-check {} :default-target [%s] %s}]
                 """.formatted(
@@ -118,7 +120,8 @@ class UnhealthyTargetsTest {
             fixture.operations.enableStatistics(true);
             String settings = ":settings {:admin-api {:enabled true :port %d}}"
                     .formatted(URI.create(fixture.admin.url()).getPort());
-            return UnhealthyTargets.examine(ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), alreadyReported);
+            return UnhealthyTargets.examine(
+                    ConfigFile.parse("{" + proxies + settings + "}", "weir.edn"), alreadyReported);
         } finally {
             CLOSER.add(fixture);
         }

@@ -59,7 +59,8 @@ class VipChecksTest {
     void doctor_checks_the_vips_against_the_keepalived_configuration_and_the_vrrp_role(
             String line, String role, String hostAddress, String expected) throws IOException {
         Files.writeString(Files.createDirectory(directory.resolve("more")).resolve("web.vips"), "192.0.2.80");
-        assertThat(findings(KEEPALIVED_TEMPLATE.replace("LINE", line), role, hostAddress)).matches(expected);
+        assertThat(findings(KEEPALIVED_TEMPLATE.replace("LINE", line), role, hostAddress))
+                .matches(expected);
     }
 
     @ParameterizedTest
@@ -77,11 +78,12 @@ class VipChecksTest {
             ''                         | use_vmac                    | 2001:db8::80        | true
             ''                         | use_vmac;vmac_xmit_base     | ''                  | true
             """)
-    void a_missing_garp_master_refresh_is_reported(String global, String instance, String secondAddress, boolean isReported)
-            throws IOException {
+    void a_missing_garp_master_refresh_is_reported(
+            String global, String instance, String secondAddress, boolean isReported) throws IOException {
         String file = "global_defs {;%s;};vrrp_instance clients {;interface eth0;%s;virtual_ipaddress {;192.0.2.80;};"
                 + "virtual_ipaddress_excluded {;%s;};}";
-        String report = findings(file.formatted(global, instance, secondAddress).replace(';', '\n'), "BACKUP", "192.0.2.1");
+        String report =
+                findings(file.formatted(global, instance, secondAddress).replace(';', '\n'), "BACKUP", "192.0.2.1");
         assertThat(report.contains("WARNING keepalived does not repeat the gratuitous ARP of clients"))
                 .isEqualTo(isReported);
     }
@@ -97,7 +99,10 @@ class VipChecksTest {
 
     @Test
     void doctor_reports_when_keepalived_and_weir_use_different_notify_fifos() throws IOException {
-        assertThat(findings(KEEPALIVED_TEMPLATE.replace("LINE", "192.0.2.80").replace("/weir/", "/"), "MASTER", "192.0.2.80"))
+        assertThat(findings(
+                        KEEPALIVED_TEMPLATE.replace("LINE", "192.0.2.80").replace("/weir/", "/"),
+                        "MASTER",
+                        "192.0.2.80"))
                 .contains("add 'vrrp_notify_fifo /run/weir/vrrp'");
     }
 

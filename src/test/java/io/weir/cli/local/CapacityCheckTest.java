@@ -30,7 +30,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests {@code weir check} with configurations that are too large for the BPF maps. */
 class CapacityCheckTest {
 
-    private static final String TWO_TARGETS = "{:ip \"10.0.0.1\" :port # :weight 50} {:ip \"10.0.0.2\" :port # :weight 50}";
+    private static final String TWO_TARGETS =
+            "{:ip \"10.0.0.1\" :port # :weight 50} {:ip \"10.0.0.2\" :port # :weight 50}";
 
     @TempDir
     private Path directory;
@@ -55,10 +56,10 @@ class CapacityCheckTest {
 
     @Test
     void listeners_on_missing_interfaces_count_towards_the_listener_limit() throws IOException {
-        Path file = Files.writeString(
-                directory.resolve("weir.edn"), """
+        Path file = Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:ip "10.0.0.9" :port 1}}]}
-                """.formatted(repeatNumbered(600, "\"elsewhere#\" "), repeatNumbered(60, "#0 ")));
+                """.formatted(
+                        repeatNumbered(600, "\"elsewhere#\" "), repeatNumbered(60, "#0 ")));
 
         assertThat(catchThrowableOfType(CommandFailure.class, () -> services.check(file))
                         .problems())
@@ -68,8 +69,8 @@ class CapacityCheckTest {
     @Tag("slow")
     @ParameterizedTest
     @CsvSource({"6000, " + TWO_TARGETS + ", slots are taken", "16383, {:ip \"10.0.0.1\" :port #}, no room for target"})
-    void weir_check_predicts_the_startup_error_for_an_oversized_configuration(int routeCount, String targets, String expectedMessage)
-            throws IOException {
+    void weir_check_predicts_the_startup_error_for_an_oversized_configuration(
+            int routeCount, String targets, String expectedMessage) throws IOException {
         Path file = writeConfig(routeCount, targets);
         String message = catchThrowableOfType(CommandFailure.class, () -> services.check(file))
                 .problems()
@@ -86,7 +87,8 @@ class CapacityCheckTest {
 
     @Test
     void thousands_of_routes_fit_into_the_bpf_maps_if_all_have_the_same_targets() throws IOException {
-        assertThat(services.check(writeConfig(6000, TWO_TARGETS.replace("#", "443"))).warnings())
+        assertThat(services.check(writeConfig(6000, TWO_TARGETS.replace("#", "443")))
+                        .warnings())
                 .isEmpty();
     }
 
@@ -96,9 +98,13 @@ class CapacityCheckTest {
                 .problems()
                 .getFirst();
         int firstRefusedRoute = Integer.parseInt(error.replaceFirst(".*route for n(\\d+).*", "$1"));
-        String sameShares = TWO_TARGETS.replace("#", String.valueOf(firstRefusedRoute - 1)).replace(":weight 50", ":weight 7");
+        String sameShares =
+                TWO_TARGETS.replace("#", String.valueOf(firstRefusedRoute - 1)).replace(":weight 50", ":weight 7");
         Path file = writeConfig(firstRefusedRoute, TWO_TARGETS);
-        Files.writeString(file, Files.readString(file).replace(TWO_TARGETS.replace("#", String.valueOf(firstRefusedRoute)), sameShares));
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace(TWO_TARGETS.replace("#", String.valueOf(firstRefusedRoute)), sameShares));
 
         assertThat(services.check(file).warnings()).isEmpty();
     }
@@ -113,10 +119,10 @@ class CapacityCheckTest {
 
     @Test
     void the_doctor_command_reports_too_many_listeners_and_continues_its_checks() throws IOException {
-        Path file = Files.writeString(
-                directory.resolve("weir.edn"), """
+        Path file = Files.writeString(directory.resolve("weir.edn"), """
                 {:proxies [{:name "web" :listen {:interfaces [%s] :ports [%s]} :default-target {:host "a.invalid" :port 1}}]}
-                """.formatted(repeatNumbered(600, "\"elsewhere#\" "), repeatNumbered(60, "#0 ")));
+                """.formatted(
+                        repeatNumbered(600, "\"elsewhere#\" "), repeatNumbered(60, "#0 ")));
 
         assertThat(new Doctor(new SetupHost(), false).examine(file, () -> services.loadForDoctor(file)))
                 .contains(Finding.problem("72000 listeners are too many: the data path holds 65536"))

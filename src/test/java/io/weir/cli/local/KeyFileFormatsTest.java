@@ -96,8 +96,8 @@ class KeyFileFormatsTest {
         "none.crt, none.key",
     })
     void a_certificate_with_a_matching_key_is_accepted(String certificate, String key) throws IOException {
-        Path config =
-                writeConfig(":admin-api {:enabled true :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
+        Path config = writeConfig(
+                ":admin-api {:enabled true :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 
         assertThatCode(() -> SERVICES.load(config).requireUsableFiles()).doesNotThrowAnyException();
     }
@@ -115,8 +115,8 @@ class KeyFileFormatsTest {
                 "rsa.crt | rsa.crt | the TLS key DIR/rsa.crt has no 'BEGIN PRIVATE KEY': name the PEM file that has the key",
                 "rsa.crt | old.key | the TLS key DIR/old.key has no 'BEGIN PRIVATE KEY': convert it with openssl pkcs8 -topk8 -nocrypt -in DIR/old.key",
             })
-    void the_error_for_an_unusable_tls_file_names_the_configuration_line(String certificate, String key, String expectedMessage)
-            throws IOException {
+    void the_error_for_an_unusable_tls_file_names_the_configuration_line(
+            String certificate, String key, String expectedMessage) throws IOException {
         Path config = writeConfig(
                 ":admin-api {:enabled true\n :tls {:cert \"DIR/" + certificate + "\" :key \"DIR/" + key + "\"}}");
 
@@ -124,7 +124,8 @@ class KeyFileFormatsTest {
                 .isInstanceOfSatisfying(
                         CommandFailure.class,
                         failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.USAGE))
-                .hasMessage(config + ":4: settings.admin-api.tls: " + expectedMessage.replace("DIR", directory.toString()));
+                .hasMessage(
+                        config + ":4: settings.admin-api.tls: " + expectedMessage.replace("DIR", directory.toString()));
     }
 
     /** The encodings in which text editors save files. */

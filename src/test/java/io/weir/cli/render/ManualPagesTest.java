@@ -16,7 +16,8 @@ class ManualPagesTest {
 
     @Test
     void manual_pages_keep_the_line_breaks_of_examples_and_reflow_paragraphs() {
-        String page = new ManualPages(new CommandLine(new SampleCommand())).pages().get("weir");
+        String page =
+                new ManualPages(new CommandLine(new SampleCommand())).pages().get("weir");
         assertThat(page)
                 .contains(
                         "weir \\- Does it at once\n",

@@ -41,7 +41,8 @@ class TopFrameTest {
     }
 
     private static TopFrame frame(Sample previous, Sample current) {
-        return TopFrame.between(ViewReader.list(current.rows(), TargetRow.class), previous.traffic(), current.traffic());
+        return TopFrame.between(
+                ViewReader.list(current.rows(), TargetRow.class), previous.traffic(), current.traffic());
     }
 
     private static String row(String proxy, String target, int opened, int active, int packets, int bytes) {
@@ -107,7 +108,8 @@ class TopFrameTest {
                 .anyMatch(line -> line.contains("3/s of b fail without a target"));
     }
 
-    private static Sample sampleWithFailures(long seconds, int targetFailures, int noTargetFailures) throws IOException {
+    private static Sample sampleWithFailures(long seconds, int targetFailures, int noTargetFailures)
+            throws IOException {
         return new Sample(
                 seconds,
                 sample(seconds, row("a", "t1", 0, 1, 0, 0)).rows(),

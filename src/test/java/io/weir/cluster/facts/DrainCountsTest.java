@@ -130,7 +130,8 @@ class DrainCountsTest extends FactExchangeFixture {
         // cancellation in this test has a very early timestamp.
         FactExchange exchange = exchange(Sync.DEFAULT);
         Drain restoredDrain = Drain.start(new Drain.Event.Start(TIMEOUT, 0), 0);
-        exchange.restore(Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, restoredDrain)), Set.of(OTHER_PEER), at(0));
+        exchange.restore(
+                Map.of(), Conditions.NONE.withDrains(Map.of(TARGET, restoredDrain)), Set.of(OTHER_PEER), at(0));
         exchange.setTargets(Set.of(TARGET), at(0));
         assertThat(((SharedFact.Drain) exchange.fact(DRAIN).orElseThrow()).isDrained())
                 .isTrue();

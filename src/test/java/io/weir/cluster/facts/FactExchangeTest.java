@@ -56,7 +56,8 @@ class FactExchangeTest extends FactExchangeFixture {
         sent.clear();
         exchange.onFrame(PEER, FactWriter.digest(emptyDigest), at(3));
         assertThat(sent).hasSize(3);
-        assertThat(sent.getFirst()).isEqualTo(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(WALL_CLOCK_MS), 0))));
+        assertThat(sent.getFirst())
+                .isEqualTo(new FactFrame.Facts(List.of(new AgedFact(DRAIN, drain(WALL_CLOCK_MS), 0))));
         assertThat(sent.get(1)).isInstanceOf(FactFrame.BucketRequest.class);
         assertThat(sent.getLast()).isEqualTo(new FactFrame.Done(0));
     }
@@ -105,7 +106,8 @@ class FactExchangeTest extends FactExchangeFixture {
     @Test
     void an_initial_healthy_result_does_not_override_a_failure_reported_by_a_peer() {
         FactExchange exchange = exchange(Sync.DEFAULT);
-        exchange.onFrame(PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL_CLOCK_MS, 0, PEER))), at(1));
+        exchange.onFrame(
+                PEER, facts(new SharedFact.Health(false, "timeout", new HybridTime(WALL_CLOCK_MS, 0, PEER))), at(1));
         exchange.onDecisions(List.of(new Decision.Checked(TARGET, true, "")), at(2));
         assertThat(gossiped).isEmpty();
 

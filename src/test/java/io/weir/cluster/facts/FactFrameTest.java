@@ -143,7 +143,8 @@ class FactFrameTest {
             }
             case 5 -> new FactFrame.Facts(randomList(random, r -> agedFact(new FactKey(target(r), Kind.FORCED), r)));
             case 6 ->
-                new FactFrame.Results(randomList(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
+                new FactFrame.Results(
+                        randomList(random, r -> new Decision.Checked(target(r), r.nextBoolean(), "timeout")));
             case 2 -> new FactFrame.BucketRequest(random.nextLong());
             case 3 -> new FactFrame.Done(random.nextLong());
             default -> new FactFrame.Counts(randomList(random, r -> new Count(target(r), time(r), r.nextInt(100))));

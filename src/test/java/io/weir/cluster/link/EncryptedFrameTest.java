@@ -56,7 +56,9 @@ class EncryptedFrameTest {
     void frames_are_decrypted_in_order_until_the_end_of_the_stream() throws IOException {
         EncryptedFrameReader reader = reader(encryptedFrames(3, 5).toArray(byte[][]::new));
         for (int i = 0; i < 3; i++) {
-            assertThat(reader.next(MAX_BYTES).orElseThrow().content()).hasSize(5).containsOnly(i);
+            assertThat(reader.next(MAX_BYTES).orElseThrow().content())
+                    .hasSize(5)
+                    .containsOnly(i);
         }
         assertThat(reader.next(MAX_BYTES)).isEmpty();
     }
@@ -88,7 +90,10 @@ class EncryptedFrameTest {
 
     @Test
     void a_frame_over_the_size_limit_is_refused_before_it_is_read() throws IOException {
-        assertThat(reader(encryptedFrames(1, MAX_BYTES).getFirst()).next(MAX_BYTES).orElseThrow().content())
+        assertThat(reader(encryptedFrames(1, MAX_BYTES).getFirst())
+                        .next(MAX_BYTES)
+                        .orElseThrow()
+                        .content())
                 .hasSize(MAX_BYTES);
         assertRefused(reader(Arrays.copyOf(encryptedFrames(1, MAX_BYTES + 1).getFirst(), 4)), LinkRefusal.OVERSIZED);
         assertRefused(reader(new byte[] {0x7f, -1, -1, -1}), LinkRefusal.OVERSIZED);

@@ -40,12 +40,16 @@ class HandshakeTest {
         assertThat(pair.client.peer()).isEqualTo(SessionPair.SERVER);
         assertThat(pair.server.peer()).isEqualTo(SessionPair.CLIENT);
         assertThat(pair.server.kind()).isEqualTo(LinkKind.FLOWS);
-        assertThat(pair.client.keyId()).isEqualTo(SessionPair.KEYRING_2.keys().getFirst().id()).isEqualTo(pair.server.keyId());
+        assertThat(pair.client.keyId())
+                .isEqualTo(SessionPair.KEYRING_2.keys().getFirst().id())
+                .isEqualTo(pair.server.keyId());
     }
 
     @Test
     void the_handshake_uses_the_first_client_key_that_the_server_also_has() throws IOException {
-        assertThat(SessionPair.of(SessionPair.keys(1, 2), SessionPair.keys(2, 1)).client.keyId())
+        assertThat(SessionPair.of(SessionPair.keys(1, 2), SessionPair.keys(2, 1))
+                        .client
+                        .keyId())
                 .isEqualTo(SessionPair.KEYRING_1.keys().getFirst().id());
     }
 
@@ -143,14 +147,16 @@ class HandshakeTest {
         SessionPair pair = SessionPair.of(SessionPair.KEYRING_1, SessionPair.KEYRING_1);
         pair.client.writer().write(EncryptedFrame.data(new byte[100]));
         pair.client.writer().flush();
-        assertThat(refusal(SessionPair.KEYRING_1, new RecentNonces(), pair.toServer.writtenBytes())).isEqualTo(LinkRefusal.WRONG_KEY);
+        assertThat(refusal(SessionPair.KEYRING_1, new RecentNonces(), pair.toServer.writtenBytes()))
+                .isEqualTo(LinkRefusal.WRONG_KEY);
     }
 
     @Test
     void a_replayed_session_is_counted_as_a_replay_and_not_as_a_wrong_key() throws IOException {
         RecentNonces nonces = new RecentNonces();
         SessionPair pair = SessionPair.of(SessionPair.KEYRING_1, SessionPair.KEYRING_1, nonces);
-        assertThat(refusal(SessionPair.KEYRING_1, nonces, pair.toServer.writtenBytes())).isEqualTo(LinkRefusal.REPLAYED);
+        assertThat(refusal(SessionPair.KEYRING_1, nonces, pair.toServer.writtenBytes()))
+                .isEqualTo(LinkRefusal.REPLAYED);
     }
 
     @Test
@@ -165,7 +171,8 @@ class HandshakeTest {
 
     @Test
     void unknown_trailing_fields_in_a_node_identity_are_ignored() throws IOException {
-        assertThat(Identity.of(concat(SessionPair.CLIENT.bytes(), new byte[] {1, 2, 3}))).isEqualTo(SessionPair.CLIENT);
+        assertThat(Identity.of(concat(SessionPair.CLIENT.bytes(), new byte[] {1, 2, 3})))
+                .isEqualTo(SessionPair.CLIENT);
     }
 
     @Test

@@ -31,7 +31,12 @@ class KeyExchangeTest {
     }
 
     private SessionPair pair(Pipe toServer, Pipe toClient) throws IOException {
-        return SessionPair.of(countingHandshake(SessionPair.CLIENT), countingHandshake(SessionPair.SERVER), new RecentNonces(), toServer, toClient);
+        return SessionPair.of(
+                countingHandshake(SessionPair.CLIENT),
+                countingHandshake(SessionPair.SERVER),
+                new RecentNonces(),
+                toServer,
+                toClient);
     }
 
     @Test
@@ -69,11 +74,13 @@ class KeyExchangeTest {
         Pipe toServer = new Pipe();
         Pipe toClient = new Pipe();
         Handshake server = SessionPair.handshake(SessionPair.SERVER, SessionPair.KEYRING_1);
-        var serverSession =
-                SessionPair.async(toClient.sink, () -> server.accept(new RecentNonces(), () -> {}, toServer.source, toClient.sink));
-        new Version1Peer(SessionPair.KEY_1, SessionPair.CLIENT.bytes(), random, toClient.source, toServer.sink).connect(LinkKind.FLOWS);
+        var serverSession = SessionPair.async(
+                toClient.sink, () -> server.accept(new RecentNonces(), () -> {}, toServer.source, toClient.sink));
+        new Version1Peer(SessionPair.KEY_1, SessionPair.CLIENT.bytes(), random, toClient.source, toServer.sink)
+                .connect(LinkKind.FLOWS);
         SessionPair.get(serverSession);
-        Transcript transcript = initialTranscript(Arrays.copyOf(toServer.writtenBytes(), HELLO_BYTES), toClient.writtenBytes());
+        Transcript transcript =
+                initialTranscript(Arrays.copyOf(toServer.writtenBytes(), HELLO_BYTES), toClient.writtenBytes());
         assertThat(canDecrypt(transcript, toServer.writtenBytes(), HELLO_BYTES)).isTrue();
     }
 
@@ -119,7 +126,11 @@ class KeyExchangeTest {
 
     private void accept(byte[] clientBytes) throws IOException {
         countingHandshake(SessionPair.SERVER)
-                .accept(new RecentNonces(), () -> {}, new ByteArrayInputStream(clientBytes), new ByteArrayOutputStream());
+                .accept(
+                        new RecentNonces(),
+                        () -> {},
+                        new ByteArrayInputStream(clientBytes),
+                        new ByteArrayOutputStream());
     }
 
     @Test

@@ -30,7 +30,8 @@ class KeyringTest {
 
     @Test
     void a_keyring_has_one_hex_or_base64_key_per_line_and_allows_comments() throws IOException {
-        Keyring keyring = Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER_KEY + "  # seals\r\n" + HEX + "\n"));
+        Keyring keyring =
+                Keyring.read(file("rw-r-----", "# since March\n\n" + OTHER_KEY + "  # seals\r\n" + HEX + "\n"));
         assertThat(keyring.keys().stream().map(ClusterKey::id))
                 .containsExactly(
                         Keyring.parse("", OTHER_KEY).keys().getFirst().id(),
@@ -93,7 +94,8 @@ class KeyringTest {
 
     @Test
     void more_than_eight_keys_are_refused() {
-        String nineKeys = IntStream.range(0, 9).mapToObj(i -> ("0" + i).repeat(32)).collect(Collectors.joining("\n"));
+        String nineKeys =
+                IntStream.range(0, 9).mapToObj(i -> ("0" + i).repeat(32)).collect(Collectors.joining("\n"));
         assertThatThrownBy(() -> Keyring.parse("F", nineKeys)).hasMessageContaining("holds 9 keys, at most 8");
     }
 }

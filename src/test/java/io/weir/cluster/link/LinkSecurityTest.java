@@ -66,8 +66,12 @@ class LinkSecurityTest {
             assertThat(receiver.withoutForwardSecrecy()).containsExactly(SessionPair.CLIENT.node());
 
             receiver.setSecurity(new LinkSecurity(SessionPair.KEYRING_1, true));
-            assertThat(version1Socket.getInputStream().read()).as("the version 1 connection is closed").isNegative();
-            Await.until("the version 1 peer is no longer listed", () -> receiver.withoutForwardSecrecy().isEmpty());
+            assertThat(version1Socket.getInputStream().read())
+                    .as("the version 1 connection is closed")
+                    .isNegative();
+            Await.until(
+                    "the version 1 peer is no longer listed",
+                    () -> receiver.withoutForwardSecrecy().isEmpty());
             try (Socket retrySocket = new Socket("127.0.0.1", receiver.port())) {
                 assertThatThrownBy(() -> version1Peer(retrySocket).connect(LinkKind.FACTS))
                         .isInstanceOf(IOException.class);
@@ -93,22 +97,24 @@ class LinkSecurityTest {
         Links sender = node("sender");
         AtomicInteger downCount = new AtomicInteger();
         PeerAddress receiverAddress = address(receiver).address();
-        OutgoingLink validLink =
-                sender.openPersistent(DialTarget.node(new NodeId("listener"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {
+        OutgoingLink validLink = sender.openPersistent(
+                DialTarget.node(new NodeId("listener"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {
                     @Override
                     public void down() {
                         downCount.incrementAndGet();
                     }
                 });
         Await.until("frames reach the member", () -> validLink.offer(numberedFrame(1)) && !received.isEmpty());
-        OutgoingLink misdirectedLink =
-                sender.openPersistent(DialTarget.node(new NodeId("other"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {});
+        OutgoingLink misdirectedLink = sender.openPersistent(
+                DialTarget.node(new NodeId("other"), receiverAddress), LinkKind.FLOWS, new OutgoingLink.Listener() {});
         Await.until("the link is refused more than once", () -> sender.refusalCount(LinkRefusal.WRONG_NODE) > 1);
         assertThat(misdirectedLink.failure()).hasValue("is not the node that was called");
         assertThat(misdirectedLink.offer(numberedFrame(2))).isFalse();
         assertThat(validLink.offer(numberedFrame(3))).isTrue();
         assertThat(downCount).hasValue(0);
-        assertThat(Arrays.stream(LinkRefusal.values()).mapToLong(receiver::refusalCount).sum())
+        assertThat(Arrays.stream(LinkRefusal.values())
+                        .mapToLong(receiver::refusalCount)
+                        .sum())
                 .isZero();
     }
 }

@@ -64,7 +64,10 @@ class LinksTest extends LinksFixture {
         try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
             server.setSoTimeout(30_000);
             Links links = node("127.0.0.2", "one", SessionPair.KEYRING_1, (kind, peer, frame) -> {});
-            links.send(DialTarget.at(new PeerAddress("127.0.0.1", server.getLocalPort())), LinkKind.CONTROL, numberedFrame(1));
+            links.send(
+                    DialTarget.at(new PeerAddress("127.0.0.1", server.getLocalPort())),
+                    LinkKind.CONTROL,
+                    numberedFrame(1));
             try (Socket client = server.accept()) {
                 assertThat(client.getInetAddress()).isEqualTo(InetAddress.ofLiteral("127.0.0.2"));
             }
@@ -124,7 +127,8 @@ class LinksTest extends LinksFixture {
         Links receiver = listener(SessionPair.KEYRING_1);
         Links sender = sender(SessionPair.KEYRING_1);
         sender.close();
-        assertThat(sender.send(address(receiver), LinkKind.CONTROL, numberedFrame(1))).isFalse();
+        assertThat(sender.send(address(receiver), LinkKind.CONTROL, numberedFrame(1)))
+                .isFalse();
     }
 
     @Test
@@ -183,14 +187,15 @@ class LinksTest extends LinksFixture {
     void an_exception_in_a_link_callback_ends_only_the_current_connection() throws IOException {
         AtomicInteger upCount = new AtomicInteger();
         Links receiver = listener(SessionPair.KEYRING_1);
-        OutgoingLink link = sender(SessionPair.KEYRING_1).openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
-            @Override
-            public void up(Identity peer) {
-                if (upCount.incrementAndGet() == 1) {
-                    throw new IllegalStateException("simulated listener failure");
-                }
-            }
-        });
+        OutgoingLink link = sender(SessionPair.KEYRING_1)
+                .openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
+                    @Override
+                    public void up(Identity peer) {
+                        if (upCount.incrementAndGet() == 1) {
+                            throw new IllegalStateException("simulated listener failure");
+                        }
+                    }
+                });
         Await.until("frames arrive after the reconnect", () -> link.offer(numberedFrame(1)) && !received.isEmpty());
         assertThat(upCount.get()).isEqualTo(2);
     }
@@ -199,7 +204,8 @@ class LinksTest extends LinksFixture {
     void forgetting_a_dead_peer_closes_its_connections() throws Exception {
         AtomicReference<UUID> bootId = new AtomicReference<>();
         AtomicInteger downCount = new AtomicInteger();
-        Links receiver = node("127.0.0.1", "listener", SessionPair.KEYRING_1, (kind, peer, frame) -> bootId.set(peer.bootId()));
+        Links receiver =
+                node("127.0.0.1", "listener", SessionPair.KEYRING_1, (kind, peer, frame) -> bootId.set(peer.bootId()));
         Links sender = sender(SessionPair.KEYRING_1);
         OutgoingLink link = sender.openPersistent(address(receiver), LinkKind.FLOWS, new OutgoingLink.Listener() {
             @Override

@@ -24,7 +24,9 @@ class RefusedConnectionsTest extends LinksFixture {
         Links receiver = listener(SessionPair.KEYRING_1);
         Links sender = sender(SessionPair.KEYRING_2);
         sender.send(address(receiver), LinkKind.CONTROL, numberedFrame(1));
-        Await.until("both nodes count the refusal", () -> receiver.refusalCount(LinkRefusal.NO_KEY) > 0 && sender.refusalCount(LinkRefusal.NO_KEY) > 0);
+        Await.until(
+                "both nodes count the refusal",
+                () -> receiver.refusalCount(LinkRefusal.NO_KEY) > 0 && sender.refusalCount(LinkRefusal.NO_KEY) > 0);
         assertThat(received).isEmpty();
     }
 

@@ -66,7 +66,8 @@ class SessionCipherTest {
         byte[] ciphertext = encryptWithJdk(0, content(20_000));
         SessionCipher receiver = new SessionCipher(KEY);
         byte[] out = new byte[ciphertext.length];
-        for (int offset : new int[] {0, 10_000, ciphertext.length - 17, ciphertext.length - 16, ciphertext.length - 1}) {
+        for (int offset :
+                new int[] {0, 10_000, ciphertext.length - 17, ciphertext.length - 16, ciphertext.length - 1}) {
             byte[] corrupted = ciphertext.clone();
             corrupted[offset] ^= 1;
             assertThat(receiver.open(corrupted, corrupted.length, out)).isNegative();

@@ -61,8 +61,9 @@ final class SessionPair {
 
     static SessionPair of(Handshake client, Handshake server, RecentNonces nonces, Pipe toServer, Pipe toClient)
             throws IOException {
-        CompletableFuture<Session> clientFuture =
-                async(toServer.sink, () -> client.connect(LinkKind.FLOWS, _ -> client.self(), toClient.source, toServer.sink));
+        CompletableFuture<Session> clientFuture = async(
+                toServer.sink,
+                () -> client.connect(LinkKind.FLOWS, _ -> client.self(), toClient.source, toServer.sink));
         CompletableFuture<Session> serverFuture =
                 async(toClient.sink, () -> server.accept(nonces, () -> {}, toServer.source, toClient.sink));
         Session serverSession = get(serverFuture);

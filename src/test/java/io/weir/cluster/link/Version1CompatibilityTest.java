@@ -89,8 +89,8 @@ class Version1CompatibilityTest {
     void newer_capability_flags_are_appended_to_the_identity_message() throws IOException {
         Identity version1 = identity("caller", 3);
         Identity.Readiness standing = new Identity.Readiness(false, List.of(7), List.of());
-        Identity current =
-                new Identity(version1.node(), version1.bootId(), version1.address(), version1.uptime(), Optional.of("lb"), standing);
+        Identity current = new Identity(
+                version1.node(), version1.bootId(), version1.address(), version1.uptime(), Optional.of("lb"), standing);
         String prefixHex = HexFormat.of().formatHex(version1.bytes()) + "ef" + "00026c62" + "0100000007" + "00";
 
         assertThat(HexFormat.of().formatHex(current.bytes())).isEqualTo(prefixHex + "01");
@@ -102,7 +102,8 @@ class Version1CompatibilityTest {
                     .returns(standing, Identity::readiness);
         }
         for (String suffixHex : List.of("01", "ff", "01ff")) { // unknown flags and extra bytes are ignored
-            assertThat(Identity.of(HexFormat.of().parseHex(prefixHex + suffixHex))).isEqualTo(current);
+            assertThat(Identity.of(HexFormat.of().parseHex(prefixHex + suffixHex)))
+                    .isEqualTo(current);
         }
     }
 
@@ -114,7 +115,12 @@ class Version1CompatibilityTest {
                 IntStream.range(0, 500).boxed().toList(),
                 IntStream.range(7, 500).boxed().toList());
         Identity current = new Identity(
-                version1.node(), version1.bootId(), version1.address(), version1.uptime(), Optional.of("h".repeat(64)), standing);
+                version1.node(),
+                version1.bootId(),
+                version1.address(),
+                version1.uptime(),
+                Optional.of("h".repeat(64)),
+                standing);
 
         assertThat(current.bytes()).startsWith(version1.bytes()).hasSizeLessThan(900);
         assertThat(Identity.of(current.bytes())).isEqualTo(current);
@@ -130,7 +136,8 @@ class Version1CompatibilityTest {
         ByteArrayOutputStream clientOutput = new ByteArrayOutputStream();
         Version1Peer client =
                 version1Peer(identity("caller", 3), 0x11, new ByteArrayInputStream(recorded("toCaller")), clientOutput);
-        assertThat(client.connect(LinkKind.FLOWS)).isEqualTo(identity("called", 4).bytes());
+        assertThat(client.connect(LinkKind.FLOWS))
+                .isEqualTo(identity("called", 4).bytes());
         client.send(1, "flows".getBytes());
         client.send(2, new byte[0]);
         assertThat(client.receive(3)).isEmpty();
@@ -148,9 +155,10 @@ class Version1CompatibilityTest {
     @Test
     void the_reply_to_a_version_1_handshake_matches_the_recorded_bytes() throws IOException {
         ByteArrayOutputStream reply = new ByteArrayOutputStream();
-        Session session = new Handshake(identity("called", 4), SessionPair.KEYRING_1, false, constantRandom(0x22), () -> {
-                    throw new AssertionError("version 1 has no ephemeral keys");
-                })
+        Session session = new Handshake(
+                        identity("called", 4), SessionPair.KEYRING_1, false, constantRandom(0x22), () -> {
+                            throw new AssertionError("version 1 has no ephemeral keys");
+                        })
                 .accept(new RecentNonces(), () -> {}, new ByteArrayInputStream(recorded("toCalled")), reply);
         assertThat(session.peer()).isEqualTo(identity("caller", 3));
         assertThat(session.lacksForwardSecrecy()).isTrue();

@@ -102,7 +102,8 @@ final class Version1Peer {
     /** The content of the next frame, which must have this type. */
     byte[] receive(int type) throws IOException, GeneralSecurityException {
         int length = new DataInputStream(in).readInt();
-        byte[] plaintext = cipher(Cipher.DECRYPT_MODE, receiveKey, framesReceived++).doFinal(read(length));
+        byte[] plaintext =
+                cipher(Cipher.DECRYPT_MODE, receiveKey, framesReceived++).doFinal(read(length));
         if (plaintext[0] != type) {
             throw new IOException("unexpected frame type " + plaintext[0]);
         }
@@ -116,7 +117,8 @@ final class Version1Peer {
         return cipher;
     }
 
-    private void derive(byte[] hello, byte[] reply, String sendPurpose, String receivePurpose) throws GeneralSecurityException {
+    private void derive(byte[] hello, byte[] reply, String sendPurpose, String receivePurpose)
+            throws GeneralSecurityException {
         MessageDigest digest = MessageDigest.getInstance("SHA-256");
         digest.update(hello);
         byte[] salt = digest.digest(reply);

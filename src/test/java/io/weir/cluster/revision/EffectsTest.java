@@ -61,7 +61,8 @@ class EffectsTest {
 
         assertThat(Effects.between(file, web("{:file \"web.txt\"} \"10.0.0.3:80\""), Map.of()))
                 .containsExactly("web: the split of new connections changes");
-        assertThat(Effects.between(twoTargets, file, Map.of())).containsExactly("web: the split of new connections changes");
+        assertThat(Effects.between(twoTargets, file, Map.of()))
+                .containsExactly("web: the split of new connections changes");
         assertThat(Effects.between(file, fullNat("{:file \"web.txt\"}"), Map.of()))
                 .isEmpty();
     }

@@ -111,7 +111,10 @@ class HistoryTest {
         List<Header> chain = chain(210);
         Header other = revision(Optional.of(chain.getFirst()), 100, "other");
 
-        assertThat(historyOf(chain.subList(10, 210)).with(chain.getFirst()).with(other).lost())
+        assertThat(historyOf(chain.subList(10, 210))
+                        .with(chain.getFirst())
+                        .with(other)
+                        .lost())
                 .containsExactly(other);
     }
 

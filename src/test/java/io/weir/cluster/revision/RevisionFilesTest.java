@@ -135,6 +135,7 @@ class RevisionFilesTest {
     }
 
     private RevisionFiles open() throws IOException {
-        return new RevisionFiles(directory, new RunRecord(stateDirectory.resolve("running"), stateDirectory.resolve("copy"), false));
+        return new RevisionFiles(
+                directory, new RunRecord(stateDirectory.resolve("running"), stateDirectory.resolve("copy"), false));
     }
 }

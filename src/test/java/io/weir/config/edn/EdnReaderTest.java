@@ -54,7 +54,8 @@ final class EdnReaderTest {
     void a_token_is_read_in_the_same_way_whatever_follows_it(String token) {
         Edn expected = EdnReader.read(token, 100);
         for (String separator : List.of("", " ", "\n", "\r", "\t", ",", ";\n")) {
-            assertThat(EdnReader.read("[" + token + separator + "]", 100)).isEqualTo(new Edn.Vector(List.of(expected), 1));
+            assertThat(EdnReader.read("[" + token + separator + "]", 100))
+                    .isEqualTo(new Edn.Vector(List.of(expected), 1));
         }
     }
 

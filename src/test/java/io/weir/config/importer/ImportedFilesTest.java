@@ -31,14 +31,18 @@ class ImportedFilesTest {
     void the_import_result_is_the_same_with_crlf_line_ends_tabs_or_another_character_encoding() throws Exception {
         for (Path sample : Imports.samples()) {
             Import original = Imports.of(sample);
-            assertThat(original.hasBreakingRemarks()).as("%s", original.remarks()).isFalse();
+            assertThat(original.hasBreakingRemarks())
+                    .as("%s", original.remarks())
+                    .isFalse();
             String text = Files.readString(sample)
                     .replace("    ", "\t")
                     .replaceAll("(?<![\\\\])\n", " # 注释 表\n")
                     .replace("\n", "\r\n");
             for (String charset : List.of("UTF-8", "UTF-16", "GBK", "Shift_JIS")) {
                 Import reencoded = Imports.of(Files.write(directory.resolve("saved"), text.getBytes(charset)));
-                assertThat(Imports.singleLine(reencoded)).as("%s in %s", sample, charset).isEqualTo(Imports.singleLine(original));
+                assertThat(Imports.singleLine(reencoded))
+                        .as("%s in %s", sample, charset)
+                        .isEqualTo(Imports.singleLine(original));
             }
         }
     }
@@ -102,7 +106,10 @@ class ImportedFilesTest {
                 List<String> tokenPool = List.of(specialTokens, words, texts.get(random.nextInt(texts.size())))
                         .get(random.nextInt(3));
                 int index = random.nextInt(words.size());
-                words.set(index, (random.nextBoolean() ? words.get(index) : "") + tokenPool.get(random.nextInt(tokenPool.size())));
+                words.set(
+                        index,
+                        (random.nextBoolean() ? words.get(index) : "")
+                                + tokenPool.get(random.nextInt(tokenPool.size())));
             }
             try {
                 Imports.desired(Imports.of(directory, String.join("", words)));

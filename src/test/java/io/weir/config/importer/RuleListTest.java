@@ -52,7 +52,8 @@ class RuleListTest {
     @Test
     void the_indexed_rule_lookup_gives_the_same_result_as_a_linear_search() {
         Seed.runCases(800, random -> {
-            List<ConditionPair> pairs = Stream.generate(() -> randomPair(random, 2)).limit(5).toList();
+            List<ConditionPair> pairs =
+                    Stream.generate(() -> randomPair(random, 2)).limit(5).toList();
             RuleList<Integer> rules = new RuleList<>();
             IntStream.range(0, pairs.size()).forEach(i -> rules.add(pairs.get(i).condition(), i));
             for (Cidr clients : PREFIXES) {
@@ -89,9 +90,12 @@ class RuleListTest {
         ConditionPair right = randomPair(random, depth - 1);
         List<Condition> operands = List.of(left.condition(), right.condition());
         return switch (kind) {
-            case 2 -> new ConditionPair(Condition.all(operands), left.reference().and(right.reference()));
-            case 3 -> new ConditionPair(Condition.any(operands), left.reference().or(right.reference()));
-            default -> new ConditionPair(left.condition().negate(), left.reference().negate());
+            case 2 ->
+                new ConditionPair(Condition.all(operands), left.reference().and(right.reference()));
+            case 3 ->
+                new ConditionPair(Condition.any(operands), left.reference().or(right.reference()));
+            default ->
+                new ConditionPair(left.condition().negate(), left.reference().negate());
         };
     }
 

@@ -95,8 +95,8 @@ class SetupModesTest extends SetupNetworkFixture {
     @Test
     void a_failover_pair_uses_its_ipv4_VIP_as_the_nat_source_even_for_ipv6_clients() throws IOException {
         // The backend has only an IPv4 address, so even IPv6 clients need an IPv4 source address.
-        Desired desired =
-                read(Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FakeNetwork()));
+        Desired desired = read(
+                Setup.of(fullNatPair(List.of("2001:db8::10", "192.0.2.10"), "192.0.2.21:8443"), new FakeNetwork()));
 
         assertThat(desired.proxies()).extracting(Proxy::crossesFamilies).containsExactly(true, false);
         assertThat(desired.proxies())
@@ -176,7 +176,9 @@ class SetupModesTest extends SetupNetworkFixture {
                 .contains("router id 192.0.2.251;", "local as 4200000000;", "neighbor 192.0.2.1 as 65000;");
         assertThat(setup.peerOptions().orElseThrow())
                 .endsWith("--peer 10.0.0.251 --peer 10.0.0.253 --bgp 192.0.2.1 --as 4200000000 --router-as 65000");
-        assertThat(bgpSetup(Mode.DSR, "2001:db8:80::1", "2001:db8::1").birdConfig().orElseThrow())
+        assertThat(bgpSetup(Mode.DSR, "2001:db8:80::1", "2001:db8::1")
+                        .birdConfig()
+                        .orElseThrow())
                 .contains("router id 0.0.2.81;")
                 .doesNotContain("ipv4");
     }

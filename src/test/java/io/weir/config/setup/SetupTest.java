@@ -46,7 +46,8 @@ class SetupTest extends SetupNetworkFixture {
                 SetupRequest.Cloud.NONE);
     }
 
-    private static SetupRequest singleNodeRequest(Protocol protocol, List<String> ports, String vip, String... targets) {
+    private static SetupRequest singleNodeRequest(
+            Protocol protocol, List<String> ports, String vip, String... targets) {
         return new SetupRequest(
                 "web",
                 List.of(IpAddress.parse(vip)),
@@ -65,10 +66,14 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void setup_enables_hairpin_nat_if_backends_and_clients_are_on_the_same_link() {
-        assertThat(Setup.of(singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"), new FakeNetwork())
+        assertThat(Setup.of(
+                                singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.10", "192.0.2.21:80"),
+                                new FakeNetwork())
                         .configuration())
                 .contains(":hairpin true");
-        assertThat(Setup.of(singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.10", "10.0.0.1:80"), new FakeNetwork())
+        assertThat(Setup.of(
+                                singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.10", "10.0.0.1:80"),
+                                new FakeNetwork())
                         .configuration())
                 .doesNotContain(":hairpin");
     }
@@ -76,7 +81,8 @@ class SetupTest extends SetupNetworkFixture {
     @Test
     void the_generated_files_for_a_two_node_setup_match_the_examples_in_the_manual() throws IOException {
         Setup setup = Setup.of(
-                pairRequest(List.of("192.0.2.10", "2001:db8::10"), List.of("10.0.0.254", "2001:db8:1::fe")), new FakeNetwork());
+                pairRequest(List.of("192.0.2.10", "2001:db8::10"), List.of("10.0.0.254", "2001:db8:1::fe")),
+                new FakeNetwork());
         assertThat(setup.keepalivedConfig()
                         .orElseThrow()
                         .lines()
@@ -101,7 +107,8 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void the_shared_option_sets_up_a_cluster_wide_configuration() throws IOException {
-        Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FakeNetwork())
+        Setup setup = Setup.of(
+                        request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FakeNetwork())
                 .withRevisions();
 
         assertThat(read(setup).settings().revisions()).isTrue();
@@ -121,7 +128,8 @@ class SetupTest extends SetupNetworkFixture {
     @ParameterizedTest
     @EnumSource(Protocol.class)
     void the_keys_in_the_generated_settings_section_are_indented_equally(Protocol protocol) {
-        Setup setup = Setup.of(singleNodeRequest(protocol, List.of("80"), "192.0.2.80", "10.0.0.1:80"), new FakeNetwork());
+        Setup setup =
+                Setup.of(singleNodeRequest(protocol, List.of("80"), "192.0.2.80", "10.0.0.1:80"), new FakeNetwork());
         List<String> settings = setup.configuration()
                 .lines()
                 .dropWhile(line -> !line.equals(" :settings"))
@@ -133,7 +141,8 @@ class SetupTest extends SetupNetworkFixture {
     @Test
     void the_generated_configuration_gives_all_targets_the_same_weight() throws IOException {
         Proxy proxy = read(Setup.of(
-                        singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.80", "10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"),
+                        singleNodeRequest(
+                                Protocol.TCP, List.of("80"), "192.0.2.80", "10.0.0.1:1", "10.0.0.2:1", "10.0.0.3:1"),
                         new FakeNetwork()))
                 .proxies()
                 .getFirst();
@@ -145,7 +154,8 @@ class SetupTest extends SetupNetworkFixture {
         // The host already has the VIP 192.0.2.251. Whether Weir must add it at each startup depends on who put it
         // there. The argument of addressesToAdd() lists the addresses that Weir itself has added. If the VIP is among
         // them, Weir must keep adding it.
-        Setup setup = Setup.of(singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
+        Setup setup = Setup.of(
+                singleNodeRequest(Protocol.TCP, List.of("80"), "192.0.2.251", "10.0.0.1:80"), new FakeNetwork());
         assertThat(setup.addressesToAdd(List.of())).isEmpty();
         assertThat(setup.addressesToAdd(List.of("192.0.2.251/32 dev eth0", "192.0.2.99/32 dev eth0")))
                 .containsExactly("192.0.2.251/32 dev eth0");
@@ -154,7 +164,8 @@ class SetupTest extends SetupNetworkFixture {
     @Test
     void a_single_load_balancer_gets_its_VIP_without_keepalived() throws IOException {
         Setup setup = Setup.of(
-                singleNodeRequest(Protocol.UDP, List.of("53", "5000-5010"), "198.51.100.7", "10.0.0.1:53"), new FakeNetwork() {
+                singleNodeRequest(Protocol.UDP, List.of("53", "5000-5010"), "198.51.100.7", "10.0.0.1:53"),
+                new FakeNetwork() {
                     @Override
                     public Optional<String> interfaceTo(IpAddress address) {
                         return super.interfaceTo(address).or(() -> Optional.of("eth0")); // the default route
@@ -174,8 +185,8 @@ class SetupTest extends SetupNetworkFixture {
     void with_unicast_both_vrrp_instances_send_adverts_to_the_peer(
             String peer, String localAddress, String vip, String gateway) {
         Setup setup = Setup.of(unicastRequest("192.0.2.10 2001:db8::10", peer), new FakeNetwork());
-        String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip " + localAddress
-                + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
+        String adverts = "interface eth1 virtual_router_id %d priority 254 advert_int 0.05 unicast_src_ip "
+                + localAddress + " unicast_peer { " + peer + " } virtual_ipaddress { %s }";
         assertThat(setup.keepalivedConfig().orElseThrow().replaceAll("\\s+", " "))
                 .contains(adverts.formatted(10, vip + " dev eth0"), adverts.formatted(254, gateway + " dev eth1"));
         assertThat(setup.peerOptions().orElseThrow()).endsWith("--peer " + localAddress + " --unicast");
@@ -216,8 +227,9 @@ class SetupTest extends SetupNetworkFixture {
                 .hasMessageContaining("--gateway");
         assertThatThrownBy(() -> Setup.of(pairRequest(List.of("192.0.2.10"), List.of("172.16.0.1")), new FakeNetwork()))
                 .hasMessageContaining("the gateway 172.16.0.1 is not in any network of this host");
-        assertThatThrownBy(() ->
-                        Setup.of(singleNodeRequest(Protocol.TCP, List.of("80"), "2001:db8::80", "10.0.0.1:80"), new FakeNetwork()))
+        assertThatThrownBy(() -> Setup.of(
+                        singleNodeRequest(Protocol.TCP, List.of("80"), "2001:db8::80", "10.0.0.1:80"),
+                        new FakeNetwork()))
                 .hasMessageContaining("2001:db8::80")
                 .hasMessageContaining("IPv6");
     }
@@ -300,12 +312,13 @@ class SetupTest extends SetupNetworkFixture {
 
     @Test
     void the_host_name_is_sanitized_for_keepalived() {
-        Setup setup = Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FakeNetwork() {
-            @Override
-            public String hostName() {
-                return "my lb#1 {";
-            }
-        });
+        Setup setup =
+                Setup.of(request("192.0.2.80", "80", "10.0.0.1:80", "10.0.0.252", "10.0.0.254"), new FakeNetwork() {
+                    @Override
+                    public String hostName() {
+                        return "my lb#1 {";
+                    }
+                });
         assertThat(setup.keepalivedConfig().orElseThrow()).contains("router_id my-lb-1-\n");
     }
 }

@@ -149,8 +149,8 @@ class AbiCheckTest {
     private static void collectIntConstants(Class<?> type, String prefix, Map<String, Long> result) {
         Stream.of(type.getDeclaredFields())
                 .filter(field -> field.getType() == int.class)
-                .forEach(field ->
-                        result.put(prefix + field.getName(), ((Number) staticField(type, field.getName())).longValue()));
+                .forEach(field -> result.put(
+                        prefix + field.getName(), ((Number) staticField(type, field.getName())).longValue()));
     }
 
     private static Class<?> loadClass(String name) {

@@ -32,7 +32,8 @@ class KernelErrorsTest {
         KernelException refusal = new KernelException("loading weir_expire", ENOTSUPP);
         DataplaneException failure = KernelErrors.translate(requirements, refusal);
         assertThat(failure)
-                .hasMessage(expectedPrefix == null ? refusal.getMessage() : expectedPrefix + "; " + refusal.getMessage())
+                .hasMessage(
+                        expectedPrefix == null ? refusal.getMessage() : expectedPrefix + "; " + refusal.getMessage())
                 .hasCause(refusal);
         assertThat(failure.errno()).isEqualTo(expectedPrefix == null ? ENOTSUPP : Errno.EOPNOTSUPP);
     }

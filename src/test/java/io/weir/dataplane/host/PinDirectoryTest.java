@@ -40,7 +40,8 @@ class PinDirectoryTest {
 
         new PinDirectory(ROOT).prepare();
 
-        assertThat(List.of(mode(ROOT), mode(MAP_SET), mode(LINKS))).containsExactly("rwx--x--x", "rwx------", "rwxr-xr-x");
+        assertThat(List.of(mode(ROOT), mode(MAP_SET), mode(LINKS)))
+                .containsExactly("rwx--x--x", "rwx------", "rwxr-xr-x");
     }
 
     @Test

@@ -51,7 +51,8 @@ class ConfiguredTargetsTest {
         Desired newConfig = desired(after, oldConfig);
         Set<ProxyTarget> removed = new HashSet<>(ConfiguredTargets.of(oldConfig, Observed.EMPTY));
         removed.removeAll(ConfiguredTargets.of(newConfig, Observed.EMPTY));
-        assertThat(ConfiguredTargets.missing(ConfiguredTargets.of(oldConfig, Observed.EMPTY), newConfig, Observed.EMPTY))
+        assertThat(ConfiguredTargets.missing(
+                        ConfiguredTargets.of(oldConfig, Observed.EMPTY), newConfig, Observed.EMPTY))
                 .isEqualTo(removed);
         assertThat(ConfiguredTargets.removed(oldConfig, newConfig, Observed.EMPTY))
                 .isEqualTo(removed)
@@ -89,7 +90,8 @@ class ConfiguredTargetsTest {
         List<SourceRoute> routes = IntStream.range(1, groups.length)
                 .mapToObj(i -> new SourceRoute(
                         new Source.Prefix(Cidr.parse("10.9." + groups[i].strip() + ".0/24")), group(groups[i]), false))
-                .map(route -> oldRoutes.stream().filter(route::equals).findFirst().orElse(route))
+                .map(route ->
+                        oldRoutes.stream().filter(route::equals).findFirst().orElse(route))
                 .toList();
         Listen listen = new Listen(List.of("eth0"), 80, Optional.empty(), Set.of(Protocol.TCP));
         return new Proxy(name, listen, group(groups[0]), routes, List.of(), false, Optional.empty());

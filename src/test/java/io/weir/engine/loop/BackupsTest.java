@@ -66,7 +66,8 @@ class BackupsTest {
                 ":default-target \"10.0.0.1:80\" :source-routes [{:source \"10.9.0.0/16\" :targets [\"10.0.0.2:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]"
                         + " :sni-routes [{:sni-hostname \"a.test\" :targets [\"10.0.0.4:80\" {:ip \"10.0.0.3\" :port 80 :backup true}]}]");
         applyEvent("-2");
-        assertThat(List.of(activeTargets(0), activeTargets(1), activeTargets(2))).containsExactly("1", "3", "4");
+        assertThat(List.of(activeTargets(0), activeTargets(1), activeTargets(2)))
+                .containsExactly("1", "3", "4");
         applyEvent("-4");
         assertThat(activeTargets(2)).isEqualTo("3");
     }
@@ -105,7 +106,8 @@ class BackupsTest {
             case 'd' ->
                 fixture.submit(new Event.StartDrain(Optional.empty(), target, Optional.empty()))
                         .join();
-            case 'u' -> fixture.submit(new Event.Undrain(Optional.empty(), target)).join();
+            case 'u' ->
+                fixture.submit(new Event.Undrain(Optional.empty(), target)).join();
             default ->
                 fixture.report(new Event.HealthChanged(Map.of(
                         new ProxyTarget("db", target),

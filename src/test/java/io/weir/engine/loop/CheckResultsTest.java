@@ -260,7 +260,8 @@ class CheckResultsTest {
         fixture.submit(new Event.ForceHealth("web", target(1).endpoint(), Optional.empty()));
         fixture.apply(WITH_CHECKS, "web: eth0 80 -> 10.0.0.1:80");
 
-        assertThat(fixture.healthOverrides).isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
+        assertThat(fixture.healthOverrides)
+                .isEqualTo(Map.of(target(1), Optional.empty(), target(2), Optional.of(true)));
     }
 
     @Test
@@ -289,7 +290,8 @@ class CheckResultsTest {
                     }
                     return method.invoke(fixture.dataplane, arguments);
                 });
-        engine[0] = new Engine(intercepting, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> fixture.nowMs, Outbox.NONE);
+        engine[0] =
+                new Engine(intercepting, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> fixture.nowMs, Outbox.NONE);
         fixture.engine = engine[0];
         fixture.setLinks("eth0=2");
 
@@ -363,7 +365,8 @@ class CheckResultsTest {
     }
 
     private void peerReport(int number, boolean healthy, long millis) {
-        SharedFact.Health fact = new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(millis, 0, PEER));
+        SharedFact.Health fact =
+                new SharedFact.Health(healthy, healthy ? "" : "timeout", new HybridTime(millis, 0, PEER));
         fixture.report(new ClusterUpdate(
                 SELF,
                 Map.of(target(number), fact),

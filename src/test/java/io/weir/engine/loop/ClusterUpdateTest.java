@@ -284,7 +284,9 @@ class ClusterUpdateTest {
     void peer_updates_about_unconfigured_targets_are_ignored() {
         ProxyTarget unknown = new ProxyTarget("api", ENDPOINT);
         fixture.report(update(
-                Map.of(), Map.of(), Map.of(unknown, new SharedFact.Drain(timestamp(1, PEER), TIMEOUT, Optional.empty()))));
+                Map.of(),
+                Map.of(),
+                Map.of(unknown, new SharedFact.Drain(timestamp(1, PEER), TIMEOUT, Optional.empty()))));
 
         assertThat(fixture.engine.snapshot().conditions().isDrained(unknown)).isFalse();
     }

@@ -79,7 +79,8 @@ class CrossFamilyGroupsTest {
         apply("web: eth0 80 tcp -> 10.0.0.1:80 [2001:db8::1]:80; 2001:db8:c::/48 -> 10.0.0.9:80", Optional.of(true));
 
         assertThat(slotAddresses(Family.V6)).containsOnly(V6);
-        assertThat(slotAddresses(fixture.dataplane.routes.values().iterator().next().group(), Family.V6))
+        assertThat(slotAddresses(
+                        fixture.dataplane.routes.values().iterator().next().group(), Family.V6))
                 .containsOnly("10.0.0.9");
     }
 
@@ -125,7 +126,8 @@ class CrossFamilyGroupsTest {
     }
 
     private List<String> slotAddresses(Family clientFamily) {
-        return slotAddresses(fixture.dataplane.services.values().iterator().next().group(), clientFamily);
+        return slotAddresses(
+                fixture.dataplane.services.values().iterator().next().group(), clientFamily);
     }
 
     /**

@@ -72,7 +72,8 @@ class IncrementalPlanTest {
             case 3 -> fixture.submit(new Event.RemoveRoute(proxy, source));
             case 4 -> fixture.submit(new Event.ReplaceTargets(proxy, route, randomGroup(random)));
             case 5 ->
-                fixture.submit(new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
+                fixture.submit(
+                        new Event.SetWeight(proxy, route, Optional.empty(), target.toString(), random.nextInt(4)));
             case 6 -> fixture.submit(new Event.ForceHealth(proxy, target, Optional.of(random.nextBoolean())));
             case 7 -> fixture.submit(new Event.StartDrain(Optional.of(proxy), target, Optional.empty()));
             case 8 -> fixture.submit(new Event.Undrain(Optional.of(proxy), target));
@@ -82,7 +83,8 @@ class IncrementalPlanTest {
 
     private static void resolve(EngineFixture fixture, Random random) {
         fixture.report(new Event.NamesResolved(
-                Map.of("app.example", List.of(randomAddress(random)), "pc.example", List.of(randomAddress(random))), Map.of()));
+                Map.of("app.example", List.of(randomAddress(random)), "pc.example", List.of(randomAddress(random))),
+                Map.of()));
     }
 
     private static IpAddress randomAddress(Random random) {

@@ -52,7 +52,8 @@ public final class LightweightEngine {
         peerUpdates.reset(state.conditions());
         facts.removeIf(ClusterUpdate.class::isInstance);
         facts.forEach(fact -> applyEvent(fact, nowMs));
-        connections.ifPresent(counts -> applyEvent(new Event.CountersRead(Map.of(), Map.of(), drainCounts(counts)), nowMs));
+        connections.ifPresent(
+                counts -> applyEvent(new Event.CountersRead(Map.of(), Map.of(), drainCounts(counts)), nowMs));
         for (Command command : commands) {
             try {
                 applyEvent(command, nowMs);

@@ -63,7 +63,10 @@ final class RandomHistory {
     }
 
     private Desired desired() {
-        List<Proxy> proxies = desiredProxies.keySet().stream().sorted().map(desiredProxies::get).toList();
+        List<Proxy> proxies = desiredProxies.keySet().stream()
+                .sorted()
+                .map(desiredProxies::get)
+                .toList();
         return new Desired(proxies, Settings.DEFAULT);
     }
 
@@ -199,7 +202,8 @@ final class RandomHistory {
 
     private void reportLinks() {
         Map<String, Event.Link> links = new HashMap<>();
-        presentInterfaces.forEach(name -> links.put(name, new Event.Link(ifindexes.computeIfAbsent(name, key -> nextIfindex++))));
+        presentInterfaces.forEach(
+                name -> links.put(name, new Event.Link(ifindexes.computeIfAbsent(name, key -> nextIfindex++))));
         allowConfiguredTargets();
         fixture.report(new Event.LinksChanged(links));
     }
@@ -221,7 +225,8 @@ final class RandomHistory {
             keys(proxy).forEach(key -> expected.put(key, endpoints(proxy.defaultGroup())));
         });
         Map<Object, Set<Endpoint>> actual = new HashMap<>();
-        fixture.dataplane.services.forEach((key, service) -> actual.put(key, fixture.dataplane.reachableTargets(service.group())));
+        fixture.dataplane.services.forEach(
+                (key, service) -> actual.put(key, fixture.dataplane.reachableTargets(service.group())));
         assertThat(actual).isEqualTo(expected);
         desiredProxies.values().forEach(proxy -> keys(proxy).forEach(key -> assertSniRoutes(proxy, key)));
         assertThat(fixture.dataplane.routes)
@@ -247,15 +252,18 @@ final class RandomHistory {
         assertThat(service.options().has(ServiceOptions.Flag.SNI))
                 .isEqualTo(key.protocol() == Protocol.TCP && !proxy.sniRoutes().isEmpty());
         for (SniRoute route : proxy.sniRoutes()) {
-            Image.Route installedRoute = fixture.dataplane.routes.get(new Image.SniKey(service.proxy(), route.hostname()));
-            assertThat(fixture.dataplane.reachableTargets(installedRoute.group())).isEqualTo(endpoints(route.group()));
+            Image.Route installedRoute =
+                    fixture.dataplane.routes.get(new Image.SniKey(service.proxy(), route.hostname()));
+            assertThat(fixture.dataplane.reachableTargets(installedRoute.group()))
+                    .isEqualTo(endpoints(route.group()));
             assertThat(installedRoute.persistent()).isEqualTo(route.sessionPersistence());
         }
     }
 
     private void allow(Proxy proxy, Object match, Group group) {
         for (ServiceKey key : keys(proxy)) {
-            allowedTargets.computeIfAbsent(List.of(ignoringProtocol(key), match), k -> new TreeSet<>())
+            allowedTargets
+                    .computeIfAbsent(List.of(ignoringProtocol(key), match), k -> new TreeSet<>())
                     .addAll(endpoints(group));
         }
     }
@@ -264,8 +272,9 @@ final class RandomHistory {
         desiredProxies.values().forEach(proxy -> {
             Set<Endpoint> targets = endpoints(proxy.defaultGroup());
             keys(proxy)
-                    .forEach(key ->
-                            allowedTargets.computeIfAbsent(key, k -> new TreeSet<>()).addAll(targets));
+                    .forEach(key -> allowedTargets
+                            .computeIfAbsent(key, k -> new TreeSet<>())
+                            .addAll(targets));
             proxy.sourceRoutes().forEach(route -> allow(proxy, prefix(route), route.group()));
             proxy.sniRoutes().forEach(route -> allow(proxy, route.hostname(), route.group()));
         });
@@ -274,7 +283,8 @@ final class RandomHistory {
     private void assertNoWrongTarget() {
         fixture.dataplane.services.forEach((key, service) -> {
             assertOnlyAllowedTargets(key, service.group());
-            fixture.dataplane.routes.forEach((route, installedRoute) -> assertRoute(key, service, route, installedRoute));
+            fixture.dataplane.routes.forEach(
+                    (route, installedRoute) -> assertRoute(key, service, route, installedRoute));
         });
     }
 

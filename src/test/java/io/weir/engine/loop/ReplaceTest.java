@@ -208,7 +208,8 @@ class ReplaceTest {
         CompletableFuture<Snapshot> first =
                 fixture.engine.submit(new AddProxy(ProxyText.proxy("a: eth0 82 -> 10.0.0.5:1")));
         CompletableFuture<Snapshot> replaced = fixture.engine.submit(replaceCommand(WEB, DNS, API));
-        CompletableFuture<Snapshot> last = fixture.engine.submit(new AddProxy(ProxyText.proxy("b: eth0 83 -> 10.0.0.6:1")));
+        CompletableFuture<Snapshot> last =
+                fixture.engine.submit(new AddProxy(ProxyText.proxy("b: eth0 83 -> 10.0.0.6:1")));
 
         fixture.engine.runOnce(fixture.nowMs);
 

@@ -34,7 +34,8 @@ class ReplicaTargetIndicesTest {
     private void apply(Endpoint target) {
         fixture.submit(new Event.Apply(EdnFixtures.desired("""
                         {:name "web" :listen {:interfaces ["eth0"] :address "192.0.2.1" :port 80}
-                         :default-target ["%s"]}""".formatted(target), ""))).join();
+                         :default-target ["%s"]}""".formatted(target), "")))
+                .join();
     }
 
     private void storeReplica() {

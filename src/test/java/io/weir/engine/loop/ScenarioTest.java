@@ -86,7 +86,8 @@ class ScenarioTest {
                 case "route" -> submit(new Event.AddRoute(firstWord(rest), ProxyText.route(tail(rest))));
                 case "unroute" -> submit(new Event.RemoveRoute(firstWord(rest), ProxyText.source(tail(rest))));
                 case "add-sni" -> submit(new Event.AddSniRoute(firstWord(rest), ProxyText.sniRoute(tail(rest))));
-                case "replace-sni" -> submit(new Event.ReplaceSniRoute(firstWord(rest), ProxyText.sniRoute(tail(rest))));
+                case "replace-sni" ->
+                    submit(new Event.ReplaceSniRoute(firstWord(rest), ProxyText.sniRoute(tail(rest))));
                 case "remove-sni" -> submit(new Event.RemoveSniRoute(firstWord(rest), tail(rest)));
                 case "targets" ->
                     submit(new Event.ReplaceTargets(
@@ -94,7 +95,8 @@ class ScenarioTest {
                 case "attach" -> submit(new Event.SetAttached(List.of(rest.split(" ")), true));
                 case "detach" -> submit(new Event.SetAttached(List.of(rest.split(" ")), false));
                 case "wait" -> fixture.advance(Long.parseLong(rest.replace(" s", "")) * 1000);
-                case "check" -> fixture.report(new Event.HealthChanged(Map.of(target(rest), Optional.of(checkResult(rest)))));
+                case "check" ->
+                    fixture.report(new Event.HealthChanged(Map.of(target(rest), Optional.of(checkResult(rest)))));
                 case "unchecked" -> fixture.report(new Event.HealthChanged(Map.of(target(rest), Optional.empty())));
                 case "failures" ->
                     fixture.report(new Event.ChecksFailed(Map.of(target(rest), Long.valueOf(tail(tail(rest))))));
@@ -123,7 +125,8 @@ class ScenarioTest {
                 case "flows" -> fixture.flows.put(Integer.valueOf(firstWord(rest)), Long.valueOf(tail(rest)));
                 case "refuse" ->
                     fixture.dataplane.failsWrite = write -> WriteText.of(write).startsWith(rest) && !rest.isBlank();
-                case "empty" -> fixture.dataplane.allowsEmptyGroups = true; // lets the fake data path accept empty groups
+                case "empty" ->
+                    fixture.dataplane.allowsEmptyGroups = true; // lets the fake data path accept empty groups
                 case "restart" -> fixture.restart();
                 case "hooks" ->
                     fixture.engine
@@ -251,7 +254,8 @@ class ScenarioTest {
                     case "native" -> settings.withXdpMode(Settings.XdpMode.NATIVE);
                     case "stats" -> settings.withStatsEnabled(true);
                     case "breakers" -> settings.withControl(withBreakers(settings.control()));
-                    case "least-connections" -> settings.withControl(EngineFixture.leastConnections(settings.control()));
+                    case "least-connections" ->
+                        settings.withControl(EngineFixture.leastConnections(settings.control()));
                     default -> settings.withReplyInterfaces(Optional.of(List.of(word.split(","))));
                 };
             }

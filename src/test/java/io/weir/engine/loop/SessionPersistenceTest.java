@@ -122,8 +122,8 @@ class SessionPersistenceTest {
 
     /** Returns the target address in each slot of a target group's lookup table. */
     private List<String> hosts(int group, Family family) {
-        Slots slots =
-                Objects.requireNonNull(fixture.dataplane.slots.get(fixture.dataplane.groups.get(new GroupKey(group, family))));
+        Slots slots = Objects.requireNonNull(
+                fixture.dataplane.slots.get(fixture.dataplane.groups.get(new GroupKey(group, family))));
         return Arrays.stream(slots.toArray())
                 .boxed()
                 .map(fixture.dataplane.targets::get)

@@ -51,7 +51,9 @@ public final class MemoryPersistence implements PersistenceTable {
         for (PersistenceEntry peerEntry : peerEntries) {
             get(peerEntry.key())
                     .ifPresentOrElse(
-                            own -> put(own.merged(peerEntry), entries.get(own.key()).changedAt()),
+                            own -> put(
+                                    own.merged(peerEntry),
+                                    entries.get(own.key()).changedAt()),
                             () -> put(peerEntry, Integer.MIN_VALUE));
         }
     }

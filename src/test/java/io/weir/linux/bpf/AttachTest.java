@@ -140,7 +140,8 @@ class AttachTest {
         try (BpfProgram first = object.program("first").loaded()) {
             inNamespace(() -> {
                 int ifindex = NetworkInterfaces.index("left").orElseThrow();
-                assertThat(TestRun.xdp(new byte[64], ifindex).run(first).packet()).startsWith(ifindex);
+                assertThat(TestRun.xdp(new byte[64], ifindex).run(first).packet())
+                        .startsWith(ifindex);
                 return null;
             });
         }

@@ -169,7 +169,8 @@ class LibbpfTest {
                 assertThat(numbers.lookup(key(i), value)).isTrue();
                 boolean isWritten = i > 0 && i < 9_998;
                 assertThat(value.get(JAVA_SHORT, 0)).isEqualTo((short) (isWritten ? 4 * i : i == 9_998 ? 39_992 : 0));
-                assertThat(value.get(JAVA_SHORT, 2)).isEqualTo((short) (isWritten ? 4 * i + 1 : i == 9_998 ? 39_993 : 0));
+                assertThat(value.get(JAVA_SHORT, 2))
+                        .isEqualTo((short) (isWritten ? 4 * i + 1 : i == 9_998 ? 39_993 : 0));
             }
             assertThat(mapped.readShort(39_993)).isEqualTo((short) 39_993);
             assertThat(mapped.readShort(39_994)).isZero();

@@ -84,10 +84,13 @@ class OptionLayoutTest {
                 "DATA_IN data_in",
                 "DATA_SIZE_IN data_size_in",
                 "RETURN_VALUE retval");
-        addStructRows(rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
-        addStructRows(rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
+        addStructRows(
+                rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
+        addStructRows(
+                rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
         addStructRows(rows, BpfLink.class, "bpf_link_create_opts", "OPTIONS_BYTES", "FLAGS flags");
-        addStructRows(rows, TcFilter.class, "bpf_tc_hook", "HOOK_BYTES", "HOOK_INTERFACE ifindex", "HOOK_POINT attach_point");
+        addStructRows(
+                rows, TcFilter.class, "bpf_tc_hook", "HOOK_BYTES", "HOOK_INTERFACE ifindex", "HOOK_POINT attach_point");
         addStructRows(
                 rows,
                 TcFilter.class,
@@ -116,7 +119,8 @@ class OptionLayoutTest {
         rows.add(new Row("sizeof(struct nlmsghdr)", 16));
         rows.add(new Row("sizeof(struct ndmsg)", 12));
         rows.add(new Row("offsetof(struct ndmsg, ndm_ifindex)", 4));
-        addStructRows(rows, XdpSocket.class, "xdp_umem_reg", "MEMORY_BYTES", "MEMORY_LENGTH len", "MEMORY_CHUNK chunk_size");
+        addStructRows(
+                rows, XdpSocket.class, "xdp_umem_reg", "MEMORY_BYTES", "MEMORY_LENGTH len", "MEMORY_CHUNK chunk_size");
         addStructRows(
                 rows,
                 XdpSocket.class,
@@ -174,7 +178,8 @@ class OptionLayoutTest {
      * Adds test rows for the size and the field offsets of one C struct. Each string in {@code fields} names a Java
      * constant and the matching C field, separated by a space.
      */
-    private static void addStructRows(List<Row> rows, Class<?> type, String struct, String sizeConstant, String... fields) {
+    private static void addStructRows(
+            List<Row> rows, Class<?> type, String struct, String sizeConstant, String... fields) {
         rows.add(new Row("sizeof(struct " + struct + ")", constant(type, sizeConstant)));
         for (String field : fields) {
             String[] names = field.split(" ");

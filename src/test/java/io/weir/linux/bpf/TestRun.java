@@ -82,7 +82,8 @@ public record TestRun(byte[] packet, byte[] context, int outputBytes, int repeat
      * @param ingressIfindex the index of the interface on which the packet entered the host, or 0 for none
      */
     public static TestRun skb(byte[] packet, int interfaceIndex, int ingressIfindex) {
-        return packet(packet).withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, ingressIfindex));
+        return packet(packet)
+                .withContext(struct(SKB_BYTES, SKB_INTERFACE, interfaceIndex, SKB_INGRESS, ingressIfindex));
     }
 
     /** Creates a test run for a {@code SEC("syscall")} program, which takes no packet. */

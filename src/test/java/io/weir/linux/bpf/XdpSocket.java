@@ -131,7 +131,8 @@ public final class XdpSocket implements AutoCloseable {
     }
 
     private void setOption(String operation, int option, MemorySegment value) {
-        SETSOCKOPT.checkErrno(operation + " for an AF_XDP socket", socket.number(), SOL_XDP, option, value, (int) value.byteSize());
+        SETSOCKOPT.checkErrno(
+                operation + " for an AF_XDP socket", socket.number(), SOL_XDP, option, value, (int) value.byteSize());
     }
 
     private MemorySegment map(long page, long bytes) {

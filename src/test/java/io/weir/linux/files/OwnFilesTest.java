@@ -111,7 +111,8 @@ class OwnFilesTest {
     @Test
     void new_files_get_the_same_safe_permissions_with_any_umask() throws Throwable {
         Path log = root.resolve("logs/old/access.log");
-        Path runDirectory = OwnFiles.RUN_DIR.resolve("test-" + ProcessHandle.current().pid());
+        Path runDirectory =
+                OwnFiles.RUN_DIR.resolve("test-" + ProcessHandle.current().pid());
         Path ready = runDirectory.resolve("ready");
         int oldUmask = umask(0);
         try {

@@ -79,7 +79,8 @@ class SafePathTest {
         assertThat(SafePath.resolve(worldWritable.resolve("file"))).isEqualTo(worldWritable.resolve("file"));
         Path other = Files.createFile(root.resolve("other"));
         Files.createLink(worldWritable.resolve("file"), other);
-        assertThatThrownBy(() -> SafePath.resolve(worldWritable.resolve("file"))).hasMessageContaining("has another hard link");
+        assertThatThrownBy(() -> SafePath.resolve(worldWritable.resolve("file")))
+                .hasMessageContaining("has another hard link");
     }
 
     @Test

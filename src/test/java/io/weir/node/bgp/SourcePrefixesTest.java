@@ -61,7 +61,8 @@ class SourcePrefixesTest {
             """)
     void setting_source_networks_causes_a_warning_if_bgp_or_full_nat_is_off(
             String proxyOptions, String settings, String warning) {
-        assertThat(read(proxyOptions, settings + " :source-networks [\"10.9.0.0/28\"]").warnings())
+        assertThat(read(proxyOptions, settings + " :source-networks [\"10.9.0.0/28\"]")
+                        .warnings())
                 .singleElement()
                 .asString()
                 .contains("settings.source-networks: " + warning);

@@ -44,10 +44,12 @@ class SourceNamesTest {
         Path cache = Files.writeString(directory.resolve("dns"), "web.test 10.0.0.7\n");
         List<Cidr> office = List.of(Cidr.parse("198.51.100.4/32"));
 
-        assertThat(resolvedPrefixes(cache, Map.of("office.test", List.of("198.51.100.4")))).isEqualTo(office);
+        assertThat(resolvedPrefixes(cache, Map.of("office.test", List.of("198.51.100.4"))))
+                .isEqualTo(office);
         assertThat(cache).hasContent("office.test 198.51.100.4\nweb.test 10.0.0.7\n");
 
-        assertThat(resolvedPrefixes(cache, Map.of("web.test", List.of("10.0.0.8")))).isEqualTo(office);
+        assertThat(resolvedPrefixes(cache, Map.of("web.test", List.of("10.0.0.8"))))
+                .isEqualTo(office);
         assertThat(cache).hasContent("office.test 198.51.100.4\nweb.test 10.0.0.8\n");
     }
 

@@ -128,7 +128,8 @@ class TargetProbesTest {
                 refusing,
                 new CheckResult.Failed(CheckError.CONNECTION_REFUSED, Duration.ZERO, "this host has no route"));
         reporter.onChange(refusing, unhealthy);
-        reporter.onResult(unreachable, new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, Duration.ZERO, "any text"));
+        reporter.onResult(
+                unreachable, new CheckResult.Failed(CheckError.NETWORK_UNREACHABLE, Duration.ZERO, "any text"));
         reporter.onChange(unreachable, unhealthy);
 
         await(() -> engine.state().checks().error(unreachable).equals("any text"));

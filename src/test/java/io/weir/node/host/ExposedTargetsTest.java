@@ -25,13 +25,14 @@ class ExposedTargetsTest {
               {"chain": {"family": "inet", "table": "filter", "name": "forward", "hook": "forward", "policy": "drop"}}]}
             """;
 
-    private static Optional<String> warning(String rules, String clientInterface, String targetInterface, String... targets)
-            throws IOException {
+    private static Optional<String> warning(
+            String rules, String clientInterface, String targetInterface, String... targets) throws IOException {
         Map<Endpoint, String> paths = new HashMap<>();
         for (String target : targets) {
             paths.put(Endpoint.of(target, 8080), targetInterface);
         }
-        Listen listen = new Listen(List.of(clientInterface), 80, Optional.of(IpAddress.parse("192.0.2.80")), Set.of(Protocol.TCP));
+        Listen listen = new Listen(
+                List.of(clientInterface), 80, Optional.of(IpAddress.parse("192.0.2.80")), Set.of(Protocol.TCP));
         return new ExposedTargets(
                         Firewall.parse(rules.getBytes(StandardCharsets.UTF_8))::passes,
                         "",

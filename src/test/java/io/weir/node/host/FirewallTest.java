@@ -82,7 +82,8 @@ class FirewallTest {
         Firewall firewall = NetworkNamespace.run(NAMESPACES.path("lb"), Firewall::ofThisHost)
                 .orElseThrow();
 
-        assertThat(firewall.droppingChain(PACKET)).isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
+        assertThat(firewall.droppingChain(PACKET))
+                .isEqualTo(drops ? Optional.of("inet filter input") : Optional.empty());
     }
 
     /** In these cases, the packet is forwarded from eth0 to eth1, and Weir does not know its destination port. */

@@ -16,7 +16,8 @@ class HeapWatchTest {
         "41, 20, true",
         "90, 60, false"
     })
-    void garbage_collection_is_due_if_the_old_generation_is_large_and_has_doubled(long usedMib, long afterLastGcMib, boolean expected) {
+    void garbage_collection_is_due_if_the_old_generation_is_large_and_has_doubled(
+            long usedMib, long afterLastGcMib, boolean expected) {
         assertThat(HeapWatch.isDue(usedMib << 20, afterLastGcMib << 20)).isEqualTo(expected);
     }
 }

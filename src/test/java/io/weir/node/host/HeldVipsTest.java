@@ -37,19 +37,26 @@ class HeldVipsTest {
         wildcard listener on a backup                    | BACKUP | true  | any                   | true  | -
         """)
     void a_host_detects_which_vips_it_holds(
-            String description, String role, boolean isVrrpRunning, String listeners, boolean isAssigned, String expected) {
+            String description,
+            String role,
+            boolean isVrrpRunning,
+            String listeners,
+            boolean isAssigned,
+            String expected) {
         Map<String, VipRole> roles = Told.of(String.valueOf(role))
                 .map(reported -> Map.of("clients", VipRole.first(reported, 1)))
                 .orElse(Map.of());
         Set<Optional<IpAddress>> listenAddresses = Optional.ofNullable(listeners).stream()
                 .flatMap(text -> Arrays.stream(text.split(" ")))
-                .map(address -> address.equals("any") ? Optional.<IpAddress>empty() : Optional.of(IpAddress.parse(address)))
+                .map(address ->
+                        address.equals("any") ? Optional.<IpAddress>empty() : Optional.of(IpAddress.parse(address)))
                 .collect(Collectors.toSet());
         Map<IpAddress, String> addresses = Stream.concat(
                         Stream.of("192.0.2.1"), isAssigned ? Stream.of(VIP) : Stream.of())
                 .collect(Collectors.toMap(IpAddress::parse, _ -> "front"));
 
         assertThat(HeldVips.of(roles, isVrrpRunning, listenAddresses, addresses))
-                .containsExactlyElementsOf(Optional.ofNullable(expected).stream().toList());
+                .containsExactlyElementsOf(
+                        Optional.ofNullable(expected).stream().toList());
     }
 }

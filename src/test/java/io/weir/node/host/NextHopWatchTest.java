@@ -58,8 +58,9 @@ class NextHopWatchTest {
 
     @Test
     void a_changed_mac_address_is_found_without_a_gratuitous_arp() throws Exception {
-        String shortenTimers = "cd /proc/sys/net/ipv4/neigh/front; echo 1000 >base_reachable_time_ms; echo 1 >ucast_solicit;"
-                + " echo 1 >delay_first_probe_time";
+        String shortenTimers =
+                "cd /proc/sys/net/ipv4/neigh/front; echo 1000 >base_reachable_time_ms; echo 1 >ucast_solicit;"
+                        + " echo 1 >delay_first_probe_time";
         namespaces.run("lb", shortenTimers);
         try (NextHopWatch watch = startWatch()) {
             watch.requestScan(Set.of(TARGET));

@@ -41,7 +41,10 @@ class ObstaclesTest {
     private static FilterChecks host(Map<String, String> sysctls) throws IOException {
         return new FilterChecks(
                 Optional.of(Firewall.parse(DROP_RULESET.getBytes(StandardCharsets.UTF_8))),
-                List.of(interfaceAddress("eth0", "10.0.0.1/24"), interfaceAddress("eth1", "10.1.0.1/24"), interfaceAddress("lo", "10.0.0.80/32")),
+                List.of(
+                        interfaceAddress("eth0", "10.0.0.1/24"),
+                        interfaceAddress("eth1", "10.1.0.1/24"),
+                        interfaceAddress("lo", "10.0.0.80/32")),
                 new Forwarding(name -> sysctls.getOrDefault(name, ""), _ -> List.of()));
     }
 
@@ -51,7 +54,10 @@ class ObstaclesTest {
 
     private static List<String> problems(Listen listen, Endpoint target, boolean handlesReplies) throws IOException {
         return Finding.texts(host(Map.of())
-                .check(List.of(new Service(listen, Set.of(target))), Map.of(REMOTE_TARGET, "eth1"), _ -> handlesReplies));
+                .check(
+                        List.of(new Service(listen, Set.of(target))),
+                        Map.of(REMOTE_TARGET, "eth1"),
+                        _ -> handlesReplies));
     }
 
     @Test
@@ -128,7 +134,8 @@ class ObstaclesTest {
                                 + " eth0, because lo has the address: set it to 0, or move the address to eth0"));
         assertThat(host(Map.of("ipv4/conf/eth0/arp_ignore", "0")).check(web, Map.of(), _ -> true))
                 .isEmpty();
-        List<Service> unassignedVip = List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE_TARGET)));
+        List<Service> unassignedVip =
+                List.of(new Service(listen("192.0.2.80", Set.of(Protocol.TCP)), Set.of(REMOTE_TARGET)));
         assertThat(host(arpIgnoreOn).check(unassignedVip, Map.of(), _ -> true)).isEmpty();
     }
 

@@ -47,9 +47,10 @@ class SourceObstaclesTest {
             return withVips("\"192.0.2.80\"", options, settings, target, extraAddresses);
         }
 
-        static Node withVips(String vips, String options, String settings, Endpoint target, IpAddress... extraAddresses) {
-            Map<IpAddress, String> localAddresses =
-                    Stream.concat(Stream.of(HOST_ADDRESS), Stream.of(extraAddresses)).collect(Collectors.toMap(address -> address, _ -> "eth0"));
+        static Node withVips(
+                String vips, String options, String settings, Endpoint target, IpAddress... extraAddresses) {
+            Map<IpAddress, String> localAddresses = Stream.concat(Stream.of(HOST_ADDRESS), Stream.of(extraAddresses))
+                    .collect(Collectors.toMap(address -> address, _ -> "eth0"));
             return new Node(
                     ConfigFile.parse("""
                     {:proxies [{:name "web" :listen {:interfaces ["eth0"] :addresses [%s] :port 80}
@@ -64,7 +65,8 @@ class SourceObstaclesTest {
         }
 
         static Optional<Route> route(Endpoint destination) {
-            return Optional.of(new Route(HOST_ADDRESS, Optional.of(NETWORK).filter(network -> network.contains(destination.address()))));
+            return Optional.of(new Route(
+                    HOST_ADDRESS, Optional.of(NETWORK).filter(network -> network.contains(destination.address()))));
         }
 
         SourceChecks check(Proxy proxy) {
@@ -100,7 +102,8 @@ class SourceObstaclesTest {
     @Test
     void the_VIP_is_the_default_nat_source_only_for_targets_in_the_same_subnet() {
         assertThat(Node.of(EXPLICIT_SOURCE, "", ON_LINK).uses()).containsExactly(use(SPARE, Origin.LISTED));
-        assertThat(Node.of(FULL_NAT, ":source-addresses [\"192.0.2.81\"]", ON_LINK).uses())
+        assertThat(Node.of(FULL_NAT, ":source-addresses [\"192.0.2.81\"]", ON_LINK)
+                        .uses())
                 .containsExactly(use(SPARE, Origin.LISTED));
         assertThat(Node.of(FULL_NAT + ":source-addresses :auto", ":source-addresses [\"192.0.2.81\"]", ON_LINK)
                         .uses())
@@ -112,8 +115,11 @@ class SourceObstaclesTest {
     @Test
     void nat_from_IPv6_to_IPv4_prefers_an_IPv4_VIP_as_its_source_address() {
         assertThat(Node.withVips(V6_VIP, FULL_NAT, "", ON_LINK).uses()).containsExactly(use(HOST_ADDRESS, Origin.HOST));
-        assertThat(Node.withVips(V6_VIP, EXPLICIT_SOURCE, "", ON_LINK).uses()).containsExactly(use(SPARE, Origin.LISTED));
-        assertThat(Node.withVips(V6_VIP + " \"192.0.2.80\"", FULL_NAT, "", ON_LINK).uses()).containsExactly(use(VIP, Origin.VIP));
+        assertThat(Node.withVips(V6_VIP, EXPLICIT_SOURCE, "", ON_LINK).uses())
+                .containsExactly(use(SPARE, Origin.LISTED));
+        assertThat(Node.withVips(V6_VIP + " \"192.0.2.80\"", FULL_NAT, "", ON_LINK)
+                        .uses())
+                .containsExactly(use(VIP, Origin.VIP));
         assertThat(Node.withVips(V6_VIP + " \"198.51.100.80\" \"192.0.2.80\"", FULL_NAT, "", ON_LINK)
                         .uses())
                 .containsExactly(use(VIP, Origin.VIP), use(HOST_ADDRESS, Origin.HOST));
@@ -133,7 +139,8 @@ class SourceObstaclesTest {
                 .singleElement()
                 .asString()
                 .startsWith("the source address 192.0.2.251 of web does not move");
-        assertThat(Node.withVips(V6_VIP + " \"192.0.2.80\"", FULL_NAT, VRRP, ON_LINK).risks(VIP))
+        assertThat(Node.withVips(V6_VIP + " \"192.0.2.80\"", FULL_NAT, VRRP, ON_LINK)
+                        .risks(VIP))
                 .isEmpty();
     }
 
@@ -143,7 +150,8 @@ class SourceObstaclesTest {
                 .singleElement()
                 .asString()
                 .contains("ip address add 192.0.2.81/32 dev eth0");
-        assertThat(Node.of(EXPLICIT_SOURCE, VRRP, ON_LINK, VIP, SPARE).problems(true)).isEmpty();
+        assertThat(Node.of(EXPLICIT_SOURCE, VRRP, ON_LINK, VIP, SPARE).problems(true))
+                .isEmpty();
         assertThat(Node.of(EXPLICIT_SOURCE, VRRP, ON_LINK).problems(true)).isEmpty();
     }
 
@@ -201,7 +209,8 @@ class SourceObstaclesTest {
             ''                             | :source-addresses ["192.0.2.80"]                                   | is the same on all nodes
             :source-addresses ["10.9.0.1"] | :revisions true :source-networks ["10.9.0.0/28"]                   | is the same on all nodes
             """)
-    void nat_source_addresses_that_are_unsafe_with_BGP_cause_a_warning(String options, String settings, String warning) {
+    void nat_source_addresses_that_are_unsafe_with_BGP_cause_a_warning(
+            String options, String settings, String warning) {
         assertThat(Node.of(FULL_NAT + options, BGP + settings, ROUTED).risks())
                 .singleElement()
                 .asString()
@@ -210,7 +219,8 @@ class SourceObstaclesTest {
 
     @Test
     void an_address_in_a_nat_source_network_need_not_be_assigned_to_an_interface() {
-        Node node = Node.of(FULL_NAT, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", ROUTED);
+        Node node =
+                Node.of(FULL_NAT, BGP + ":source-addresses [\"10.9.0.1\"] :source-networks [\"10.9.0.0/28\"]", ROUTED);
         assertThat(node.risks()).isEmpty();
         assertThat(node.problems(true)).isEmpty();
     }

@@ -97,8 +97,8 @@ class SystemdNotifierTest {
     @Test
     void a_status_refresh_returns_even_if_the_systemd_socket_is_blocked() {
         Semaphore socketCapacity = new Semaphore(1);
-        SystemdNotifier notifier =
-                new SystemdNotifier(_ -> socketCapacity.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
+        SystemdNotifier notifier = new SystemdNotifier(
+                _ -> socketCapacity.acquireUninterruptibly(), _ -> {}, () -> "1 proxy", () -> false);
         Thread.ofPlatform().start(notifier::close);
         try {
             Await.until("the second message is stuck", socketCapacity::hasQueuedThreads);

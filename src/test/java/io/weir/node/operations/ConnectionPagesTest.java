@@ -77,7 +77,14 @@ class ConnectionPagesTest {
     private void track(Cursor cursor, Flow.State state) {
         Flow.Peer target = Events.peer("10.0.0.1", 8080);
         Flow flow = new Flow(
-                cursor.client(), cursor.vip(), target, cursor.protocol(), state, Duration.ZERO, Duration.ZERO, Optional.empty());
+                cursor.client(),
+                cursor.vip(),
+                target,
+                cursor.protocol(),
+                state,
+                Duration.ZERO,
+                Duration.ZERO,
+                Optional.empty());
         table.put(cursor, new TrackedFlow(flow, 1, 1, false, Optional.empty()));
     }
 
@@ -160,8 +167,8 @@ class ConnectionPagesTest {
     void the_connection_list_omits_flows_that_have_timed_out() {
         // Only every 25th flow is alive. Flows are read in batches of 8, so some batches have only timed-out flows.
         track(IntStream.rangeClosed(1, 100));
-        table.replaceAll(
-                (cursor, flow) -> new TrackedFlow(flow.flow(), 1, 1, cursor.client().port() % 25 != 0, Optional.empty()));
+        table.replaceAll((cursor, flow) ->
+                new TrackedFlow(flow.flow(), 1, 1, cursor.client().port() % 25 != 0, Optional.empty()));
         pages = pages(8);
 
         assertThat(listAll(1)).containsExactly(cursor(25), cursor(50), cursor(75), cursor(100));

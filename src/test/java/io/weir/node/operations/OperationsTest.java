@@ -59,9 +59,8 @@ class OperationsTest {
     private final Engine engine = new Engine(dataplane, (CountedFlows) index -> 0, TargetCounters.NONE, Outbox.NONE);
     private final Operations loadBalancer = new EngineOperations(
             engine,
-            (IdleProbes) name -> isDnsUp.get() && name.equals("office.example")
-                    ? List.of(IpAddress.parse("192.0.2.7"))
-                    : List.of(),
+            (IdleProbes) name ->
+                    isDnsUp.get() && name.equals("office.example") ? List.of(IpAddress.parse("192.0.2.7")) : List.of(),
             () -> {});
 
     @BeforeEach

@@ -39,8 +39,8 @@ class SortedCursorsTest {
     }
 
     private static List<Cursor> randomCursors(RandomGenerator random) {
-        return Stream.generate(() ->
-                        new Cursor(randomPeer(random), randomPeer(random), random.nextBoolean() ? Protocol.TCP : Protocol.UDP))
+        return Stream.generate(() -> new Cursor(
+                        randomPeer(random), randomPeer(random), random.nextBoolean() ? Protocol.TCP : Protocol.UDP))
                 .distinct()
                 .limit(COUNT)
                 .toList();

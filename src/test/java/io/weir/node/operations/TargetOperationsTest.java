@@ -64,7 +64,8 @@ class TargetOperationsTest {
     @Test
     void a_target_keeps_weight_zero_after_its_drain_completes() throws Exception {
         try (Subscription<DrainNotice> notices = loadBalancer.drains().subscribe(16);
-                Subscription<WeightsNotice> weightNotices = loadBalancer.proxies().subscribe(16)) {
+                Subscription<WeightsNotice> weightNotices =
+                        loadBalancer.proxies().subscribe(16)) {
             Instant before = Instant.now();
             CompletableFuture<List<DrainReport>> drain =
                     loadBalancer.drains().start("web", FIRST).toCompletableFuture();

@@ -114,7 +114,11 @@ class TrackedConnectionsTest {
                         Optional.of("proxy1"), Optional.empty(), anyClient, Optional.empty(), Optional.empty())))
                 .containsExactly(1, 2);
         assertThat(ports(new ConnectionFilter(
-                        anyProxy, Optional.of(Endpoint.of("10.0.0.1", 8080)), anyClient, Optional.empty(), Optional.empty())))
+                        anyProxy,
+                        Optional.of(Endpoint.of("10.0.0.1", 8080)),
+                        anyClient,
+                        Optional.empty(),
+                        Optional.empty())))
                 .containsExactly(1, 3);
         assertThat(ports(new ConnectionFilter(
                         anyProxy,
@@ -140,7 +144,8 @@ class TrackedConnectionsTest {
             Collections.shuffle(table, random);
             Connections.Page page = connections.list(ALL, next, 7);
             assertThat(page.connections()).hasSizeLessThanOrEqualTo(7);
-            page.connections().forEach(entry -> listedPorts.add(entry.flow().client().port()));
+            page.connections()
+                    .forEach(entry -> listedPorts.add(entry.flow().client().port()));
             table.removeIf(flow -> flow.flow().client().port() % 10 == 0
                     && flow.flow().client().port() <= listedPorts.getLast());
             track("192.0.2.1", 1000 + listedPorts.size(), Protocol.TCP, Flow.State.ESTABLISHED, 1, 1);

@@ -52,12 +52,13 @@ class ClusterServiceTest {
             // The two nodes have the same name, so the cluster must exclude one. It may be either node, because random
             // IDs break the tie when nodes start together.
             Await.until(
-                    "one node is excluded", () -> excluded(first, second).findAny().isPresent());
+                    "one node is excluded",
+                    () -> excluded(first, second).findAny().isPresent());
             assertThat(excluded(first, second).map(ClusterService::syncBlocker))
                     .singleElement()
                     .satisfies(reason -> assertThat(reason)
-                            .hasValueSatisfying(
-                                    text -> assertThat(text).contains("takes no part", subnetPrefix, "has this node's name")));
+                            .hasValueSatisfying(text ->
+                                    assertThat(text).contains("takes no part", subnetPrefix, "has this node's name")));
         }
     }
 
@@ -71,7 +72,8 @@ class ClusterServiceTest {
                 ClusterService slow = node(2, "lb-2")) {
             start(joining, engine);
             Await.until("the timeout for finding peers has expired", joining.facts()::isReady);
-            assertThat(joining.syncBlocker()).hasValue("the node at " + subnetPrefix + "2:" + PORT + " has not joined yet");
+            assertThat(joining.syncBlocker())
+                    .hasValue("the node at " + subnetPrefix + "2:" + PORT + " has not joined yet");
 
             ClusterControl control = new ClusterControl(joining, engine, new FakeCounts());
             assertThatThrownBy(() -> control.synchronise(Duration.ZERO))

@@ -93,7 +93,8 @@ class FlowEventAdapterTest {
     void a_flow_is_replicated_with_its_original_age_after_a_failover() {
         Connection connection = connectionTo(Optional.of(Endpoint.of("fe80::2", 8080)));
         adapter.onEvent(
-                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)), rawEvent(1));
+                new FlowEvent.Opened(Instant.EPOCH, connection, Optional.empty(), true, Duration.ofMinutes(7)),
+                rawEvent(1));
         assertThat(opened).extracting(FlowRecord::age).containsExactly(Duration.ofMinutes(7));
     }
 
@@ -108,7 +109,8 @@ class FlowEventAdapterTest {
 
     @Test
     void an_event_of_a_flow_with_an_unknown_target_is_skipped() {
-        adapter.onEvent(new FlowEvent.Opened(Instant.EPOCH, connectionTo(Optional.empty()), Optional.empty()), rawEvent(1));
+        adapter.onEvent(
+                new FlowEvent.Opened(Instant.EPOCH, connectionTo(Optional.empty()), Optional.empty()), rawEvent(1));
         assertThat(opened).isEmpty();
     }
 
@@ -145,6 +147,15 @@ class FlowEventAdapterTest {
     private static RawEvent rawEvent(long nanos, RawEvent.Change change) {
         Flow.Peer dummyPeer = new Flow.Peer(IpAddress.parse("192.0.2.1"), 1);
         return new RawEvent(
-                nanos, Protocol.TCP, dummyPeer, dummyPeer, 0, 0, Optional.empty(), change, Optional.empty(), Optional.empty());
+                nanos,
+                Protocol.TCP,
+                dummyPeer,
+                dummyPeer,
+                0,
+                0,
+                Optional.empty(),
+                change,
+                Optional.empty(),
+                Optional.empty());
     }
 }

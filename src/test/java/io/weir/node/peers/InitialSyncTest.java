@@ -79,7 +79,8 @@ class InitialSyncTest {
 
     @Test
     void the_initial_sync_waits_up_to_90_seconds_for_orphaned_connections() {
-        InitialSync sync = new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
+        InitialSync sync =
+                new InitialSync(false, () -> nowNanos, Optional::empty, () -> Optional.of("orphans"), () -> 0);
         assertThat(sync.blocker()).isPresent();
         sync.extendForOrphans();
 

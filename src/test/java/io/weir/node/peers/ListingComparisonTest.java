@@ -37,10 +37,13 @@ class ListingComparisonTest {
         return IntStream.range(0, 100)
                 .filter(second -> {
                     update(self, localVersion.applyAsInt(second), second);
-                    byte[] frame = new ConfigFrame.DiscoveryHashes(update(peer, peerVersion.applyAsInt(second), second)).bytes();
+                    byte[] frame = new ConfigFrame.DiscoveryHashes(update(peer, peerVersion.applyAsInt(second), second))
+                            .bytes();
                     self.onPeerHashes(
                             PEER,
-                            ((ConfigFrame.DiscoveryHashes) ConfigFrame.read(frame).orElseThrow()).lists(),
+                            ((ConfigFrame.DiscoveryHashes)
+                                            ConfigFrame.read(frame).orElseThrow())
+                                    .lists(),
                             second * 1000L);
                     return !self.differences(second * 1000L).isEmpty();
                 })

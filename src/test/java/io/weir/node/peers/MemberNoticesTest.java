@@ -29,8 +29,10 @@ class MemberNoticesTest {
                         new MembershipEvent(MemberChange.RESTART, NODE, BOOT_ID, ADDRESS),
                         MemberChange.RESTART,
                         "at 192.0.2.2:7946"),
-                Arguments.of(new MembershipEvent(MemberChange.SUSPECT, NODE, BOOT_ID, ADDRESS), MemberChange.SUSPECT, ""),
-                Arguments.of(new MembershipEvent(MemberChange.RECOVER, NODE, BOOT_ID, ADDRESS), MemberChange.RECOVER, ""),
+                Arguments.of(
+                        new MembershipEvent(MemberChange.SUSPECT, NODE, BOOT_ID, ADDRESS), MemberChange.SUSPECT, ""),
+                Arguments.of(
+                        new MembershipEvent(MemberChange.RECOVER, NODE, BOOT_ID, ADDRESS), MemberChange.RECOVER, ""),
                 Arguments.of(new MembershipEvent(MemberChange.LEAVE, NODE, BOOT_ID, ADDRESS), MemberChange.LEAVE, ""),
                 Arguments.of(new MembershipEvent(MemberChange.DEAD, NODE, BOOT_ID, ADDRESS), MemberChange.DEAD, ""),
                 Arguments.of(

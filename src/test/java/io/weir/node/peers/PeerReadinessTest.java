@@ -20,7 +20,8 @@ class PeerReadinessTest {
     private static final NodeId ABSENT = new NodeId("lb-4");
 
     private static Readiness withReplicasOf(boolean isOutOfService, NodeId... owners) {
-        return new Readiness(isOutOfService, Stream.of(owners).map(Readiness::nameHash).toList(), List.of());
+        return new Readiness(
+                isOutOfService, Stream.of(owners).map(Readiness::nameHash).toList(), List.of());
     }
 
     @Test
@@ -32,7 +33,8 @@ class PeerReadinessTest {
         assertThat(new PeerReadiness(Map.of(TWO, withReplicasOf(false, SELF, THREE), THREE, Readiness.UNKNOWN))
                         .holderOfOrphans(SELF, flows))
                 .isEmpty();
-        assertThat(new PeerReadiness(Map.of(TWO, withReplicasOf(false, THREE), THREE, withReplicasOf(true, TWO, ABSENT)))
+        assertThat(new PeerReadiness(
+                                Map.of(TWO, withReplicasOf(false, THREE), THREE, withReplicasOf(true, TWO, ABSENT)))
                         .holderOfOrphans(SELF, flows))
                 .contains(THREE);
     }
@@ -43,9 +45,12 @@ class PeerReadinessTest {
         Readiness incomplete = new Readiness(false, List.of(), List.of(Readiness.nameHash(SELF)));
         Readiness incompleteOutOfService = new Readiness(true, List.of(), incomplete.incomplete());
 
-        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(SELF)).contains(TWO);
-        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(THREE)).isEmpty();
-        assertThat(new PeerReadiness(Map.of(TWO, incompleteOutOfService)).peerMissingFlows(SELF)).isEmpty();
+        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(SELF))
+                .contains(TWO);
+        assertThat(new PeerReadiness(Map.of(TWO, incomplete)).peerMissingFlows(THREE))
+                .isEmpty();
+        assertThat(new PeerReadiness(Map.of(TWO, incompleteOutOfService)).peerMissingFlows(SELF))
+                .isEmpty();
     }
 
     @Test

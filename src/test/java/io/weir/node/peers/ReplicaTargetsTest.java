@@ -34,7 +34,8 @@ class ReplicaTargetsTest {
 
     private final List<Event.Fact> events = new ArrayList<>();
     private final ReplicaTargets targets = new ReplicaTargets(
-            events::add, candidates -> candidates.stream().filter(USED_TARGET::equals).collect(Collectors.toSet()));
+            events::add,
+            candidates -> candidates.stream().filter(USED_TARGET::equals).collect(Collectors.toSet()));
 
     private static Snapshot snapshot(Map<Integer, Endpoint> indices) {
         List<Snapshot.ProxyStatus> proxies = EdnFixtures.desired(PROXIES, "").proxies().stream()

@@ -49,7 +49,8 @@ class StoredRevisionsTest {
     void storeFirstRevision() throws IOException {
         listFile = Files.writeString(directory.resolve("staff.txt"), STAFF + "\n");
         allowListConfig = "{" + proxies(":allow {:file \"" + listFile + "\"}") + "}";
-        configFile = Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
+        configFile =
+                Files.writeString(directory.resolve("weir.edn"), "{" + proxies("") + " :settings {:revisions true}}");
         revisionDirectory = directory.resolve("revisions");
         listCache = new StoredClientLists(directory.resolve("lists"));
         StoredRevisions first = start(false);
@@ -99,7 +100,8 @@ class StoredRevisionsTest {
 
     @Test
     void access_lists_in_the_first_revision_have_no_node_name_or_timestamp() throws IOException {
-        Files.writeString(configFile, "{" + proxies(":deny {:file \"" + listFile + "\"}") + " :settings {:revisions true}}");
+        Files.writeString(
+                configFile, "{" + proxies(":deny {:file \"" + listFile + "\"}") + " :settings {:revisions true}}");
         revisionDirectory = directory.resolve("empty");
 
         assertThat(StoredList.extract(start(false).revision().orElseThrow().text(), "")
@@ -130,13 +132,15 @@ class StoredRevisionsTest {
     @Test
     void a_rollback_restores_the_old_entries_of_an_access_list_file() throws IOException {
         // The name of the access list cache file depends on :pin-path. Use a unique path to get a private cache.
-        Files.writeString(configFile, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
+        Files.writeString(
+                configFile, "{:proxies [] :settings {:revisions true :pin-path \"/sys/fs/bpf/upgraded-lists\"}}");
         store(allowListConfig, 0);
         StoredRevisions stored = start(false);
         Desired localConfig = ConfigFile.load(configFile);
         try (AdminFixture fixture = new AdminFixture()) {
             fixture.operations.replace(stored.desired());
-            RevisionRunner runner = new RevisionRunner(stored, fixture.operations, _ -> Set.of(), fixture.counts, "lb-1");
+            RevisionRunner runner =
+                    new RevisionRunner(stored, fixture.operations, _ -> Set.of(), fixture.counts, "lb-1");
             try (RevisionService service = new RevisionService(stored, runner, new NoPeers())) {
                 Files.writeString(listFile, "");
                 new ConfigSource(configFile, false, new RevisionMerger(service, service::replaceLocal, localConfig))
@@ -144,11 +148,13 @@ class StoredRevisionsTest {
                         .installer()
                         .orElseThrow()
                         .accept(localConfig);
-                assertThat(StoredList.usedBy(runner.active()).get(listFile).all()).isEmpty();
+                assertThat(StoredList.usedBy(runner.active()).get(listFile).all())
+                        .isEmpty();
 
                 service.rollback(Optional.empty(), false);
 
-                assertThat(StoredList.usedBy(runner.active()).get(listFile).all()).containsExactly(STAFF);
+                assertThat(StoredList.usedBy(runner.active()).get(listFile).all())
+                        .containsExactly(STAFF);
             }
         }
     }
@@ -199,7 +205,8 @@ class StoredRevisionsTest {
         Files.move(revisionDirectory, directory.resolve("gone"));
 
         assertThatThrownBy(() -> start(false))
-                .hasMessageContainingAll(revisionDirectory + " has no revision", "remove " + directory.resolve("running"));
+                .hasMessageContainingAll(
+                        revisionDirectory + " has no revision", "remove " + directory.resolve("running"));
     }
 
     @Test

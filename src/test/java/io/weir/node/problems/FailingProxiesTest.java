@@ -178,7 +178,8 @@ class FailingProxiesTest {
         // Failures just after the failover are ignored, because clients need a moment to learn that the VIP has moved.
         recordFailures(3, Failure.UNANSWERED, 4);
         assertThat(problemsAt(35)).isEmpty();
-        recordFailures(3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
+        recordFailures(
+                3, Failure.REFUSED, 36); // long after the failover, clients still reach this host: raise the alert
         assertThat(problemsAt(37)).hasSize(1);
     }
 

@@ -61,8 +61,8 @@ final class Hosts {
 
     /** Returns the addresses of a test host. Its eth0 has the address {@link #HOST_ADDRESS}, plus those in {@code extra}. */
     static HostAddresses host(String... extra) {
-        Map<IpAddress, String> ethernet =
-                Stream.concat(Stream.of(HOST_ADDRESS), Stream.of(extra)).collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));
+        Map<IpAddress, String> ethernet = Stream.concat(Stream.of(HOST_ADDRESS), Stream.of(extra))
+                .collect(Collectors.toMap(IpAddress::parse, _ -> "eth0"));
         return new HostAddresses(ethernet.keySet(), ethernet, Set.of(Cidr.parse("192.0.2.0/24")));
     }
 }

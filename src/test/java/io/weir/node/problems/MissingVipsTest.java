@@ -76,7 +76,8 @@ class MissingVipsTest {
     @Test
     void removing_a_routed_VIP_from_the_loopback_interface_raises_no_alarm() {
         HostAddresses host = host(VIP);
-        Set<IpAddress> all = Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED_VIP), IpAddress.parse(Hosts.HOST_ADDRESS));
+        Set<IpAddress> all =
+                Set.of(IpAddress.parse(VIP), IpAddress.parse(ROUTED_VIP), IpAddress.parse(Hosts.HOST_ADDRESS));
         poll(STANDALONE, Map.of(), new HostAddresses(all, host.ethernet(), host.networks()));
         assertThat(poll(STANDALONE, Map.of(), host)).isEmpty();
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.weir.node.rebalance;
 
-import io.weir.admin.Rebalances.RebalanceView;
-import io.weir.admin.Rebalances.RunningRebalance;
 import io.weir.admin.AdminFixture;
 import io.weir.admin.FixtureCloser;
+import io.weir.admin.Rebalances.RebalanceView;
+import io.weir.admin.Rebalances.RunningRebalance;
 import io.weir.config.ConfigFile;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.Image;

@@ -3,10 +3,10 @@ package io.weir.node.rebalance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.weir.admin.AdminFixture;
 import io.weir.admin.Rebalances.RebalanceStatus;
 import io.weir.admin.Rebalances.RebalanceView;
 import io.weir.admin.Rebalances.RunningRebalance;
-import io.weir.admin.AdminFixture;
 import io.weir.engine.DataplaneException;
 import io.weir.engine.facts.Event;
 import io.weir.engine.image.CountedFlows;
@@ -117,7 +117,8 @@ class RebalanceStopTest extends RebalanceFixture {
         Desired desired = fixture.engine.state().desired().orElseThrow();
         fixture.engine.close();
         assertThat(table()).isNotEqualTo(before);
-        try (Engine restarted = new Engine(fixture.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
+        try (Engine restarted =
+                new Engine(fixture.dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, Outbox.NONE).start()) {
             restarted.report(new Event.LinksChanged(Map.of("eth0", new Event.Link(2))));
             restarted.submit(new Event.Apply(desired)).join();
             assertThat(table()).isEqualTo(before);
@@ -161,7 +162,9 @@ class RebalanceStopTest extends RebalanceFixture {
     }
 
     private List<String> reasons() {
-        return AdminFixture.json(fixture.get("/api/v1/health/web")).path("targets").findValuesAsText("reason");
+        return AdminFixture.json(fixture.get("/api/v1/health/web"))
+                .path("targets")
+                .findValuesAsText("reason");
     }
 
     /**

@@ -192,7 +192,9 @@ class RebalanceTest extends RebalanceFixture {
                 return view;
             }
             int[] table = table();
-            for (disconnectedClients += view.clients().size(); disconnectedClients > 0 && nowMs >= reconnectFromMs; disconnectedClients--) {
+            for (disconnectedClients += view.clients().size();
+                    disconnectedClients > 0 && nowMs >= reconnectFromMs;
+                    disconnectedClients--) {
                 Endpoint chosen = fixture.engine.snapshot().targets().get(table[random.nextInt(table.length)]);
                 addFlow("198.51.100.1", (int) chosen.address().low() & 0xff, Protocol.TCP, 0, Optional.empty());
             }

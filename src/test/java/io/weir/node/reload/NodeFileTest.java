@@ -34,8 +34,8 @@ class NodeFileTest {
         storedLists = new StoredClientLists(directory.resolve("lists"));
         configFile = Files.writeString(
                 directory.resolve("weir.edn"),
-                "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \"" + listFile
-                        + "\"}}]}");
+                "{:proxies [{:name \"web\" :listen {:port 80} :default-target \"10.0.0.1:80\" :deny {:file \""
+                        + listFile + "\"}}]}");
     }
 
     @ParameterizedTest
@@ -54,14 +54,18 @@ class NodeFileTest {
 
         NodeFile nodeFile = NodeFile.atStart(configFile, _ -> storedLists);
 
-        assertThat(StoredList.usedBy(nodeFile.content().desired()).get(listFile).all()).containsExactly(Cidr.parse(denied));
-        assertThat(nodeFile.listWarnings()).hasSize(expectedWarning.isEmpty() ? 0 : 1).allMatch(line -> line.contains(expectedWarning));
+        assertThat(StoredList.usedBy(nodeFile.content().desired()).get(listFile).all())
+                .containsExactly(Cidr.parse(denied));
+        assertThat(nodeFile.listWarnings())
+                .hasSize(expectedWarning.isEmpty() ? 0 : 1)
+                .allMatch(line -> line.contains(expectedWarning));
     }
 
     @Test
     void startup_fails_if_an_access_list_is_invalid_and_has_no_cached_copy() throws IOException {
         Files.writeString(listFile, "<html>");
 
-        assertThatThrownBy(() -> NodeFile.atStart(configFile, _ -> storedLists)).hasMessageContaining("line 1 is no prefix");
+        assertThatThrownBy(() -> NodeFile.atStart(configFile, _ -> storedLists))
+                .hasMessageContaining("line 1 is no prefix");
     }
 }

@@ -22,8 +22,8 @@ import io.weir.model.Settings;
 import io.weir.model.Target;
 import io.weir.policy.Drain;
 import io.weir.policy.HealthTrack.Status;
-import io.weir.testing.SettingsWithHealthChecks;
 import io.weir.testing.MemoryDataplane;
+import io.weir.testing.SettingsWithHealthChecks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -89,7 +89,8 @@ class StateStoreTest {
     /** Simulates one Weir process. Creating the next process without closing this one simulates a crash. */
     private final class Node {
 
-        final Engine engine = new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> nowMs, Outbox.NONE);
+        final Engine engine =
+                new Engine(dataplane, (CountedFlows) _ -> 0, TargetCounters.NONE, () -> nowMs, Outbox.NONE);
         final StateStore store;
 
         Node(StateFile.Origin origin, Desired desired) {
@@ -299,7 +300,10 @@ class StateStoreTest {
 
         assertThat(node.store.problem().orElseThrow()).contains(reason, movedFile.toString());
         assertThat(movedFile).hasContent(text);
-        assertThat(new Node(RESTART, tenTargets(Settings.DEFAULT)).store.problem().orElseThrow())
+        assertThat(new Node(RESTART, tenTargets(Settings.DEFAULT))
+                        .store
+                        .problem()
+                        .orElseThrow())
                 .contains(movedFile.toString());
         Files.delete(movedFile);
         assertThat(node.store.problem()).isEmpty();

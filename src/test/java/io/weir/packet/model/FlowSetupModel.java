@@ -6,10 +6,10 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
-import static io.weir.packet.model.Segments.sequenceAfterFin;
+import static io.weir.packet.model.Segments.acksFin;
 import static io.weir.packet.model.Segments.isPureSyn;
 import static io.weir.packet.model.Segments.payloadLength;
-import static io.weir.packet.model.Segments.acksFin;
+import static io.weir.packet.model.Segments.sequenceAfterFin;
 
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hook;
@@ -175,7 +175,8 @@ final class FlowSetupModel {
         if (existing != null) {
             return handleRetransmission(listener, packet, state.refresh(existing), chosen.target());
         }
-        State initialState = packet.protocol == UDP ? State.UDP_NEW : isPureSyn(packet) ? State.SYN_SENT : State.PICKED_UP;
+        State initialState =
+                packet.protocol == UDP ? State.UDP_NEW : isPureSyn(packet) ? State.SYN_SENT : State.PICKED_UP;
         if (initialState != State.PICKED_UP) {
             requireWithinLimits(packet, chosen.target());
         }
@@ -187,7 +188,9 @@ final class FlowSetupModel {
             state.addHalfOpen(halfOpen);
             return advance(packet, halfOpen, true);
         }
-        Flow moved = packet.isLaterFragment || initialState == State.PICKED_UP ? null : moveToNextTarget(listener, packet, null);
+        Flow moved = packet.isLaterFragment || initialState == State.PICKED_UP
+                ? null
+                : moveToNextTarget(listener, packet, null);
         if (moved == null) {
             throw new Refusal(Reason.REPLY_TAKEN);
         }
@@ -214,12 +217,17 @@ final class FlowSetupModel {
      * Handles a retransmission of the client's first packet. Tries another target if the flow's current target is
      * unavailable or already has a connection from the same client port.
      */
-    private FlowMatch handleRetransmission(Listener listener, ParsedPacket packet, Flow halfOpen, int chosen) throws Refusal {
+    private FlowMatch handleRetransmission(Listener listener, ParsedPacket packet, Flow halfOpen, int chosen)
+            throws Refusal {
         boolean isSyn = packet.protocol == TCP;
         boolean movable = !packet.isLaterFragment && !isPickedUp(halfOpen) && (halfOpen.state != State.GUEST || !isSyn);
         boolean replyKeyTaken = movable && state.isReplyKeyTaken(halfOpen);
         boolean keepsTarget = halfOpen.target == chosen
-                || selection.mayServe(listener, packet, halfOpen.target, isSyn ? SelectionModel.PacketKind.SYN : SelectionModel.PacketKind.DATAGRAM);
+                || selection.mayServe(
+                        listener,
+                        packet,
+                        halfOpen.target,
+                        isSyn ? SelectionModel.PacketKind.SYN : SelectionModel.PacketKind.DATAGRAM);
         if (keepsTarget && !replyKeyTaken && !halfOpen.hasDirectConnection) {
             return advance(packet, halfOpen, false);
         }
@@ -336,7 +344,8 @@ final class FlowSetupModel {
             }
             return false;
         }
-        return halfOpen.state == State.GUEST || (halfOpen.state == State.SYN_RECEIVED && completesHandshake(packet, halfOpen));
+        return halfOpen.state == State.GUEST
+                || (halfOpen.state == State.SYN_RECEIVED && completesHandshake(packet, halfOpen));
     }
 
     /** Whether a target's packet changes the state of a half-open flow. */

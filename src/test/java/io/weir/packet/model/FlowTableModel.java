@@ -67,7 +67,8 @@ final class FlowTableModel {
         }
         boolean hasLongTimeout = flow.state == State.GUEST || flow.unproven;
         int tcpSeconds = hasLongTimeout ? Setup.ESTABLISHED_SECONDS : Setup.SYN_SECONDS;
-        return now - flow.lastSeen > Setup.jiffies(flow.key.protocol() == Transport.UDP ? Setup.UDP_SECONDS : tcpSeconds);
+        return now - flow.lastSeen
+                > Setup.jiffies(flow.key.protocol() == Transport.UDP ? Setup.UDP_SECONDS : tcpSeconds);
     }
 
     /**

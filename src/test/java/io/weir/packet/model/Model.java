@@ -6,16 +6,16 @@ import static io.weir.packet.Transport.RST;
 import static io.weir.packet.Transport.SYN;
 import static io.weir.packet.Transport.TCP;
 import static io.weir.packet.Transport.UDP;
-import static io.weir.packet.model.Segments.sequenceAfterFin;
-import static io.weir.packet.model.Segments.isPureSyn;
 import static io.weir.packet.model.Segments.acksFin;
+import static io.weir.packet.model.Segments.isPureSyn;
+import static io.weir.packet.model.Segments.sequenceAfterFin;
 
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Hook;
 import io.weir.packet.Setup;
 import io.weir.packet.Side;
-import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.FragmentKey;
+import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
 import io.weir.stats.Reason;
 import java.util.List;
@@ -97,7 +97,8 @@ final class Model {
         if (packet.isLaterFragment) {
             restoreFragmentPorts(packet);
         }
-        if (!selection.hasListener(packet.destinationPort, packet.protocol) && !selection.isTargetPort(packet.sourcePort)) {
+        if (!selection.hasListener(packet.destinationPort, packet.protocol)
+                && !selection.isTargetPort(packet.sourcePort)) {
             throw new Refusal(Reason.NOT_SERVICE);
         }
         FlowMatch match = findConfirmed(hook, packet);
@@ -246,7 +247,11 @@ final class Model {
             state.end(flow);
             return false;
         }
-        if (!selection.mayServe(packet, side, flow.target, isExpired ? SelectionModel.PacketKind.SYN_AFTER_TIMEOUT : SelectionModel.PacketKind.SYN)) {
+        if (!selection.mayServe(
+                packet,
+                side,
+                flow.target,
+                isExpired ? SelectionModel.PacketKind.SYN_AFTER_TIMEOUT : SelectionModel.PacketKind.SYN)) {
             flow.flags |= Flow.CONTESTED;
             return false;
         }
@@ -264,7 +269,8 @@ final class Model {
         boolean byXdp = hook == Hook.XDP && packet.isPlain() && route.side() != Side.UNLINKED;
         if (reason != Reason.REPLY_BY_STACK) {
             state.count(rewrite.target(), rewrite.isReply() ? Count.PACKETS_REPLY : Count.PACKETS_FORWARD, 1);
-            state.count(rewrite.target(), rewrite.isReply() ? Count.BYTES_REPLY : Count.BYTES_FORWARD, packet.ipLength());
+            state.count(
+                    rewrite.target(), rewrite.isReply() ? Count.BYTES_REPLY : Count.BYTES_FORWARD, packet.ipLength());
             if (setup.totals() && match.isConfirmed()) {
                 ModelState.countTotals(match.flow(), match.isReply(), packet.ipLength());
             }

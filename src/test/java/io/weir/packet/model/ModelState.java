@@ -7,8 +7,8 @@ import io.weir.packet.Counters;
 import io.weir.packet.Counters.Count;
 import io.weir.packet.Setup;
 import io.weir.packet.Tables;
-import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.FragmentKey;
+import io.weir.packet.Tables.Key;
 import io.weir.packet.Tables.State;
 import io.weir.packet.Transport;
 import io.weir.stats.Reason;
@@ -132,7 +132,8 @@ final class ModelState {
 
     /** Applies the rate limits to a handshake's last packet. Returns the reason code for a refusal, or NONE. */
     Reason chargeHandshake(Flow halfOpen, Setup setup) {
-        if (!sourceBuckets.chargeHandshake(source(halfOpen.key.source()), setup.limits().perSource(), now)) {
+        if (!sourceBuckets.chargeHandshake(
+                source(halfOpen.key.source()), setup.limits().perSource(), now)) {
             return Reason.SOURCE_LIMITED;
         }
         return targetBuckets.chargeHandshake(halfOpen.target, setup.limits().perTarget(), now)
@@ -278,7 +279,8 @@ final class ModelState {
                 confirmed.put(flow.replyKey(), direction(flow, true));
                 addTotals(flow, totals);
             } else if (flow.isIn(Flow.REPLICATED)) {
-                replicas.put(flow.key, new Tables.Replica(flow.address, flow.port, flow.proxy, secondsSince(flow.created)));
+                replicas.put(
+                        flow.key, new Tables.Replica(flow.address, flow.port, flow.proxy, secondsSince(flow.created)));
             } else if (flow.isIn(Flow.HALF_OPEN) && !FlowTableModel.isExpiredHalfOpen(flow, now)) {
                 halfOpen.put(
                         flow.key,
@@ -287,8 +289,8 @@ final class ModelState {
             }
         }
         Map<FragmentKey, Tables.Fragment> fragmentEntries = new HashMap<>();
-        fragments.forEach((key, fragment) ->
-                fragmentEntries.put(key, new Tables.Fragment(fragment.sourcePort, fragment.destinationPort, secondsSince(fragment.seen))));
+        fragments.forEach((key, fragment) -> fragmentEntries.put(
+                key, new Tables.Fragment(fragment.sourcePort, fragment.destinationPort, secondsSince(fragment.seen))));
         return new Tables(confirmed, halfOpen, totals, fragmentEntries, replicas);
     }
 

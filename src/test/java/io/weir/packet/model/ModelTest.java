@@ -9,9 +9,9 @@ import io.weir.packet.Counters;
 import io.weir.packet.DataPath;
 import io.weir.packet.Dissector;
 import io.weir.packet.Hook;
+import io.weir.packet.PacketNamespace;
 import io.weir.packet.PeerFlows;
 import io.weir.packet.Setup;
-import io.weir.packet.PacketNamespace;
 import io.weir.packet.Tables;
 import io.weir.stats.Reason;
 import io.weir.testing.KernelTest;
@@ -81,8 +81,8 @@ class ModelTest {
                 return null;
             });
         } finally {
-            System.out.println("model: " + packets + " packets in " + sequences + " sequences, promoted "
-                    + promoted + ", evicted " + evicted + ", seed " + seed);
+            System.out.println("model: " + packets + " packets in " + sequences + " sequences, promoted " + promoted
+                    + ", evicted " + evicted + ", seed " + seed);
         }
         assertThat(promoted).isPositive();
         assertThat(evicted).isPositive();
@@ -138,11 +138,13 @@ class ModelTest {
             case PUT -> replicas.put(update.owner(), List.of(update.flow()));
             case REMOVE -> replicas.remove(update.owner(), List.of(update.flow()));
             case HAND_OVER -> replicas.handOver(update.owner(), update.otherPeer(), List.of(update.flow()));
-            case CLAIM -> replicas.claim(update.owner(), flow -> PeerFlows.key(flow).equals(key));
+            case CLAIM ->
+                replicas.claim(update.owner(), flow -> PeerFlows.key(flow).equals(key));
         }
     }
 
-    private void checkNextPacket(DataPath path, Model model, TrafficGenerator generator, boolean xdp, Random random, String context) {
+    private void checkNextPacket(
+            DataPath path, Model model, TrafficGenerator generator, boolean xdp, Random random, String context) {
         TrafficGenerator.Arrival arrival = generator.next(model);
         boolean egress = !xdp && arrival.fromTargets() && random.nextInt(3) == 0;
         Hook hook = xdp ? Hook.XDP : egress ? Hook.EGRESS : Hook.INGRESS;
@@ -152,20 +154,23 @@ class ModelTest {
         packets++;
         lastInput = () -> "\n" + Dissector.describe(arrival.frame());
         Model.Outcome expected = model.run(hook, arrival.side(), arrival.frame());
-        Supplier<String> description = () -> context + " at " + hook + " from " + arrival.side() + ":" + lastInput.get() + "\n"
-                + HexFormat.of().formatHex(arrival.frame());
+        Supplier<String> description = () -> context + " at " + hook + " from " + arrival.side() + ":" + lastInput.get()
+                + "\n" + HexFormat.of().formatHex(arrival.frame());
         DataPath.Result result;
         try {
             result = path.process(hook, arrival.side(), arrival.frame(), 0);
         } catch (KernelException failure) {
-            throw new AssertionError(description.get() + "\nmust become\n" + Dissector.describe(expected.frame()), failure);
+            throw new AssertionError(
+                    description.get() + "\nmust become\n" + Dissector.describe(expected.frame()), failure);
         }
         assertThat(result.verdict()).as(description).isEqualTo(expected.verdict());
         if (expected.verdict() == Hook.Verdict.DROPPED) {
             return;
         }
         if (!Arrays.equals(result.frame(), expected.frame())) {
-            assertThat(Dissector.describe(result.frame())).as(description).isEqualTo(Dissector.describe(expected.frame()));
+            assertThat(Dissector.describe(result.frame()))
+                    .as(description)
+                    .isEqualTo(Dissector.describe(expected.frame()));
             assertThat(HexFormat.of().formatHex(result.frame()))
                     .as(description)
                     .isEqualTo(HexFormat.of().formatHex(expected.frame()));
@@ -212,6 +217,8 @@ class ModelTest {
         assertThat(tables.totals()).as(context).isEqualTo(expectedTables.totals());
         assertThat(tables.fragments()).as(context).isEqualTo(expectedTables.fragments());
         assertThat(tables.replicas()).as(context).isEqualTo(expectedTables.replicas());
-        assertThat(path.replicas().size()).as(context).isEqualTo(expectedTables.replicas().size());
+        assertThat(path.replicas().size())
+                .as(context)
+                .isEqualTo(expectedTables.replicas().size());
     }
 }

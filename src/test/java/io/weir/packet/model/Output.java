@@ -88,7 +88,9 @@ final class Output {
      * them, with LINK_UNREACHABLE.
      */
     private static Reason linkLocalReason(ParsedPacket packet, RouteModel route) {
-        if (packet.tagged || packet.hasOptions || packet.ipLength() > route.side().mtu()) {
+        if (packet.tagged
+                || packet.hasOptions
+                || packet.ipLength() > route.side().mtu()) {
             return Reason.LINK_UNREACHABLE;
         }
         return packet.ttl <= 1 ? Reason.TTL_EXCEEDED : Reason.LINK_LOCAL;
@@ -120,7 +122,9 @@ final class Output {
             case NO_NEIGHBOUR -> Reason.REPLY_NO_NEIGHBOUR;
             case TTL_EXCEEDED -> Reason.REPLY_TTL_EXCEEDED;
             case MTU_EXCEEDED ->
-                packet.dontFragment ? Reason.REPLY_MTU_EXCEEDED : isTranslatedLater(route) ? Reason.REPLY_BY_STACK : reason;
+                packet.dontFragment
+                        ? Reason.REPLY_MTU_EXCEEDED
+                        : isTranslatedLater(route) ? Reason.REPLY_BY_STACK : reason;
             default -> isTranslatedLater(route) ? Reason.REPLY_BY_STACK : reason;
         };
     }
@@ -142,8 +146,9 @@ final class Output {
             return Reason.TTL_EXCEEDED;
         }
         int mtu = Math.min(route.side().mtu(), 1500);
-        boolean mayExceedMtu =
-                (packet.isFirstFragment || packet.isLaterFragment) && !packet.dontFragment && (side == Side.LOOPBACK || mtu < side.mtu());
+        boolean mayExceedMtu = (packet.isFirstFragment || packet.isLaterFragment)
+                && !packet.dontFragment
+                && (side == Side.LOOPBACK || mtu < side.mtu());
         return packet.ipLength() > mtu || mayExceedMtu ? Reason.MTU_EXCEEDED : route.reason();
     }
 }

@@ -70,7 +70,10 @@ final class ParsedPacket {
      * frames.
      */
     boolean isPlain() {
-        return !tagged && !isFirstFragment && !isLaterFragment && l4Offset - ipOffset == (family == Family.V4 ? 20 : 40);
+        return !tagged
+                && !isFirstFragment
+                && !isLaterFragment
+                && l4Offset - ipOffset == (family == Family.V4 ? 20 : 40);
     }
 
     Tables.Key key() {

@@ -130,7 +130,8 @@ final class ReplicaModel {
 
     /** Looks up a flow's target and stores its index in the flow. Returns false if this node has no such target. */
     static boolean resolveTarget(Flow flow, SelectionModel selection) {
-        return selection.target(flow.address, flow.port)
+        return selection
+                .target(flow.address, flow.port)
                 .map(index -> {
                     flow.target = index;
                     return true;

@@ -84,7 +84,8 @@ final class SelectionModel {
             return new Result(Reason.NONE, candidates.getFirst());
         }
         Family otherFamily = packet.family == Family.V4 ? Family.V6 : Family.V4;
-        boolean otherFamilyHasTargets = !slots(group(listener, packet), otherFamily).isEmpty();
+        boolean otherFamilyHasTargets =
+                !slots(group(listener, packet), otherFamily).isEmpty();
         return new Result(otherFamilyHasTargets ? Reason.NO_TARGET_OF_FAMILY : Reason.NO_TARGET, 0);
     }
 
@@ -118,7 +119,8 @@ final class SelectionModel {
         return kind == PacketKind.SYN_AFTER_TIMEOUT
                 ? candidates.getFirst() == target
                 : slice.members(setup, true).contains(target)
-                        || (kind == PacketKind.DATAGRAM && slice.members(setup, false).contains(target));
+                        || (kind == PacketKind.DATAGRAM
+                                && slice.members(setup, false).contains(target));
     }
 
     /** Returns the targets in the order in which they are tried, starting at the flow's slot in the Maglev table. */
@@ -126,7 +128,8 @@ final class SelectionModel {
         List<Integer> slots = slots(group(listener, packet), packet.family);
         boolean persistent =
                 route(listener, packet).map(Setup.SourceRoute::persistent).orElse(listener.persistent());
-        FlowHash hashes = FlowHash.create(setup.seed(), setup.guards().hashSeed().map(HashSeed::key));
+        FlowHash hashes =
+                FlowHash.create(setup.seed(), setup.guards().hashSeed().map(HashSeed::key));
         int hash = persistent
                 ? hashes.ofClient(packet.source)
                 : hashes.of(

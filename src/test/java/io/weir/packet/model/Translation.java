@@ -99,7 +99,8 @@ final class Translation {
         byte[] oldPort = frame.slice(portOffset, portOffset + 2);
         frame.put16(portOffset, rewrite.port());
         int checksumOffset = quote.l4Offset + (quote.protocol() == TCP ? 16 : 6);
-        boolean hasChecksum = packet.canRead(checksumOffset, 2) && !(quote.protocol() == UDP && frame.u16(checksumOffset) == 0);
+        boolean hasChecksum =
+                packet.canRead(checksumOffset, 2) && !(quote.protocol() == UDP && frame.u16(checksumOffset) == 0);
         if (hasChecksum) {
             frame.updateChecksum(checksumOffset, before, rewrite.address().bytes());
             frame.updateChecksum(checksumOffset, oldPort, frame.slice(portOffset, portOffset + 2));
