@@ -88,7 +88,7 @@ class OptionLayoutTest {
                 rows, TestRun.class, "xdp_md", "XDP_BYTES", "XDP_DATA_END data_end", "XDP_INGRESS ingress_ifindex");
         addStructRows(
                 rows, TestRun.class, "__sk_buff", "SKB_BYTES", "SKB_INGRESS ingress_ifindex", "SKB_INTERFACE ifindex");
-        addStructRows(rows, BpfLink.class, "bpf_link_create_opts", "OPTIONS_BYTES", "FLAGS flags");
+        addStructRows(rows, BpfLink.class, "bpf_link_create_opts", "LINK_OPTS_BYTES", "FLAGS_OFFSET flags");
         addStructRows(
                 rows, TcFilter.class, "bpf_tc_hook", "HOOK_BYTES", "HOOK_INTERFACE ifindex", "HOOK_POINT attach_point");
         addStructRows(
