@@ -171,6 +171,8 @@ final class Scale implements Part {
                     Driver.Plan.of(Addresses.V4, clientIfindex, 1L << 32, Frame.toVip(Addresses.V4, Frame.SYN, 1, 0));
             rows.accept(runner.measure("SYN, random sources", smallAndLarge(synPlan, 0), XDP_REDIRECT)
                     .withNote("large: includes a source route lookup"));
+        } finally {
+            maps.values().forEach(BpfMap::close);
         }
     }
 
