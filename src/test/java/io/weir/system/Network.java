@@ -234,7 +234,10 @@ final class Network {
         return net == Address.BACK ? "eth1" : "eth0";
     }
 
-    /** Disconnects a node from the switches. */
+    /**
+     * Disconnects a node from the switches, as in a power failure. The link to its peers goes down first. Otherwise the
+     * node could report a connection as reset, although the RST never reached the client.
+     */
     void unplug(int node) {
         changeLinks(node, "ip link set %s down");
     }
@@ -248,7 +251,7 @@ final class Network {
     }
 
     private void changeLinks(int node, String command) {
-        switchHost.run(nets().stream()
+        switchHost.run(nets().reversed().stream()
                 .map(net -> command.formatted("lb" + node + "-" + net))
                 .collect(Collectors.joining("\n")));
     }
